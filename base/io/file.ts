@@ -57,12 +57,32 @@ export async function writeWhole(
   }
 }
 
-/** Creates `folder` and its missing parents so that they survive a power failure. */
-export async function makeFolder(folder: string, mode?: number): Promise<void> {
+/**
+ * Creates a file that only its owner can read, and that is on the disk when the promise resolves. Throws the errors of
+ * the file system, such as `EEXIST`: nothing is replaced.
+ */
+export async function writeNewSecret(path: string, content: string | Uint8Array): Promise<void> {
+  const file = await open(path, 'wx', 0o600)
+  try {
+    await file.writeFile(content)
+    await file.sync()
+  } catch (cause) {
+    // A partial file would block the next attempt.
+    await rm(path, { force: true }).catch(() => {})
+    throw cause
+  } finally {
+    await file.close()
+  }
+  await syncFolder(dirname(path))
+}
+
+/** Creates `folder` and its missing parents so that they survive a power failure. Returns whether it was missing. */
+export async function makeFolder(folder: string, mode?: number): Promise<boolean> {
   const first = await mkdir(resolve(folder), { recursive: true, mode })
-  if (first === undefined) return
+  if (first === undefined) return false
   for (let made = resolve(folder); made.length >= first.length; made = dirname(made))
     await syncFolder(dirname(made))
+  return true
 }
 
 /** Makes created, renamed and removed files in `folder` survive a power failure. */

@@ -1,23 +1,14 @@
 // Flushes the files of the block store together, and knows after a power cut which of them may be torn.
 //
-// A flush for each block would cost a journal commit for each. So a few files are flushed one by one, and many with one
-// syncfs(2), which Node.js reaches only through the program `sync`. Neither runs on the main thread.
-//
 // Every file older than the empty file `flushed` is on the disk. The mark needs no space, and its time comes from the
 // same clock as theirs.
 
-import { execFile } from 'node:child_process'
-import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
-import { promisify } from 'node:util'
+import { rename, rm, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { batchRuns } from '../../base/concurrency/batched-runs.ts'
 import { syncFolder, unwritten } from '../../base/io/file.ts'
-import { thisPlatform } from '../../base/io/platform.ts'
+import { flushFiles } from '../../base/io/flush-files.ts'
 
-/** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
-const singlyMax = 128
-/** The other threads of the pool stay free for readers. */
-const threadsMax = 2
 /** A flush begins by itself at these amounts. They bound what a start after a crash must hash. */
 const [unflushedBytesMax, unflushedFilesMax] = [256 * 1024 * 1024, 20_000]
 
@@ -99,38 +90,4 @@ export class BlockFlusher {
       this.#unmarking = undefined
     }
   }
-}
-
-async function flushFiles(folder: string, paths: readonly string[]): Promise<void> {
-  if (paths.length > singlyMax && (await flushFileSystem(folder))) return
-  await inThreads(paths, async path => {
-    // Windows flushes only files that are open for writing.
-    await using file = await open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
-      // The block was evicted.
-      if (error.code !== 'ENOENT') throw error
-      return undefined
-    })
-    await file?.datasync()
-  })
-  const shards = new Set(paths.map(dirname))
-  await inThreads([...shards, ...new Set([...shards].map(dirname))], syncFolder)
-}
-
-/** Returns false if the program is missing or fails. Flushing each file then succeeds, or finds the cause. */
-async function flushFileSystem(folder: string): Promise<boolean> {
-  if (!thisPlatform.flushesFileSystems) return false
-  try {
-    await promisify(execFile)('sync', ['-f', resolve(folder)])
-    return true
-  } catch {
-    return false
-  }
-}
-
-async function inThreads(paths: readonly string[], flush: (path: string) => Promise<void>): Promise<void> {
-  const waiting = [...paths]
-  const work = async (): Promise<void> => {
-    while (waiting.length > 0) await flush(waiting.pop()!)
-  }
-  await Promise.all(Array.from({ length: threadsMax }, work))
 }

@@ -36,6 +36,7 @@ export class UnreferencedSites {
   readonly #watched = new Set<string>()
   readonly #restored: string[]
   #offsetMs: number | undefined
+  #isSpaceNeeded = false
   #jumpedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: UnreferencedOptions) {
@@ -79,16 +80,22 @@ export class UnreferencedSites {
   /** One site in each update, because the space that it frees shows in the next one. */
   #makeRoom(now: number): void {
     const { pinnedBytes, bytesMax } = this.#options.store.usage()
-    if (pinnedBytes <= pinnedShareMax * bytesMax) return
-    const [oldest] = this.#replaced.keys()
-    if (oldest !== undefined) return void this.#replaced.delete(oldest)
-    const [endsAt = Number.POSITIVE_INFINITY] = this.#doubtful.values()
-    if (endsAt - doubtfulTtlMs + dayMs <= now) this.giveWay()
+    if (pinnedBytes <= pinnedShareMax * bytesMax) this.#isSpaceNeeded = false
+    else if (this.#replaced.size > 0) endOldest(this.#replaced)
+    else {
+      const [endsAt = now] = this.#doubtful.values()
+      if (this.#isSpaceNeeded || endsAt - doubtfulTtlMs + dayMs <= now) endOldest(this.#doubtful)
+    }
   }
 
-  /** Ends the oldest doubtful site. On its first day, that needs a site that must be stored and did not fit. */
+  /** A site that must be stored did not fit. Only this ends doubtful sites on their first day. */
   giveWay(): void {
-    const [oldest] = this.#doubtful.keys()
-    if (oldest !== undefined && this.#replaced.size === 0) this.#doubtful.delete(oldest)
+    this.#isSpaceNeeded = true
+    if (this.#replaced.size === 0) endOldest(this.#doubtful)
   }
+}
+
+function endOldest(roots: Map<string, number>): void {
+  const [oldest] = roots.keys()
+  if (oldest !== undefined) roots.delete(oldest)
 }

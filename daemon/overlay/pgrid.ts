@@ -188,6 +188,8 @@ async function openStore({ settings, folder, meter, log, stack }: EdgeContext): 
     folder: join(folder, 'records'),
     bytesMax: 2 * settings['records.bytesMax'], // pages beside large records stay half empty
     fsync: settings['records.durability'] === 'power',
+    // Edges publish their own records again. Nobody does that for a service with a long lease.
+    isLasting: ({ key, expiresAt }) => key.startsWith('service/') && expiresAt > Date.now() + 600_000,
     meter,
     onBroken: event =>
       log.warn(event, 'the record database was damaged and has been replaced by an empty one'),

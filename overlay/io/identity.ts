@@ -5,11 +5,12 @@
 // never replaced: a new key would be a new peer without the reputation of the old one.
 
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto'
-import { link, mkdir, open, readFile, rm } from 'node:fs/promises'
+import { link, readFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { makeFolder, syncFolder, writeNewSecret } from '../../base/io/file.ts'
 import { type PeerId, peerIdOf } from '../peer-id.ts'
 import type { Sign } from '../signature.ts'
 
@@ -60,19 +61,14 @@ async function create(path: string): Promise<void> {
   const { privateKey } = generateKeyPairSync('ed25519')
   const draft = `${path}.${randomBytes(6).toString('hex')}`
   try {
-    await mkdir(dirname(path), { recursive: true })
-    const file = await open(draft, 'wx', 0o600)
-    try {
-      await file.writeFile(privateKey.export({ type: 'pkcs8', format: 'pem' }))
-      await file.sync()
-    } finally {
-      await file.close()
-    }
+    await makeFolder(dirname(path))
+    await writeNewSecret(draft, privateKey.export({ type: 'pkcs8', format: 'pem' }))
     // `link` fails if the file exists, where `rename` would replace it. If two processes start together, both
     // use the first key.
     await link(draft, path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error
     })
+    await syncFolder(dirname(path))
   } catch (error) {
     throw new Fault('config/unreadable', `the identity file ${path} cannot be written`, { cause: error })
   } finally {

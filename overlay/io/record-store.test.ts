@@ -29,6 +29,16 @@ function optionsFor(folder: string, changes: Partial<RecordFileOptions> = {}) {
   return { folder, bytesMax: 2 ** 24, fsync: false, meter, onBroken, broken, ...changes }
 }
 
+test('a lasting record is flushed without fsync, and others are not', async t => {
+  const isLasting = ({ key }: { key: string }): boolean => key === row(2).record.key
+  const store = await openRecordFile(optionsFor(await folderFor(t), { isLasting }))
+  store.write(row(1))
+  assert.equal(store.settled(), undefined)
+  store.write(row(2))
+  assert.ok(store.settled() instanceof Promise)
+  await store.close()
+})
+
 for (const fsync of [false, true])
   test(`returns stored rows, also after a restart, ${fsync ? 'with' : 'without'} fsync`, async t => {
     const options = optionsFor(await folderFor(t), { fsync })

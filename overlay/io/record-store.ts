@@ -25,6 +25,8 @@ export type RecordFileOptions = {
   readonly bytesMax: number
   /** With it, records also survive a power cut, at the cost of a disk flush before each answer. */
   readonly fsync: boolean
+  /** These records are flushed also without `fsync`. */
+  readonly isLasting?: (record: SignedRecord) => boolean
   readonly meter: Meter
   readonly onBroken: DatabaseOptions['onBroken']
 }
@@ -72,7 +74,7 @@ function createStore(options: RecordFileOptions, database: DatabaseSync, walPath
     if (!database.isOpen) return false
     try {
       action()
-      flusher.touch()
+      if (fsync) flusher.touch()
       return true
     } catch (error) {
       if (!isEnvironmental(error)) throw error
@@ -93,6 +95,7 @@ function createStore(options: RecordFileOptions, database: DatabaseSync, walPath
       const { key, publisher, sequence, expiresAt } = record
       const bytes = encodeRecord(record)
       const checksum = crc32(bytes)
+      if (database.isOpen && options.isLasting?.(record)) flusher.touch()
       return attempt('write', () =>
         put.run(row, key, publisher, sequence, expiresAt, proofHeight, owner, checksum, bytes),
       )
@@ -111,7 +114,7 @@ function createStore(options: RecordFileOptions, database: DatabaseSync, walPath
         }),
       )
     },
-    settled: () => (fsync ? flusher.settled() : undefined),
+    settled: flusher.settled,
     async close() {
       database.close()
       await flusher.close()

@@ -66,7 +66,11 @@ export async function openStreamDriver<Message, Event>(
   const run = (effects: readonly Effect<Message, Event>[]): void => {
     if (isClosed) return
     const pending = effects.length > 0 ? settled?.() : undefined
-    if (pending) void pending.then(() => execute(effects))
+    if (pending)
+      pending.then(
+        () => execute(effects),
+        () => meter.count('overlay.streams.unflushed'),
+      )
     else execute(effects)
     cancel()
     const wakeAt = machine.wakeAt()

@@ -25,6 +25,8 @@ export interface DiscoveryRoutesOptions {
   readonly accept: (record: SignedRecord, isForwarded: boolean) => boolean
   /** Stores the record in the P-Grid, and returns the number of nodes that have it. */
   readonly store: (record: SignedRecord) => Promise<number>
+  /** Resolves when the private ones of these accepted records are on the disk. */
+  readonly save?: (records: readonly SignedRecord[]) => Promise<void>
   /** Whether a record proves that its sender may list all services of a site. */
   readonly isReader?: (site: string, record: SignedRecord) => boolean
   /** Returns the time of a monotonic clock in ms. */
@@ -47,15 +49,18 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
   }
   return {
     ...serve(discoveryApi.register, async ({ body: { records, isForwarded }, client }) => {
+      const parsed: SignedRecord[] = []
       let accepted = 0
       let storedBy: number | undefined
       for (const text of records) {
         if (!limiter.take(networkOf(client, 32), options.now()))
           throw new Fault('net/limited', 'this client sent too many registrations')
         const record = parseRecordText(text)
+        parsed.push(record)
         if (isForwarded ? acceptForwarded(options, record) : options.accept(record, false)) accepted++
         if (!isForwarded) storedBy = Math.min(storedBy ?? 100, await options.store(record))
       }
+      if (!isForwarded) await options.save?.(parsed)
       return { accepted, ...(storedBy !== undefined && { storedBy }) }
     }),
     ...serve(discoveryApi.services, request => list(request, undefined)),

@@ -78,6 +78,10 @@ export async function openDiscovery(host: Host): Promise<Service> {
         edge: peers.self,
         accept: acceptance.accept,
         store: record => storeUnlessPrivate(host, record),
+        async save(records) {
+          // A public record can withdraw a private one.
+          if (discovery.savePrivate() || records.some(isPrivate)) await kept.saved()
+        },
         isReader: (site, record) => discovery.isReader(site, record),
         now: clock.now,
         after: clock.after,
@@ -234,10 +238,17 @@ export class Discovery {
     this.#table.expire(date)
     if (this.#reports.expire(date)) this.changes.allChanged()
     this.#checks.round()
-    const saved = `${this.privateRecords().map(({ sequence }) => sequence)}`
-    if (saved !== this.#savedPrivate) this.#private.save?.()
-    this.#savedPrivate = saved
+    this.savePrivate()
     this.#scheduleRound()
+  }
+
+  /** Returns whether the private registrations have changed, and are being written. */
+  savePrivate(): boolean {
+    const before = this.#savedPrivate
+    this.#savedPrivate = `${this.privateRecords().map(({ sequence }) => sequence)}`
+    if (this.#savedPrivate === before) return false
+    this.#private.save?.()
+    return true
   }
 
   #createChecks(exchange: Exchange, check: typeof probe): Checks {

@@ -1,10 +1,12 @@
 // `inxt app volume export` and `import`: a volume as a tar archive on this machine.
 
 import { open, rename, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { Fault } from '../../../base/fault.ts'
+import { syncFolder } from '../../../base/io/file.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type MachineAccess, type MachineOptions, withMachine } from './machine-access.ts'
@@ -25,6 +27,7 @@ export async function exportVolume(
     await transfer(name, 'export', volume, { input: () => [], output }, options)
     await finished(output.end())
     await rename(draft, file)
+    await syncFolder(dirname(file))
   } finally {
     output.destroy()
     await rm(draft, { force: true })

@@ -1,9 +1,9 @@
 // `inxt dns key add|list|revoke`: keys that change some records of a domain, for the option `--key` and for RFC 2136.
 
 import { randomBytes } from 'node:crypto'
-import { rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { Fault } from '../../../base/fault.ts'
-import { unwritten } from '../../../base/io/file.ts'
+import { unwritten, writeNewSecret } from '../../../base/io/file.ts'
 import { recipientsOf, sealSecret } from '../../../client/domains/give-secrets.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../../resolver/changes/change-key.ts'
@@ -41,7 +41,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   tsigKeyOf({ name }, session.domain, secret)
   const grant = { ...sealSecret(zone.log.id, keyAuthor(secret).by, secret, recipients), name, ...scope }
   const file = options.out ?? `${name}.${session.domain}.key`
-  await writeFile(file, keyFileText(zone.log.id, name, secret), { flag: 'wx', mode: 0o600 }).catch(cause => {
+  await writeNewSecret(file, keyFileText(zone.log.id, name, secret)).catch(cause => {
     throw unwritten(file, cause)
   })
   const result = await changeZone(session, `add the key ${name}`, draft => {

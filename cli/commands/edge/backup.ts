@@ -101,7 +101,9 @@ async function createStage(data: string): Promise<string> {
 
 async function copyFolder(data: string, target: string, folder: string, hasContent: boolean): Promise<void> {
   await fs.mkdir(join(target, folder), { mode: 0o700 })
-  for (const name of await fs.readdir(join(data, folder))) {
+  const names = await fs.readdir(join(data, folder))
+  // Blocks come last, so that the copy of the chain names no version that was uploaded meanwhile.
+  for (const name of names.toSorted((a, b) => Number(a === 'blocks') - Number(b === 'blocks'))) {
     const path = join(folder, name)
     if (skipped.test(path) || (path === 'blocks' && !hasContent)) continue
     const [from, to] = [join(data, path), join(target, path)]

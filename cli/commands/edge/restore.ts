@@ -7,7 +7,8 @@ import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { readJson, readTextFile, unwritten } from '../../../base/io/file.ts'
+import { makeFolder, readJson, readTextFile, syncFolder, unwritten } from '../../../base/io/file.ts'
+import { flushTree } from '../../../base/io/flush-files.ts'
 import { type Infer, parse } from '../../../base/schema.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -68,7 +69,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const stage = join(data, stageName)
   try {
     await fs.rm(stage, { recursive: true, force: true })
-    await fs.mkdir(data, { recursive: true })
+    await makeFolder(data)
     await fs.chmod(data, 0o700)
     await fs.mkdir(stage)
     return await unpack(resolve(file), stage, { ...options, data, config })
@@ -120,10 +121,12 @@ async function unpack(
   }
   const text = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
+  await flushTree(stage)
   await writeSettings(config, text)
   for (const name of await fs.readdir(join(stage, 'data'))) {
     if (join(data, name) !== config) await fs.rename(join(stage, 'data', name), join(data, name))
   }
+  await syncFolder(data)
   return { data, config, createdAt: manifest.createdAt, changes }
 }
 

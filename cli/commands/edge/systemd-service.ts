@@ -2,11 +2,12 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'
-import { chmod, mkdir } from 'node:fs/promises'
+import { chmod } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
-import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'
@@ -70,8 +71,8 @@ export async function prepareService({ data, config }: ServicePaths): Promise<vo
   if (!succeeds('id', user))
     run('useradd', '--system', '--user-group', '--home-dir', data, '--shell', '/usr/sbin/nologin', user)
   // The umask of the caller must not lock the service out.
-  if ((await mkdir(dirname(config), { recursive: true })) !== undefined) await chmod(dirname(config), 0o755)
-  await mkdir(data, { recursive: true, mode: 0o700 })
+  if (await makeFolder(dirname(config))) await chmod(dirname(config), 0o755)
+  await makeFolder(data, 0o700)
   run('chown', `${user}:`, data)
 }
 
@@ -111,6 +112,8 @@ export async function startService(paths: ServicePaths, hasNewSettings: boolean)
     run('systemctl', 'daemon-reload')
   }
   if (!succeeds('systemctl', 'is-enabled', unit)) run('systemctl', 'enable', unit)
+  // Other programs have written the user, the owners of the files and the link of the unit.
+  for (const folder of [dirname(unitFile), paths.data]) await flushFileSystem(folder)
   if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false
   run('systemctl', 'restart', unit)
   return true

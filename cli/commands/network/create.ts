@@ -3,8 +3,10 @@
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import { syncFolder } from '../../../base/io/file.ts'
+import { flushTree } from '../../../base/io/flush-files.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
 import { foundChain } from '../../../registry-contract/built-in/io/found-chain.ts'
@@ -51,7 +53,9 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     const draft = `${folder}.new`
     await rm(draft, { recursive: true, force: true })
     const founded = await foundChain({ folder: draft, suffix, key, privateKey, name, place, invitations })
+    await flushTree(draft)
     await rename(draft, folder)
+    await syncFolder(dirname(folder))
     return founded
   })
   const [edge, publisher] = invitations.map(one => invitationText(one, addresses, [place], settings))

@@ -2,9 +2,9 @@
 //
 // A private key is never an argument: it comes from a file, a pipe or a prompt. Only the address is printed.
 
-import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import { makeFolder } from '../../../base/io/file.ts'
 import { readSecretFile } from '../../../base/io/passphrase.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { createKeystore, readSecret } from '../../../registry-contract/io/wallet/keystore.ts'
@@ -36,7 +36,7 @@ export async function walletImport(from: string | undefined, options: NewOptions
 async function createWallet(options: NewOptions, privateKey: string | undefined): Promise<void> {
   const file = options.wallet ?? defaultWalletFile()
   const passphrase = await choosePassphrase({ file: options.passphraseFile })
-  if (options.wallet === undefined) await mkdir(dirname(file), { recursive: true, mode: 0o700 })
+  if (options.wallet === undefined) await makeFolder(dirname(file), 0o700)
   const address = await createKeystore({ file, passphrase, ...(privateKey && { privateKey }) })
   if (options.json) {
     printJson({ address, file })

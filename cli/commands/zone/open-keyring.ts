@@ -2,10 +2,10 @@
 //
 // By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
 
-import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
+import { makeFolder } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../daemon/io/folder-lock.ts'
 import { type Algorithm, algorithms } from '../../../resolver/dnssec/algorithms.ts'
 import { dataOf } from '../../../resolver/dnssec/canonical-form.ts'
@@ -59,7 +59,7 @@ export function defaultKeyFolder(apex: Name): string {
 export async function openZoneKeys(options: KeyOptions): Promise<ZoneKeys> {
   const apex = zoneOf(options.zone)
   const folder = options.keys ?? defaultKeyFolder(apex)
-  await mkdir(folder, { recursive: true, mode: 0o700 })
+  await makeFolder(folder, 0o700)
   const keys = openKeyFolder(folder, apex, passphrases(options))
   const unlock = await lockFolder(folder)
   try {

@@ -1,9 +1,10 @@
 // Keeps evidence against edges that signed wrong data, as files that `inxt edge report` sends to the contract.
 
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { toHex } from '../../../base/bytes.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 import { sha256Code } from '../../../content/dag/hash-functions.ts'
 import { writeEvidence } from '../../../registry-contract/proofs/evidence-file.ts'
 import { servedRoot, statementSigner } from '../../../registry-contract/proofs/served-block-statement.ts'
@@ -42,7 +43,7 @@ export function createEvidenceFolder(
     await mkdir(evidenceFolder, { recursive: true })
     if ((await readdir(evidenceFolder)).length >= filesMax) return undefined
     const file = join(evidenceFolder, `${peerKey.slice(2, 18)}-${signed.servedAt}.json`)
-    await writeFile(file, writeEvidence({ ...domain, owner, statement, signature, bytes }))
+    await writeWhole(file, writeEvidence({ ...domain, owner, statement, signature, bytes }))
     meter.count('reputation.evidence')
     log.warn({ edge: address, file }, 'an edge signed wrong data: `inxt edge report FILE` takes its stake')
     return file

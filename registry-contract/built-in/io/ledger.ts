@@ -5,12 +5,11 @@
 // only one call at a time changes the ledger.
 
 import type { KeyObject } from 'node:crypto'
-import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { syncFolder, unwritten } from '../../../base/io/file.ts'
+import { makeFolder, syncFolder, unwritten } from '../../../base/io/file.ts'
 import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
 import { type ChainEdge, compareTerms, type SealedBlock, type Term, type Tip } from '../blocks.ts'
 import {
@@ -73,9 +72,7 @@ export class Ledger {
   static async open(options: LedgerOptions): Promise<Ledger> {
     const { folder } = options
     using stack = new DisposableStack()
-    await mkdir(folder, { recursive: true, mode: 0o700 }).catch(cause =>
-      Promise.reject(unwritten(folder, cause)),
-    )
+    await makeFolder(folder, 0o700).catch(cause => Promise.reject(unwritten(folder, cause)))
     const database = stack.adopt(await StateDatabase.open(join(folder, 'state.sqlite')), one => one.close())
     const file = stack.adopt(new BlockFile(join(folder, 'blocks')), one => one.close())
     await syncFolder(folder)

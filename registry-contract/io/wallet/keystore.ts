@@ -7,11 +7,10 @@
 // to lose; the file and its passphrase are the backup.
 
 import { scrypt as nodeScrypt, randomBytes } from 'node:crypto'
-import { open } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { fromHex } from '../../../base/bytes.ts'
 import { assert, Fault } from '../../../base/fault.ts'
-import { unwritten } from '../../../base/io/file.ts'
+import { unwritten, writeNewSecret } from '../../../base/io/file.ts'
 
 /** The parts of a keystore that can be read without the passphrase. */
 export interface Keystore {
@@ -173,13 +172,7 @@ export async function readSecret(text: string): Promise<string> {
 
 async function writeOnce(file: string, text: string): Promise<void> {
   try {
-    const handle = await open(file, 'wx', 0o600)
-    try {
-      await handle.writeFile(text)
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    await writeNewSecret(file, text)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     assert(code !== undefined, message)

@@ -4,10 +4,18 @@
 // private key file that other users can read is rejected, as ssh does.
 
 import { generateKeyPair, type KeyObject, randomBytes } from 'node:crypto'
-import { chmod, mkdir, open, readdir, stat } from 'node:fs/promises'
+import { chmod, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { readOptionalText, readTextFile, unreadable, unwritten, writeWhole } from '../../../base/io/file.ts'
+import {
+  makeFolder,
+  readOptionalText,
+  readTextFile,
+  unreadable,
+  unwritten,
+  writeNewSecret,
+  writeWhole,
+} from '../../../base/io/file.ts'
 import type { Name } from '../../wire/name.ts'
 import { type Algorithm, keyPairOptions, privateKeyBytes } from '../algorithms.ts'
 import { type PublicKey, type SigningKey, signingKey } from '../dnskey.ts'
@@ -90,7 +98,9 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
             ? privateFile(algorithm, secret)
             : sealedFile(algorithm, secret, passphrase, randomness)
         const file = join(folder, keyFileName(zone, algorithm, key.tag))
-        await writeNew(`${file}.private`, text)
+        await writeNewSecret(`${file}.private`, text).catch(cause => {
+          throw unwritten(`${file}.private`, cause)
+        })
         await writeWhole(`${file}.key`, publicFile(key, role, ttlS), { file: 0o600 })
         return key
       }
@@ -162,21 +172,9 @@ function requireTag<Key extends PublicKey>(key: Key, algorithm: Algorithm, tag: 
 
 async function ensureFolder(folder: string): Promise<void> {
   try {
-    const made = await mkdir(folder, { recursive: true, mode: 0o700 })
-    if (made !== undefined) await chmod(folder, 0o700)
+    if (await makeFolder(folder, 0o700)) await chmod(folder, 0o700)
   } catch (cause) {
     throw unwritten(folder, cause)
-  }
-}
-
-/** The file is on disk when the promise resolves. An existing file is never replaced. */
-async function writeNew(file: string, text: string): Promise<void> {
-  try {
-    await using handle = await open(file, 'wx', 0o600)
-    await handle.writeFile(text)
-    await handle.sync()
-  } catch (cause) {
-    throw unwritten(file, cause)
   }
 }
 

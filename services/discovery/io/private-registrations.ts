@@ -16,6 +16,8 @@ export interface PrivateRegistrations {
   read(): Promise<SignedRecord[]>
   /** Call it when the registrations may have changed. */
   save(): void
+  /** Resolves when they are on the disk. Faults: store/full, state/unwritten. */
+  saved(): Promise<void>
 }
 
 const list = v.object({ version: v.literal(1), records: v.array(v.string()) })
@@ -62,5 +64,6 @@ export async function openPrivateRegistrations(
       })
     },
     save: file.write,
+    saved: file.saved,
   }
 }

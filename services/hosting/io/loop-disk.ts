@@ -4,8 +4,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdir, open, rename, rm, stat, truncate } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
+import { syncFolder } from '../../../base/io/file.ts'
 import { isInstalled, lastWords, runTool, shellLine } from './run-tool.ts'
 
 export interface MountedDisk extends AsyncDisposable {
@@ -51,7 +53,9 @@ export async function mountDisk(
     await handle.truncate(sizeBytes)
     const [program, ...options] = formats[type]
     await runTool(program, ...options, draft)
+    await handle.sync()
     await rename(draft, file)
+    await syncFolder(dirname(file))
   } else if ((await stat(file)).size < sizeBytes) await truncate(file, sizeBytes)
   // A signal to the group of the edge must not unmount the disk before the edge has made its last copy.
   const child = spawn('sh', ['-c', holder, type, file, folder], {

@@ -9,7 +9,7 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { VolumeSnapshot } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { makeFolder, readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
@@ -54,7 +54,7 @@ export class Volumes implements Copies, EngineVolumes {
 
   static async open(host: Host, podman: PodmanVolumes, folder: string): Promise<Volumes> {
     await rm(join(folder, draftsFolder), { recursive: true, force: true })
-    await mkdir(folder, { recursive: true, mode: 0o700 })
+    await makeFolder(folder, 0o700)
     const tenures = await readdir(folder)
     host.tenures.adopt(() => tenures)
     return new Volumes(host, podman, folder)

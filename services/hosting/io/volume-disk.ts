@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { makeFolder, readJson, writeWhole } from '../../../base/io/file.ts'
 import { type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import type { Vote } from '../../lease.ts'
 import { type Copy, type CopyStore, copy } from '../volume-replica.ts'
@@ -258,7 +258,7 @@ export class VolumeDisk implements CopyStore {
     const { folder, bytesMax } = this.#options
     let disk: MountedDisk | undefined
     try {
-      await mkdir(folder, { recursive: true, mode: 0o700 })
+      await makeFolder(folder, 0o700)
       disk = await mountDisk('btrfs', join(folder, 'disk.img'), diskBytesOf(bytesMax), this.#path())
       await btrfs('filesystem', 'resize', 'max', this.#path())
       await btrfs('quota', 'enable', this.#path())

@@ -1,0 +1,63 @@
+// Flushes many files that were written without waiting for the disk. Nothing here runs on the main thread.
+//
+// A flush for each file costs a journal commit for each. So many files are flushed with one syncfs(2), which Node.js
+// reaches only through the program `sync`.
+
+import { execFile } from 'node:child_process'
+import { open, readdir } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { syncFolder } from './file.ts'
+import { thisPlatform } from './platform.ts'
+
+/** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
+const singlyMax = 128
+/** The other threads of the pool stay free for readers. */
+const threadsMax = 2
+
+/** Flushes files in `top` or below, with the folders that lead to them from there. Deleted files are skipped. */
+export async function flushFiles(top: string, paths: readonly string[]): Promise<void> {
+  if (paths.length > singlyMax && (await flushFileSystem(top))) return
+  await inThreads(paths, flushFile)
+  const folders = new Set(paths.map(path => dirname(resolve(path))))
+  for (const folder of folders) if (folder.length > resolve(top).length) folders.add(dirname(folder))
+  await inThreads([...folders], syncFolder)
+}
+
+/** Flushes all files below `folder`. */
+export async function flushTree(folder: string): Promise<void> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true })
+  await flushFiles(
+    folder,
+    entries.flatMap(entry => (entry.isFile() ? join(entry.parentPath, entry.name) : [])),
+  )
+}
+
+/** Returns false if the program is missing or fails. Flushing each file then succeeds, or finds the cause. */
+export async function flushFileSystem(folder: string): Promise<boolean> {
+  if (!thisPlatform.flushesFileSystems) return false
+  try {
+    await promisify(execFile)('sync', ['-f', resolve(folder)])
+    return true
+  } catch {
+    return false
+  }
+}
+
+async function flushFile(path: string): Promise<void> {
+  try {
+    // Windows flushes only files that are open for writing.
+    await using file = await open(path, thisPlatform.flushesFolders ? 'r' : 'r+')
+    await file.datasync()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  }
+}
+
+async function inThreads(paths: readonly string[], flush: (path: string) => Promise<void>): Promise<void> {
+  const waiting = [...paths]
+  const work = async (): Promise<void> => {
+    while (waiting.length > 0) await flush(waiting.pop()!)
+  }
+  await Promise.all(Array.from({ length: threadsMax }, work))
+}
