@@ -1,6 +1,7 @@
 // The sites that an account may publish, with their domains.
 
 import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
+import { holderOf } from '../registry-contract/names/team.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
@@ -29,7 +30,7 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
   ])
   const domains = await Promise.all(
     claimed.map(async domain => {
-      const own = (await listClaims(chain, domain)).find(({ claim }) => claim.owner === owner)
+      const own = (await listClaims(chain, domain)).find(({ claim }) => holderOf(claim) === owner)
       return { domain, site: own?.claim.site }
     }),
   )

@@ -92,10 +92,8 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
   const edgesOf = (label: string) => admit(label, network.liveEdges())
   return {
     ownerOf: label => network.name(label)?.owner,
-    publishersOf(label) {
-      const name = network.name(label)
-      return name && [name.owner, name.delegate]
-    },
+    ownersOf: network.ownersOf,
+    publishersOf: network.publishersOf,
     rootOf(label) {
       const name = network.name(label)
       return name && network.rootOf(name)

@@ -165,7 +165,7 @@ async function joinNetwork(context: ServiceContext) {
   await refuseTwin(context, chain.follower.registry)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   const followed = await openFollowedRoots(context, chain.follower.registry)
-  const network = createNetwork(events, chain.follower, overlay, followed)
+  const network = createNetwork(events, chain, overlay, followed)
   chain.turns?.connect(network)
   const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
@@ -192,7 +192,7 @@ async function joinNetwork(context: ServiceContext) {
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
 async function openNaming(context: ServiceContext, { events, chain, network, content, clients }: Core) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
-  const otherVersions = await openKeptVersions(context, network, content, networkIdOf(chain.addresses))
+  const otherVersions = await openKeptVersions(context, network, content, chain)
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
   let serviceRecords: Names['service']
@@ -301,7 +301,9 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
   // No term has ended at time 0.
-  const tenures = await openTenures(context, label => chain.follower.registry.lookup(label, 0)?.owner)
+  const nameOf = (label: string) => chain.follower.registry.lookup(label, 0)
+  const successionOf = (label: string) => chain.team().successionOf(nameOf(label)?.node ?? '')
+  const tenures = await openTenures(context, label => nameOf(label)?.owner, chain.builtIn && successionOf)
   tenures.namesChanged()
   const stores = [context.usage, context.trafficDetails]
   for (const store of stores) store.separateBy(tenures)

@@ -14,6 +14,8 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
+import { publishersOf } from '../registry-contract/names/rights.ts'
+import type { Team } from '../registry-contract/names/team.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
@@ -38,6 +40,11 @@ export interface Network {
   readonly withdrawals: Withdrawals
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
+  team(): Team
+  /** Returns the accounts that may act for a registered name now (registry-contract/names/rights.ts). */
+  publishersOf(label: string): readonly [owner: string, delegate: string] | undefined
+  /** Returns the owner of a registered name, after those from whom it inherited the name. */
+  ownersOf(label: string): readonly string[] | undefined
   /** Returns the canonical CID that a name points to, directly or through a source that it follows. */
   rootOf(name: NameEntry): string | undefined
   readonly followed: FollowedRoots
@@ -63,7 +70,7 @@ export interface Network {
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(
   events: EdgeEvents,
-  follower: Follower,
+  { follower, team }: Pick<Network, 'follower' | 'team'>,
   overlay: Overlay,
   followed: FollowedRoots,
 ): Network {
@@ -126,6 +133,15 @@ export function createNetwork(
     withdrawals,
     self: () => network.liveEdges().find(({ peer }) => peer === overlay.peer),
     name: label => registry.lookup(label, Date.now()),
+    team,
+    publishersOf(label) {
+      const name = network.name(label)
+      return name && publishersOf(team(), name)
+    },
+    ownersOf(label) {
+      const name = network.name(label)
+      return name && (team().successionOf(name.node)?.owners ?? [name.owner])
+    },
     rootOf,
     followed,
     named,
@@ -190,7 +206,7 @@ function targetOf(name: NameEntry): Target {
   return target
 }
 
-function decodeRoot(contenthash: string): string | undefined {
+export function decodeRoot(contenthash: string): string | undefined {
   try {
     return formatCid(decodeContenthash(fromHex(contenthash)!))
   } catch (error) {

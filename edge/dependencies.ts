@@ -29,6 +29,8 @@ export interface Sites {
   findVersion?(hostLabel: string): Site | undefined | Promise<Site | undefined>
   /** The versions before `root` whose hashed files stay available, the newest first. */
   earlierRoots?(label: string, root: string): readonly string[]
+  /** Whether one of `earlierRoots` may answer, with the secrets of the site. Without this function, all may. */
+  mayRun?(label: string, root: string): Promise<boolean>
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
 }

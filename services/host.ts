@@ -106,8 +106,11 @@ export interface Service {
 
 /** Describes the registered names. Addresses are in lower case, and an expired name counts as unregistered. */
 export interface HostedSites {
+  /** The owner may have been removed from the network, so check signatures against `publishersOf`. */
   ownerOf(label: string): string | undefined
-  /** Returns the accounts that may change the content of a name. */
+  /** Returns the owner, after those from whom it inherited the name. What they signed as owners still counts. */
+  ownersOf(label: string): readonly string[] | undefined
+  /** Returns the accounts that may act for a name now (registry-contract/names/rights.ts). */
   publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
   /** Returns the CID of the published version. */
   rootOf(label: string): string | undefined

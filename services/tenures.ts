@@ -4,6 +4,10 @@
 // The key follows from the owner that the registry names now, and not from an event, so an edge that was off during a
 // sale needs to catch up on nothing. Only two exceptions are recorded: data from before there were tenures, and data
 // that its owner handed over. Keys are local to an edge; edges name the label and the owner to each other.
+//
+// In a private network, an heir uses the key of the owner before it (registry-contract/names/team.ts).
+
+import type { Succession } from '../registry-contract/names/team.ts'
 
 export interface HandoverOffer {
   readonly from: string
@@ -24,6 +28,7 @@ export interface TenureRecord {
 export interface TenureOptions {
   /** Returns the owner of a name, also after its term, because the owner may still renew it. */
   readonly lastOwnerOf: (label: string) => string | undefined
+  readonly successionOf?: ((label: string) => Succession | undefined) | undefined
   readonly date: () => number
   /** It is undefined at the first start with tenures. */
   readonly restored: readonly TenureRecord[] | undefined
@@ -50,19 +55,19 @@ export class Tenures {
 
   /** Returns the key under which the present owner's data is stored. It is a valid name for a file. */
   keyOf(label: string): string {
-    const owner = this.ownerOf(label) ?? ''
+    const owner = this.#dataOwner(label, this.ownerOf(label) ?? '')
     const record = this.#records.get(label)
     if (record === undefined) return usualKey(label, owner)
-    return keyIn(this.#isDue(record, owner) ? this.#handOver(record, owner) : record, owner)
+    return keyIn(this.#isDue(record) ? this.#handOver(record, owner) : record, owner)
   }
 
   isCurrent(key: string): boolean {
     return this.keyOf(labelOfTenure(key)) === key
   }
 
-  /** Whether `account` owns the name, or has handed its data over to the present owner. */
+  /** Whether `account` owns the name, or its data went to the present owner by inheritance or hand-over. */
   mayUseDataOf(label: string, account: string): boolean {
-    return this.ownerOf(label) === account || this.keyOf(label) === usualKey(label, account)
+    return this.#ownersOf(label).includes(account) || this.keyOf(label) === usualKey(label, account)
   }
 
   /** Returns the owner, also after the term. */
@@ -74,7 +79,8 @@ export class Tenures {
   adopt(storedKeys: () => Iterable<string>): void {
     for (const label of this.#isMigrating ? storedKeys() : []) {
       const owner = labelOfTenure(label) === label ? this.ownerOf(label) : undefined
-      if (owner !== undefined) this.#records.set(label, { label, keys: { [owner]: label } })
+      if (owner !== undefined)
+        this.#records.set(label, { label, keys: { [this.#dataOwner(label, owner)]: label } })
     }
   }
 
@@ -100,17 +106,33 @@ export class Tenures {
     return true
   }
 
-  #isDue({ offer }: TenureRecord, owner: string): boolean {
-    return offer?.to === owner && this.#options.date() < offer.at + offerMs
+  #ownersOf(label: string): readonly (string | undefined)[] {
+    return this.#options.successionOf?.(label)?.owners ?? [this.ownerOf(label)]
+  }
+
+  #dataOwner(label: string, account: string): string {
+    return this.#options.successionOf?.(label)?.dataOwners.get(account) ?? account
+  }
+
+  /** The buyer may have an heir by now. An heir of the seller has the data already. */
+  #isDue({ label, offer }: TenureRecord): boolean {
+    const owners = this.#ownersOf(label)
+    if (offer === undefined || owners.includes(offer.from)) return false
+    return offer.to === owners[0] && this.#options.date() < offer.at + offerMs
   }
 
   /** The seller gets a new key, and so never reads the buyer's data, even if the name returns to the seller. */
   #handOver(record: TenureRecord, buyer: string): TenureRecord {
     const { label, keys } = record
     const { from, at } = record.offer!
+    const seller = this.#dataOwner(label, from)
     const next = {
       label,
-      keys: { ...keys, [buyer]: keyIn(record, from), [from]: `${usualKey(label, from)}-${at.toString(36)}` },
+      keys: {
+        ...keys,
+        [buyer]: keyIn(record, seller),
+        [seller]: `${usualKey(label, seller)}-${at.toString(36)}`,
+      },
       offer: { from, to: null, at: at + 1 },
     }
     this.#records.set(label, next)

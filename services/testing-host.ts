@@ -94,6 +94,7 @@ export class TestNetwork {
       }),
       sites: only<HostedSites>({
         ownerOf: label => owners.get(label),
+        ownersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
         publishersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
         isUnpaid: label => this.unpaid.has(label),
         edgesOf: members,

@@ -2,8 +2,9 @@
 // the content of one name. Edges allow it more only by its scopes. It pays its gas itself, so it gets a little ETH.
 
 import { existsSync } from 'node:fs'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import { lastPublication } from '../../client/live-publisher.ts'
 import { requireOwner } from '../../client/require-owner.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
@@ -25,7 +26,7 @@ import {
 import { openChainFor } from '../open-chain.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { confirmAccessChange } from './confirm-access-change.ts'
 import { type SendingOptions, type Step, sendSteps } from './wallet/send-steps.ts'
 import { warnOfSource } from './warn-of-source.ts'
@@ -119,6 +120,7 @@ export async function deployKeyRevoke(typed: string, options: SendingOptions): P
   await using chain = await openChainFor(options)
   const before = await delegateOf(chain, name)
   let unconfirmedEdges: string[] = []
+  let liveVersion: string | undefined
   if (before !== undefined) {
     const { wallet, registrar } = await chain.openRegistrar()
     await requireOwner(chain, name, wallet.address)
@@ -126,10 +128,25 @@ export async function deployKeyRevoke(typed: string, options: SendingOptions): P
     const what = `stop ${before} from publishing ${name}`
     unconfirmedEdges = await carryOut(chain, wallet, [{ what, call }], options)
     await warnOfSource(chain, name)
+    liveVersion = await warnOfLiveVersion(chain, name, before)
   }
-  if (options.json) return printJson({ name, revoked: before ?? null, unconfirmedEdges })
+  if (options.json) return printJson({ name, revoked: before ?? null, unconfirmedEdges, liveVersion })
   const text = before === undefined ? `${name} has no deploy key` : `${before} can publish ${name} no more`
   createTerminal().line(`\n  ${text}.\n`)
+}
+
+/** Returns the live version if the key published it. The key is revoked by now, so a silent chain is no error. */
+async function warnOfLiveVersion(chain: OpenChain, name: string, key: string): Promise<string | undefined> {
+  const last = await lastPublication(chain, name).catch(error => {
+    withoutFault(error)
+    printWarning(`It is unknown who published the live version. Check \`inxt history ${name}\`.`)
+  })
+  if (last?.by !== key || last.root === undefined) return undefined
+  printWarning(
+    `This key published the live version, ${last.root}, which goes on reading the secrets. ` +
+      'If you distrust the key, publish or roll back before you replace them.',
+  )
+  return last.root
 }
 
 function requireScopes(typed: readonly string[]): readonly Scope[] {

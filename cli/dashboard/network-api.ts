@@ -20,6 +20,7 @@ import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../commands/domain/domain-lookup.ts'
 import { hostRecords } from '../commands/domain/print-servers.ts'
@@ -133,8 +134,8 @@ export class NetworkAnswers {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
     const { claims, edges, result } = await domainState(chain, domain, requireRoots(this.#options.roots))
-    const own = claims.find(({ claim }) => claim.owner === account)
-    const isServed = result.kind === 'served' && result.claim.owner === account
+    const own = claims.find(({ claim }) => holderOf(claim) === account)
+    const isServed = result.kind === 'served' && holderOf(result.claim) === account
     const isMissing = own !== undefined && !isServed
     const nameServers = isMissing ? nameServersOf(own.claim, edges) : []
     const security = isServed ? await securityAt(edges, domain, result.delegation.ds) : undefined

@@ -3,8 +3,10 @@
 
 import { LRUCache } from 'lru-cache'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
 import type { OwnSite } from '../own-sites.ts'
 import { inBatches } from '../payments/paid-edges.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
@@ -76,7 +78,7 @@ export class AccountSites {
     return names.flat()
   }
 
-  /** Returns the domains that the account has claimed at some time, by the node of their site. */
+  /** Returns the domains that the account has claimed at some time or inherited, by the node of their site. */
   async #claimed(): Promise<Map<string, Set<string>>> {
     const { rpc, addresses } = this.#chain
     const claimed = new Map<string, Set<string>>()
@@ -85,6 +87,9 @@ export class AccountSites {
       if (event?.event === 'DomainClaimed')
         claimed.set(event.site, (claimed.get(event.site) ?? new Set<string>()).add(event.name))
     }
+    for (const claim of (await readTeam(rpc, addresses))?.claims() ?? [])
+      if (holderOf(claim) === this.#account)
+        claimed.set(claim.site, (claimed.get(claim.site) ?? new Set<string>()).add(claim.name))
     return claimed
   }
 
@@ -94,7 +99,7 @@ export class AccountSites {
     if (![owner, delegate].includes(this.#account)) return undefined
     const domains = await inBatches([...(claimed.get(node) ?? [])].sort(), async domain => {
       const claims = await claimsOn(rpc, addresses, domain)
-      return claims.some(claim => claim.owner === this.#account && claim.site === node) ? domain : []
+      return claims.some(claim => holderOf(claim) === this.#account && claim.site === node) ? domain : []
     })
     return {
       name: label,

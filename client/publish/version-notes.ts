@@ -11,13 +11,11 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { childNode } from '../../registry-contract/names/label.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { lastPublication } from '../live-publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { changeBlocksOf } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
 import type { Delivery } from './store-copies.ts'
@@ -72,14 +70,9 @@ export async function readNotes(
   }))
   const publishers = new Set<string | undefined>([owner, delegate])
   // A deploy key that has been replaced may have published the live version.
-  if (signed.some(({ by }) => !publishers.has(by))) publishers.add(await lastPublisher(chain, name))
+  if (signed.some(({ by }) => !publishers.has(by)))
+    publishers.add((await lastPublication(chain, name))?.by ?? '')
   return signed.flatMap(({ note, by }) => (publishers.has(by) ? note : [])).sort((a, b) => b.at - a.at)
-}
-
-async function lastPublisher({ rpc, addresses, edges }: OpenChain, name: string): Promise<string> {
-  const node = childNode(addresses.suffixNode, name)
-  const [last] = await contentHistory(rpc, addresses, node, 1, why => changeBlocksOf({ edges }, name, why))
-  return last?.sender.toLowerCase() ?? ''
 }
 
 export interface NextLiveVersion {

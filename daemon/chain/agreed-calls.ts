@@ -2,9 +2,12 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import { contentSenders } from '../../registry-contract/io/name-history.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
 import type { CallView } from '../../registry-contract/signed/contract-signature.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 
@@ -16,6 +19,20 @@ const votingOf = (endpoints: readonly Rpc[]) =>
 export function agreedViews(endpoints: readonly Rpc[]): CallView {
   const voting = votingOf(endpoints)
   return call => voting.vote('a signature', endpoint => viewsAt(endpoint)(call))
+}
+
+/** An endpoint that lists the events of few blocks at a time is asked for this many changes of a name. */
+const changesMax = 40
+
+/** Returns a function that finds the accounts which gave a name a wanted content. Faults of the chain. */
+export function agreedSenders(endpoints: readonly Rpc[], addresses: Addresses, changeBlocks: ChangeBlocks) {
+  const voting = votingOf(endpoints)
+  return (label: string, isWanted: (contenthash: string) => boolean): Promise<string[]> =>
+    voting.vote('the history of a name', endpoint =>
+      contentSenders(endpoint, addresses, childNode(addresses.suffixNode, label), isWanted, () =>
+        changeBlocks.find(label, changesMax),
+      ),
+    )
 }
 
 /** The version is requested once for each block that the edge has read, whose hash `head` returns. */

@@ -11,10 +11,12 @@ import { type Follower, followChain } from '../../registry-contract/io/follow-ch
 import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
+import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { recordsByBlock } from './agreed-calls.ts'
 import type { BuiltIn } from './built-in-chain.ts'
+import { TeamFollower } from './follow-team.ts'
 import { ChainTurns } from './take-turns.ts'
 
 export interface ChainPart {
@@ -24,6 +26,8 @@ export interface ChainPart {
   readonly changeBlocks: ChangeBlocks
   /** Only a private network has it. It is the one endpoint there. */
   readonly builtIn?: BuiltIn | undefined
+  /** Returns the team at the block of the registry. That of an open network is empty. */
+  readonly team: () => Team
   readonly records: TextRecords
   /** It is undefined if this edge polls by itself. */
   readonly turns: ChainTurns | undefined
@@ -62,8 +66,19 @@ export async function openChain(
   const records = recordsByBlock(endpoints, addresses, () => follower.registry.head()?.hash)
   const takesTurns = knownChain(addresses.chainId).name !== undefined && settings['chain.turnMs'] > 0
   const turns = takesTurns ? new ChainTurns({ settings, log }, records) : undefined
+  const teams = builtIn && new TeamFollower(builtIn)
+  await teams?.read()
+  const noTeam = new Team()
+  let claims: unknown
+  // A claim can change in a block without logs, which the registry does not report.
+  const reportClaims = (): void => {
+    const before = claims
+    claims = follower.registry.claims()
+    if (claims !== before) onChanges({ labels: [], edges: false, claims: true, gaps: 0 })
+  }
   const follower: Follower = await followChain({
-    rpc: endpoints,
+    rpc: teams?.endpoint(reportClaims) ?? endpoints,
+    claimsAt: teams && (height => teams.at(height).claims()),
     addresses,
     checkpointFile: join(folder, 'registry.bin'),
     edges: settings['chain.snapshots'].split(',').filter(url => url !== ''),
@@ -93,7 +108,8 @@ export async function openChain(
     await close()
     await stopped
   })
-  return { follower, endpoints, addresses, changeBlocks, builtIn, records, turns }
+  const team = (): Team => teams?.at(follower.registry.head()?.number ?? -1) ?? noTeam
+  return { follower, endpoints, addresses, changeBlocks, builtIn, team, records, turns }
 }
 
 const progressLogMs = 5_000

@@ -162,12 +162,8 @@ export class SiteAccess {
 export async function openSiteAccess(
   { log, stack, folder }: EdgeContext,
   { endpoints, records, addresses, follower }: ChainPart,
-  network: Pick<Network, 'name'>,
+  network: Pick<Network, 'publishersOf'>,
 ): Promise<SiteAccess> {
-  const publishersOf: SiteAccessOptions['publishersOf'] = label => {
-    const name = network.name(label)
-    return name && [name.owner, name.delegate]
-  }
   const height = (): number => follower.status().height
   const file = await openStateFile<KnownRule>(
     join(folder, 'access-rules.json'),
@@ -180,7 +176,7 @@ export async function openSiteAccess(
   const access: SiteAccess = new SiteAccess({
     network: networkIdOf(addresses),
     records,
-    publishersOf,
+    publishersOf: network.publishersOf,
     height,
     contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
     restored: file.restored,

@@ -10,6 +10,7 @@ import type { DenyList } from '../../content/deny/deny-list.ts'
 import { erase, type Storage } from '../../content/deny/guard-blocks.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
@@ -41,7 +42,9 @@ export class DenyListEnforcer {
       namesOf(label) {
         const name = network.name(label)
         // Anybody can claim a domain for a site. Only the claims of its owner count.
-        const claims = (name && claimsBySite().get(name.node))?.filter(({ owner }) => owner === name?.owner)
+        const claims = (name && claimsBySite().get(name.node))?.filter(
+          claim => holderOf(claim) === name?.owner,
+        )
         const domains = claims?.flatMap(claim => [claim.name, `www.${claim.name}`]) ?? []
         return [label, `${label}.${context.settings['edge.suffix']}`, ...domains]
       },

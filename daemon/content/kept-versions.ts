@@ -1,20 +1,38 @@
 // The previews and earlier versions of sites that this edge serves at hosts of their own, by the notes of publishers.
 //
 // The list of kept versions counts only while it contains the version that the name points to. So it ends with an
-// unpublish, also at an edge that was off then. All notes end when the name gets another owner.
+// unpublish, also at an edge that was off then. All notes end when the name is sold.
+//
+// A version runs with secrets, so rights are checked at each request. A preview counts while its signer may publish. An
+// earlier version counts only if the chain shows that an account which is still trusted made it live.
 
 import { LRUCache } from 'lru-cache'
 import type { VersionNote } from '../../base/api/publisher.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
+
+export interface KeptName {
+  /** It stays the same when the name is inherited. */
+  readonly owner: string
+  /** The owner, after those from whom it inherited the name. */
+  readonly owners: readonly string[]
+  /** These accounts may publish now. */
+  readonly publishers: readonly string[]
+  readonly root: string | undefined
+}
+
+export interface FoundVersion {
+  readonly root: string
+  readonly isPreview: boolean
+}
 
 export interface KeptVersionsOptions {
   readonly network: string
   /** Returns undefined for a name that is not registered, or that the operator refuses. */
-  readonly nameOf: (
-    label: string,
-  ) => { owner: string; delegate: string; root: string | undefined } | undefined
+  readonly nameOf: (label: string) => KeptName | undefined
+  /** Whether an account that is still trusted made the version live (live-history.ts). */
+  readonly wasLive: (label: string, root: string) => Promise<boolean>
   /** It is 0 if previews are off. */
   readonly previewTtlMs: number
   /** This edge stores at most this much of the previews and earlier versions of one name. */
@@ -45,6 +63,7 @@ export class KeptVersions {
   readonly #names = new LRUCache<string, NotesOfName>({ max: namesMax })
   /** A size stays known after its version is released, so that the version is not fetched again and again. */
   readonly #sizes = new LRUCache<string, number>({ max: 10 * namesMax })
+  readonly #signers = new WeakMap<VersionNote, string>()
 
   constructor(options: KeptVersionsOptions, restored: readonly NotesOfName[] = []) {
     this.#options = options
@@ -52,17 +71,19 @@ export class KeptVersions {
   }
 
   /** Returns whether the note is new. Faults: name/invalid, publish/refused. */
-  add(label: string, note: VersionNote): boolean {
-    const { nameOf, network, previewTtlMs, now } = this.#options
+  add(label: string, note: VersionNote, isFromEdge = false): boolean {
+    const { nameOf, previewTtlMs, now } = this.#options
     const name = nameOf(label)
     if (name === undefined) throw new Fault('name/invalid', `this edge serves no name ${label}`)
     if (note.isPreview && previewTtlMs === 0) throw refused('this edge serves no previews')
     if (note.at > now() + aheadMsMax) throw refused('the date is in the future: is one of the clocks wrong?')
     const known = this.#names.get(label)
-    const before = known?.owner === name.owner ? known.notes : []
+    const before =
+      known?.owner === name.owner ? known.notes.filter(other => this.#stays(label, name, other)) : []
     const replaced = before.find(other => subjectOf(other) === subjectOf(note))
     if (replaced !== undefined && replaced.at >= note.at) return false
-    if (![name.owner, name.delegate].includes(signerOfNote(network, label, note) ?? ''))
+    const signers = [...name.publishers, ...(isFromEdge && !note.isPreview ? name.owners : [])]
+    if (!signers.includes(this.#signerOf(label, note)))
       throw refused(`no publisher of ${label} has signed the list of versions`)
     const all = [note, ...before.filter(other => other !== replaced)].sort((a, b) => b.at - a.at)
     const previews = all.filter(other => other.isPreview && this.expiryOf(other)! > now())
@@ -78,6 +99,22 @@ export class KeptVersions {
     const notes = all.filter(other => !other.isPreview || kept.includes(other))
     this.#names.set(label, { label, owner: name.owner, notes })
     return notes.includes(note)
+  }
+
+  /** Adds the notes of another edge, and skips those that are refused. Returns whether any was new. */
+  addAll(label: string, notes: readonly VersionNote[]): boolean {
+    const isAdded = (note: VersionNote): boolean => {
+      try {
+        return this.add(label, note, true)
+      } catch (error) {
+        if (isFault(error)) return false
+        throw error
+      }
+    }
+    return notes
+      .slice(0, previewsMax + 1)
+      .map(isAdded)
+      .includes(true)
   }
 
   expiryOf({ isPreview, at }: VersionNote): number | undefined {
@@ -96,18 +133,26 @@ export class KeptVersions {
     )
   }
 
-  /** A version that has been live is no preview at its own host, but still is one at that of its branch. */
-  find(label: string, hostLabel: string): { readonly root: string; readonly isPreview: boolean } | undefined {
-    const notes = this.notesOf(label)
-    for (const { versions, isPreview } of notes.toSorted((a, b) => Number(a.isPreview) - Number(b.isPreview)))
-      for (const { root } of versions) if (versionLabel(root, label) === hostLabel) return { root, isPreview }
-    const isOfBranch = (note: VersionNote): boolean =>
-      note.isPreview && branchOf(note) !== undefined && branchLabel(branchOf(note)!, label) === hostLabel
-    const root = notes.find(isOfBranch)?.versions[0]?.root
-    return root === undefined ? undefined : { root, isPreview: true }
+  /** Whether a note names the host. `find` decides whether its version may run. */
+  has(label: string, hostLabel: string): boolean {
+    return this.#named(label, hostLabel).length > 0
   }
 
-  /** Returns nothing unless the name points to `root`. */
+  /** A version that has been live is no preview at its own host, but still is one at that of its branch. */
+  async find(label: string, hostLabel: string): Promise<FoundVersion | undefined> {
+    const named = this.#named(label, hostLabel)
+    const kept = named.find(({ isPreview }) => !isPreview)
+    return kept !== undefined && (await this.mayRun(label, kept.root))
+      ? kept
+      : named.find(({ isPreview }) => isPreview)
+  }
+
+  /** Whether a kept version may run with the secrets of the live one. */
+  async mayRun(label: string, root: string): Promise<boolean> {
+    return this.#options.nameOf(label)?.root === root || this.#options.wasLive(label, root)
+  }
+
+  /** Returns nothing unless the name points to `root`. Ask `mayRun` before a request goes to one of them. */
   earlierRoots(label: string, root: string): string[] {
     if (this.#options.nameOf(label)?.root !== root) return []
     const versions = this.notesOf(label).find(note => !note.isPreview)?.versions ?? []
@@ -142,6 +187,30 @@ export class KeptVersions {
 
   save(): NotesOfName[] {
     return [...this.#names.rvalues()] as NotesOfName[]
+  }
+
+  #named(label: string, hostLabel: string): FoundVersion[] {
+    const name = this.#options.nameOf(label)
+    return this.notesOf(label).flatMap(note => {
+      const { versions, isPreview } = note
+      const branch = isPreview ? branchOf(note) : undefined
+      const isOfBranch = branch !== undefined && branchLabel(branch, label) === hostLabel
+      const version = isOfBranch
+        ? versions[0]
+        : versions.find(({ root }) => versionLabel(root, label) === hostLabel)
+      return version !== undefined && this.#stays(label, name!, note) ? { root: version.root, isPreview } : []
+    })
+  }
+
+  /** The list of kept versions outlasts the rights of its signer, so that the owner can still roll back. */
+  #stays(label: string, { publishers }: KeptName, note: VersionNote): boolean {
+    return !note.isPreview || publishers.includes(this.#signerOf(label, note))
+  }
+
+  #signerOf(label: string, note: VersionNote): string {
+    if (!this.#signers.has(note))
+      this.#signers.set(note, signerOfNote(this.#options.network, label, note) ?? '')
+    return this.#signers.get(note)!
   }
 }
 

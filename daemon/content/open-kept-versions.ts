@@ -7,20 +7,26 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { mayAct } from '../../registry-contract/names/rights.ts'
+import { agreedSenders } from '../chain/agreed-calls.ts'
+import type { ChainPart } from '../chain/chain.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
+import { decodeRoot, type Network } from '../live-network.ts'
 import { NoteComparison } from './compare-notes.ts'
 import type { ContentPart } from './content.ts'
 import { copyRoutes } from './copy-routes.ts'
 import { KeptVersions } from './kept-versions.ts'
+import { createLiveCheck } from './live-history.ts'
 
 export interface VersionsPart {
   readonly kept: KeptVersions
@@ -44,11 +50,23 @@ const answerMs = 2000
 const askedMax = 100
 const compareMs = 1000
 
+function liveCheckOf(network: Network, { endpoints, addresses, changeBlocks }: ChainPart) {
+  const sendersOf = agreedSenders(endpoints, addresses, changeBlocks)
+  return createLiveCheck({
+    read: (label, root) => sendersOf(label, contenthash => decodeRoot(contenthash) === root),
+    sequenceOf: label => network.name(label)?.sequence,
+    isTrusted: (label, account) =>
+      network.publishersOf(label)?.includes(account) === true ||
+      network.ownersOf(label)?.some(owner => mayAct(network.team(), account, { owner })) === true,
+    now: realClock.now,
+  })
+}
+
 export async function openKeptVersions(
   { settings, folder, log, stack }: EdgeContext,
   network: Network,
   { denied, pinnedSites, replication }: ContentPart,
-  networkId: string,
+  chain: ChainPart,
 ): Promise<VersionsPart> {
   const parse = (json: unknown) => (v.is(savedFile, json) ? json.names : undefined)
   const text = (): string => JSON.stringify({ version: 1, names: kept.save() })
@@ -57,11 +75,18 @@ export async function openKeptVersions(
   const hasHosts = settings['gateway.subdomains'] === 'on'
   const kept: KeptVersions = new KeptVersions(
     {
-      network: networkId,
+      network: networkIdOf(chain.addresses),
+      wasLive: liveCheckOf(network, chain),
       nameOf(label) {
         const name = network.name(label)
         if (name === undefined || denied.sites().has(label)) return undefined
-        return { owner: name.owner, delegate: name.delegate, root: network.rootOf(name) }
+        const owner = network.team().successionOf(name.node)?.dataOwners.get(name.owner) ?? name.owner
+        return {
+          owner,
+          owners: network.ownersOf(label)!,
+          publishers: network.publishersOf(label)!,
+          root: network.rootOf(name),
+        }
       },
       previewTtlMs: hasHosts ? settings['content.previewTtlMs'] : 0,
       bytesMax: sitesMax * settings['content.siteBytesMax'],
@@ -75,28 +100,22 @@ export async function openKeptVersions(
     file.write()
     network.changed()
   }
+  const onBug = (err: unknown): void => log.error({ err }, 'comparing the versions of sites failed')
   const readNotes = async (edge: LiveEdge, name: string): Promise<boolean> => {
     const call = { params: { name }, timeoutMs: answerMs }
     const { notes } = (await callEdge(edge, publisherApi.keptVersions, call).catch(withoutFault)) ?? {}
     if (notes === undefined) return false
-    let isChanged = false
-    try {
-      // The list of kept versions comes last, because a former deploy key may have signed it.
-      for (const note of notes.toSorted((a, b) => Number(b.isPreview) - Number(a.isPreview)))
-        isChanged = kept.add(name, note) || isChanged
-    } catch (error) {
-      if (!isFault(error)) log.error({ err: error }, 'reading the versions of a site failed because of a bug')
-    }
-    if (isChanged) changed()
+    if (kept.addAll(name, notes)) changed()
     return true
   }
   const askNeighbours = async (name: string): Promise<void> => {
     const others = network.liveEdges().filter(({ peer }) => peer !== network.overlay.peer)
-    await Promise.all(network.nearest(others, neighboursAsked).map(edge => readNotes(edge, name)))
+    await Promise.all(network.nearest(others, neighboursAsked).map(edge => readNotes(edge, name))).catch(
+      onBug,
+    )
   }
   const comparison = new NoteComparison({ network, kept, readNotes })
   const stopped = new AbortController()
-  const onBug = (err: unknown): void => log.error({ err }, 'comparing the versions of sites failed')
   stack.defer(startInterval(compareMs, () => comparison.compareNext(stopped.signal), onBug))
   stack.defer(() => stopped.abort())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
@@ -106,8 +125,8 @@ export async function openKeptVersions(
       const label = splitVersionLabel(hostLabel)?.site
       if (!hasHosts || label === undefined || network.name(label) === undefined) return undefined
       if (!asked.has(label) && asked.size < askedMax) asked.set(label, askNeighbours(label))
-      if (kept.find(label, hostLabel) === undefined) await asked.get(label)
-      const found = kept.find(label, hostLabel)
+      if (!kept.has(label, hostLabel)) await asked.get(label)
+      const found = await kept.find(label, hostLabel)
       return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
     },
     routes: {

@@ -4,6 +4,7 @@
 import { realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { holdersOf } from '../../registry-contract/names/team.ts'
 import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
@@ -202,7 +203,8 @@ export class BuiltZones {
     const site = network.follower.registry.labelOf(claim.site)
     const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
       const name = network.name(label)
-      const mayShow = name !== undefined && (label === site || name.owner === claim.owner)
+      const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
+      const mayShow = name !== undefined && (label === site || isOwn)
       return mayShow ? [[label, network.rootOf(name) ?? ''] as const] : []
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))

@@ -13,19 +13,25 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits, readTextFile, unreadable, writeWhole } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { parseJson } from '../../base/schema.ts'
+import { mayAct } from '../../registry-contract/names/rights.ts'
+import { holderOf, holdersOf, Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, type LogId, readChange } from '../../resolver/changes/change.ts'
+import { type Change, idOf, type LogId, readChange } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
-export type Claimant = Omit<LogId, 'network'>
+export type Claimant = Pick<LogId, 'domain' | 'owner'>
 
 export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'meter'> {
   readonly network: string
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
+  readonly team?: () => Team
 }
+
+const noTeam = new Team()
 
 const stored = v.object({
   version: v.literal(1),
@@ -93,6 +99,14 @@ export class ChangeLogs {
     this.#subscribers.push(subscriber)
   }
 
+  /** Whether a key of the domain has ended, because the member who made it was removed. */
+  isOrphaned(log: ChangeLog, keyId: string): boolean {
+    const { team, claim } = this.#teamOf(log.id)
+    if (!holdersOf(claim).some(account => team.isRemoved(account))) return false
+    const maker = log.makerOf(keyId, signerOfText)
+    return maker !== undefined && !mayAct(team, maker, { owner: maker })
+  }
+
   /** Fault name/invalid. */
   requireClaim(claimant: Claimant): void {
     if (this.isClaimed(claimant)) return
@@ -107,15 +121,63 @@ export class ChangeLogs {
    * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, bytes/*.
    */
   add(claimant: Claimant, changes: readonly SignedChange[], proposed?: SignedChange): Promise<ChangeLog> {
+    return this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
+  }
+
+  /**
+   * Works like `add` for changes that another edge of the network has stored. That edge checked their authors when it
+   * got them, so those of former holders and their keys count.
+   */
+  addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    return this.#add(claimant, before => this.#with(before, changes))
+  }
+
+  #teamOf({ domain, owner }: Claimant) {
+    const team = this.#options.team?.() ?? noTeam
+    return { team, claim: claimsTo(team.claims(), domain).find(claim => claim.owner === owner) ?? { owner } }
+  }
+
+  #with(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    return runInSlices(log.add(changes, signerOfText, Date.now(), holdersOf(this.#teamOf(log.id).claim)))
+  }
+
+  /** Leaves out what may no longer be signed. A client also passes on old changes, which other edges will send. */
+  async #withPermitted(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    const all = await this.#with(log, changes)
+    const refused = new Set(
+      all.changes.flatMap(one => (log.has(one.id) || this.#mayMake(all, one) ? [] : one.id)),
+    )
+    return refused.size === 0
+      ? all
+      : this.#withPermitted(
+          log,
+          changes.filter(({ body }) => !refused.has(idOf(body))),
+        )
+  }
+
+  /** The signature of the change must have been verified. */
+  #mayMake(log: ChangeLog, change: Change): boolean {
+    if (change.by !== 'owner') return !this.isOrphaned(log, change.by)
+    const { team, claim } = this.#teamOf(log.id)
+    const signer = holdersOf(claim).length === 1 ? claim.owner : log.accountOf(change, signerOfText)
+    return mayAct(team, signer, { owner: holderOf(claim) })
+  }
+
+  #add(
+    claimant: Claimant,
+    extend: (log: ChangeLog) => Promise<ChangeLog>,
+    proposed?: SignedChange,
+  ): Promise<ChangeLog> {
     return this.#mutex(logKey(claimant), async () => {
       this.requireClaim(claimant)
       const before = this.get(claimant)
-      let after = await runInSlices(before.add(changes, signerOfText, Date.now()))
+      let after = await extend(before)
       const isHeldElsewhere = after !== before
       const change = proposed && readChange(proposed)
       if (change !== undefined && !after.has(change.id)) {
         requireAcceptable(after, change)
-        after = await runInSlices(after.add([change.signed], signerOfText, Date.now()))
+        after = await this.#with(after, [change.signed])
+        if (!this.#mayMake(after, change)) throw formerHolder(claimant.domain, change)
       }
       if (after !== before) await this.#store(before, after, isHeldElsewhere)
       return after
@@ -191,6 +253,14 @@ export class ChangeLogs {
       this.#options.log.warn({ file, what: error.message }, 'the saved changes of a domain cannot be used')
     }
   }
+}
+
+function formerHolder(domain: string, { by }: Change): Fault {
+  const what =
+    by === 'owner' ? `this account no longer holds ${domain}` : 'the member who made this key was removed'
+  return new Fault('access/denied', what, {
+    hint: `\`inxt domain show ${domain}\` names its holder, who can make keys.`,
+  })
 }
 
 function requireAcceptable(log: ChangeLog, change: Change): void {

@@ -81,6 +81,7 @@ export async function openDomains(
   const logs = await ChangeLogs.open({
     ...context,
     network: networkId,
+    team: network.team,
     standingOf({ domain, owner }) {
       if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
       return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined

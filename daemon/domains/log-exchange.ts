@@ -14,6 +14,7 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { shuffle } from '../../base/random.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
+import { idOf } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
@@ -65,13 +66,14 @@ export class LogExchange {
       response,
       bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
       timeoutMs: 20_000,
-      answer: async asked => {
+      answer: async (asked, from) => {
         if (asked.kind === 'give') return { changes: logs.find(asked)?.beyond(asked.known) ?? [] }
         if (asked.kind === 'compare') {
           const { digest, logs } = this.#summarize()
           return digest === asked.digest ? {} : { logs }
         }
-        await logs.add(asked, asked.changes)
+        const isMember = this.#others().includes(from)
+        await (isMember ? logs.addFromEdge(asked, asked.changes) : logs.add(asked, asked.changes))
         return {}
       },
     })
@@ -97,7 +99,9 @@ export class LogExchange {
   ): Promise<ChangeLog> {
     const log = await this.#logs.add(claimant, changes, proposed)
     const { domain, owner } = claimant
-    const take = { kind: 'take', domain, owner, changes: [...changes, proposed] } as const
+    // Other edges rely on the check of this one, so they get only what it has stored.
+    const stored = [...changes, proposed].filter(({ body }) => log.has(idOf(body)))
+    const take = { kind: 'take', domain, owner, changes: stored } as const
     const sent = Promise.all(this.#others().map(peer => this.#ask(peer, take).catch(withoutFault)))
     const over = new AbortController()
     await Promise.race([sent, delay(spreadMs, over.signal)]).finally(() => over.abort())
@@ -135,7 +139,7 @@ export class LogExchange {
           owner,
           known: own?.ids() ?? [],
         })
-        await this.#logs.add({ domain, owner }, changes).catch(error => {
+        await this.#logs.addFromEdge({ domain, owner }, changes).catch(error => {
           // One log without room must not keep the others back. A forged one ends the exchange.
           if (!isFault(error) || error.code === 'access/denied') throw error
           this.#context.meter.count('domains.unstored')

@@ -23,11 +23,12 @@ test('a peer has one transfer of a zone at a time, and a revoked key fails at on
   await using stack = new AsyncDisposableStack()
   const key = { name: parseName('second'), algorithm: parseName('hmac-sha256'), secret: Buffer.alloc(32, 7) }
   const keys = new Map([['second', key]])
+  const orphaned = new Set<string>()
   const built = new Map([['example.com', builtWith(1)]])
   const { transfer } = new ZoneProtocols({
     context: { stack, log: silentLog, meter: createMeter() },
     network: { overlay: await stack.use(new TestEdges()).add() },
-    logs: new Map(),
+    logs: { get() {}, isOrphaned: (_: unknown, id: string) => orphaned.has(id) },
     secrets: { tsigKeys: () => keys },
     built,
   } as unknown as ZoneProtocolsOptions).wrap(() => undefined)
@@ -45,6 +46,9 @@ test('a peer has one transfer of a zone at a time, and a revoked key fails at on
   assert.equal(begin('192.0.2.54').rcode, rcodes.NOERROR)
   first.messages.return!()
   assert.equal(begin('192.0.2.53').rcode, rcodes.NOERROR)
+  orphaned.add('second')
+  assert.equal(begin('192.0.2.55').rcode, rcodes.NOTAUTH)
+  orphaned.clear()
   keys.clear()
   assert.equal(begin('192.0.2.55').rcode, rcodes.NOTAUTH)
 })

@@ -120,7 +120,9 @@ export class ZoneProtocols {
 
   /** The log may be newer than its zone, and a revoked key must fail at once. */
   #keysOf({ log }: Built): Map<string, TsigKey> {
-    return this.#options.secrets.tsigKeys(this.#options.logs.get(log.id))
+    const { logs, secrets } = this.#options
+    const present = logs.get(log.id)
+    return new Map([...secrets.tsigKeys(present)].filter(([id]) => !logs.isOrphaned(present, id)))
   }
 
   #zoneOf(packet: Uint8Array): Built | undefined {

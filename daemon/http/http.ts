@@ -96,10 +96,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
-    publishersOf(label) {
-      const name = network.name(label)
-      return name && [name.owner, name.delegate]
-    },
+    publishersOf: network.publishersOf,
     access: sources.access,
     preview: sources.preview,
     isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),
@@ -222,6 +219,7 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
     ...(bound && { labelOfDomain: bound }),
     pending: label => content.versions.pending(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
+    mayRun: (label, root) => otherVersions.kept.mayRun(label, root),
     async findVersion(hostLabel) {
       const site = await otherVersions.find(hostLabel)
       const name = site && network.name(site.label)

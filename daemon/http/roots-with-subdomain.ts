@@ -29,7 +29,7 @@ export interface CidSubdomains {
 export function createCidSubdomains(
   network: Pick<Network, 'named' | 'name'>,
   previews: Pick<Previews, 'has'> | undefined,
-  kept: Pick<KeptVersions, 'find'>,
+  kept: Pick<KeptVersions, 'has'>,
   settings: Settings,
 ): CidSubdomains | undefined {
   if (settings['gateway.subdomains'] === 'off') return undefined
@@ -49,7 +49,7 @@ export function createCidSubdomains(
     isPreviewHost(host) {
       const label = labelIn(host, suffixes)?.label ?? ''
       const site = splitVersionLabel(label)?.site
-      if (site !== undefined) return kept.find(site, label) !== undefined
+      if (site !== undefined) return kept.has(site, label)
       return isRoot(label) && previews?.has(canonicalCid(label)!) === true
     },
   }

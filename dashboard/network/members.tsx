@@ -142,7 +142,8 @@ function MemberTable({ members, sequencer, server }: ListProps) {
                   {role === 'edge'
                     ? 'DNS stops naming this server. Remove its records from the zone above too.'
                     : 'This member can no longer publish.'}{' '}
-                  Only a new invitation brings the member back.
+                  Its sites and domains go on. Its DNS keys and the deploy keys of its sites end. Only a new
+                  invitation brings the member back.
                 </p>
                 <Field
                   label="New owner of its sites"

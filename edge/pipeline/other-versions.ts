@@ -68,7 +68,8 @@ function notKept(host: string): IngressResponse {
     status: 404,
     title: 'This version is not served',
     what: `The request was for ${host}.`,
-    meaning: 'The site has no such preview or earlier version, or it has expired.',
+    meaning:
+      'The site has no such preview or earlier version, or it has expired, or its publisher was revoked.',
     hint: 'If you own the site, `inxt history` lists the addresses of its versions.',
   })
 }
@@ -84,7 +85,7 @@ export function earlierFiles(sites: Sites, content: Pick<Content, 'resolve'>): I
       if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
       const roots = sites.earlierRoots?.(site.label, site.root) ?? []
       if (roots.length === 0) return response
-      return findRoot(content, roots, context).then(root => {
+      return findRoot(sites, content, roots, context).then(root => {
         if (root === undefined || sites.refusesPath?.(site.label, root, segments)) return response
         discard(response.body)
         const answer = next({ ...context, site: { ...site, root } })
@@ -101,6 +102,7 @@ function mayBeMissing({ status, representation, fields }: IngressResponse): bool
 
 /** An earlier version that cannot be fetched counts as one without the file. */
 async function findRoot(
+  sites: Sites,
   content: Pick<Content, 'resolve'>,
   roots: readonly string[],
   context: RequestContext,
@@ -108,7 +110,8 @@ async function findRoot(
   const path = required(context, 'target').segments.join('/')
   for (const root of roots) {
     const found = await content.resolve(root, path, context.request.signal).catch(() => undefined)
-    if (found?.kind === 'file') return root
+    if (found?.kind === 'file' && (await sites.mayRun?.(required(context, 'site').label, root)) !== false)
+      return root
   }
   return undefined
 }

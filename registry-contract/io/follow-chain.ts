@@ -15,7 +15,7 @@ import type { Meter } from '../../base/meter.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { isPrivateNetwork, knownChain } from '../deployment/known-chains.ts'
 import { followedContracts, sources } from '../names/event-signatures.ts'
-import { type Changes, createRegistry, type Registry } from '../names/registry.ts'
+import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
 import { createEndpointQuorum, type EndpointQuorum } from '../sync/endpoint-quorum.ts'
 import { RegistrySync, type Snapshots, type SyncProgress } from '../sync/sync-registry.ts'
@@ -55,6 +55,7 @@ export interface FollowOptions {
   readonly futureMsMax?: number
   readonly clock?: Clock
   readonly meter?: Meter
+  readonly claimsAt?: RegistryOptions['claimsAt']
   readonly onChanges?: (changes: Changes) => void
   /** It is called for each block with events, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
@@ -148,9 +149,9 @@ function quorumOf(options: Settled): EndpointQuorum {
 export async function followChain(given: FollowOptions): Promise<Follower> {
   const options = { ...defaults, clock: realClock, onFault: () => {}, ...given }
   const chain = quorumOf(options)
-  const { addresses, depthMax, meter } = options
+  const { addresses, depthMax, meter, claimsAt } = options
   const seed = randomBytes(4).readInt32LE()
-  const registry = createRegistry({ ...followedContracts(addresses), seed, depthMax, meter })
+  const registry = createRegistry({ ...followedContracts(addresses), seed, depthMax, meter, claimsAt })
   const saved = await openSavedRegistry({ ...options, file: options.checkpointFile }, registry)
   return new Follower(options, chain, registry, saved)
 }

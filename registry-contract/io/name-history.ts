@@ -21,6 +21,9 @@ const changesMax = 200_000
 /** A command should not take more than about a minute. */
 const requestsMax = 1000
 
+/** Each sender takes two requests. */
+const sendersMax = 4
+
 function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
   return createLogReader(rpc).read({ filter, from, to, logsMax: changesMax, requestsMax })
 }
@@ -85,9 +88,7 @@ export async function contentHistory(
   countMax: number,
   blocksOf?: BlocksOf,
 ): Promise<ContentChange[]> {
-  const changes = await nameHistory(rpc, addresses, node, 0, blocksOf)
-  const registered = changes.findLastIndex(({ event }) => /^Name(Registered|Assigned)$/.test(event))
-  const own = changes.slice(registered + 1).filter(change => change.event === 'ContenthashChanged')
+  const own = await contentChanges(rpc, addresses, node, blocksOf)
   return Promise.all(
     own
       .slice(-countMax)
@@ -100,6 +101,25 @@ export async function contentHistory(
         return { contenthash, blockNumber, blockAt, sender }
       }),
   )
+}
+
+/** Returns the accounts that last gave a name a wanted content since its last registration. Faults as above. */
+export async function contentSenders(
+  rpc: Rpc,
+  addresses: Addresses,
+  node: string,
+  isWanted: (contenthash: string) => boolean,
+  blocksOf?: BlocksOf,
+): Promise<string[]> {
+  const changes = await contentChanges(rpc, addresses, node, blocksOf)
+  const wanted = changes.filter(({ contenthash }) => isWanted(contenthash)).slice(-sendersMax)
+  return Promise.all(wanted.map(change => senderOf(rpc, addresses, node, change)))
+}
+
+async function contentChanges(rpc: Rpc, addresses: Addresses, node: string, blocksOf: BlocksOf | undefined) {
+  const changes = await nameHistory(rpc, addresses, node, 0, blocksOf)
+  const registered = changes.findLastIndex(({ event }) => /^Name(Registered|Assigned)$/.test(event))
+  return changes.slice(registered + 1).filter(change => change.event === 'ContenthashChanged')
 }
 
 /** The account that sent the transaction with this change. */

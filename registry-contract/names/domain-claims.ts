@@ -21,6 +21,8 @@ export interface ClaimEntry {
   readonly site: string
   /** These 32 hexadecimal digits are a label in the host names of the owner's name servers. */
   readonly token: string
+  /** Only an inherited claim has this list (team.ts). `owner` stays the account that made the claim. */
+  readonly holders?: readonly string[] | undefined
 }
 
 /** Length of the zero byte, the owner and the site after the name. */

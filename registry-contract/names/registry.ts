@@ -44,6 +44,8 @@ export interface RegistryOptions {
   readonly edgesMax?: number
   readonly claimsMax?: number
   readonly meter?: Meter | undefined
+  /** Returns the claims after a block in a private network, where they outlast an inheritance (team.ts). */
+  readonly claimsAt?: ((height: number) => readonly ClaimEntry[]) | undefined
 }
 
 export interface Block extends BlockRef {
@@ -180,7 +182,8 @@ export class Registry {
   )
 
   /** Returns the claims sorted by domain and owner. The frozen array stays the same until a claim changes. */
-  readonly claims = (): readonly ClaimEntry[] => this.#table.claims.list()
+  readonly claims = (): readonly ClaimEntry[] =>
+    this.#options.claimsAt?.(this.head()?.number ?? -1) ?? this.#table.claims.list()
 
   /** Returns undefined for a name that was never registered, or whose term is over at `now` (ms). */
   readonly lookup = (label: string, now: number): NameEntry | undefined => {
@@ -263,7 +266,7 @@ export class Registry {
 
   /** Returns an empty registry for the same contracts, which can replace this one. */
   draft(): Draft {
-    const draft = new Registry(this.#options)
+    const draft = new Registry({ ...this.#options, claimsAt: undefined })
     const install = (): Changes => {
       const changes = differences(this.#table, draft.#table)
       this.#table = draft.#table

@@ -41,6 +41,9 @@ export type SignerOf = (text: string, signature: string) => string | undefined
 const historyMax = 100
 const historyBytesMax = 512 * 1024
 
+/** Finding a signer takes a millisecond, and the makers of keys are needed for each TSIG. */
+const accounts = new WeakMap<Change, string | undefined>()
+
 interface LoggedWrite {
   readonly change: Change
   readonly write: Write
@@ -132,6 +135,19 @@ export class ChangeLog {
     return this.#rights.refusalOf(change)
   }
 
+  /** Returns the account that signed a change of the owner. */
+  accountOf(change: Change, signerOf: SignerOf): string | undefined {
+    if (!accounts.has(change))
+      accounts.set(change, signerOf(changeText(this.id, change.id), change.signed.signature))
+    return accounts.get(change)
+  }
+
+  /** Returns the account that made a key. */
+  makerOf(keyId: string, signerOf: SignerOf): string | undefined {
+    const granting = this.changes.find(({ grant }) => grant?.id === keyId)
+    return granting && this.accountOf(granting, signerOf)
+  }
+
   /** Returns a set or setting that `change` touches, and that has changed since its author read the log. */
   conflictOf(change: Change): string | undefined {
     const isStale = (write: Write): boolean =>
@@ -147,7 +163,12 @@ export class ChangeLog {
    * Returns the log with further changes. Those of an unknown or revoked key are left out, because their sender may be
    * behind. Faults: access/denied for a wrong signature, bytes/*.
    */
-  *add(signed: readonly SignedChange[], signerOf: SignerOf, date: number): Work<ChangeLog> {
+  *add(
+    signed: readonly SignedChange[],
+    signerOf: SignerOf,
+    date: number,
+    holders = this.id.holders ?? [this.id.owner],
+  ): Work<ChangeLog> {
     const fresh = signed.filter(({ body }) => !this.has(idOf(body))).map(readChange)
     const added: Change[] = []
     let rights: Rights | undefined
@@ -155,7 +176,7 @@ export class ChangeLog {
     for (const change of fresh.sort((a, b) => Number(b.by === 'owner') - Number(a.by === 'owner'))) {
       if (change.by !== 'owner') rights ??= new Rights([...this.changes, ...added])
       if (rights?.refusalOf(change) !== undefined) continue
-      this.#requireValid(change, signerOf, date)
+      this.#requireValid(change, signerOf, date, holders)
       added.push(change)
       yield
     }
@@ -163,17 +184,17 @@ export class ChangeLog {
     return next.digest === this.digest ? this : next
   }
 
-  #requireValid(change: Change, signerOf: SignerOf, date: number): void {
+  #requireValid(change: Change, signerOf: SignerOf, date: number, holders: readonly string[]): void {
     const { id, by, signed, sequence, writes } = change
     const text = changeText(this.id, id)
     const isSigned =
       by === 'owner'
-        ? signerOf(text, signed.signature) === this.id.owner
+        ? holders.includes(signerOf(text, signed.signature) ?? '')
         : isSignedByKey(by, text, signed.signature)
     if (!isSigned)
       throw new Fault(
         'access/denied',
-        `${this.id.domain} is claimed by ${this.id.owner}, who did not sign this`,
+        `${this.id.domain} is claimed by ${holders.at(-1)}, who did not sign this`,
       )
     // The limit grows with time, so that no key can take the last sequence and block the others.
     if (sequence > date) throw new Fault('bytes/malformed', `the sequence ${sequence} is too high`)

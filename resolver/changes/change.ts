@@ -127,6 +127,8 @@ export interface LogId {
   readonly network: string
   readonly domain: string
   readonly owner: string
+  /** Everybody who has held an inherited claim. Their signatures count as that of the owner. */
+  readonly holders?: readonly string[] | undefined
 }
 
 /** Checks the format, but not the signature. Faults: bytes/malformed, bytes/too-large. */

@@ -38,7 +38,7 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
   const files = siteFiles(sites.getBlock)
   const secrets = createSiteSecrets(
     values,
-    createSecretCheck(sites.ownerOf, host.networkId),
+    createSecretCheck(sites.ownersOf, host.networkId),
     date,
     host.tenures,
   )

@@ -7,7 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
-import { secretsPurpose } from './site-secret.ts'
+import { parseSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 import { jsonOf, type SiteSecrets } from './site-secrets.ts'
 
 export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
@@ -18,10 +18,19 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
     ...serve(publisherApi.setSecret, async ({ params, bytes }) => {
       const box = await bytes()
       requireAdmitted(host, params.name)
-      await secrets.set(params.name, jsonOf(host.peers.open(box, secretsPurpose)))
+      const json = jsonOf(host.peers.open(box, secretsPurpose))
+      requireOwner(host, params.name, json)
+      await secrets.set(params.name, json)
       return {}
     }),
   }
+}
+
+/** The secrets of former owners stay valid between edges, so only this check keeps them from setting new ones. */
+function requireOwner({ sites }: Host, label: string, json: unknown): void {
+  const secret = parseSecret(json)
+  if (secret !== undefined && signerOfSecret(label, secret) !== sites.publishersOf(label)?.[0])
+    throw new Fault('secret/refused', `the secret was not stored: the owner of ${label} did not sign it`)
 }
 
 /** Fault secret/refused if this edge may not hold the secrets of the site. */

@@ -33,7 +33,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
     unwelcome: '',
   }
   const now = (): number => state.now
-  isSigned ??= createSecretCheck(() => state.owner, '1:0xaa')
+  isSigned ??= createSecretCheck(() => (state.owner === undefined ? undefined : [state.owner]), '1:0xaa')
   const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
   const stores = new Map<string, { disk: ValueStore; store: ValueStore }>()
   for (const [i, name] of names.entries()) {
@@ -163,7 +163,7 @@ test('a site has at most 64 secrets, and removed ones make room', async () => {
 })
 
 test('a secret that was signed for another network is refused', () => {
-  const isSigned = createSecretCheck(() => owner.address.toLowerCase(), '1:0xaa')
+  const isSigned = createSecretCheck(() => [owner.address.toLowerCase()], '1:0xaa')
   const secretFor = (network: string): SiteSecret => {
     const secret = { key: 'KEY', value: 'text', at: 1, network }
     return parseSecret({ ...secret, signature: owner.signMessageSync(secretText('mysite', secret)) })!

@@ -45,20 +45,20 @@ const aheadMsMax = 300_000
 /** This many signers are cached, because checking a signature takes a millisecond. */
 const checkedMax = 4096
 
-/** Whether the present owner of the name signed a secret; undefined for an expired name, which may be renewed. */
+/** Whether an owner of the name signed a secret; undefined for an expired name, which may be renewed. */
 type Check = (label: string, secret: SiteSecret) => boolean | undefined
 
-/** `ownerOf` returns a lower-case address. */
-export function createSecretCheck(ownerOf: (label: string) => string | undefined, network: string): Check {
+/** `ownersOf` returns lower-case addresses: the present owner, and those from whom it inherited the name. */
+export function createSecretCheck(ownersOf: Host['sites']['ownersOf'], network: string): Check {
   const signers = new LRUCache<string, string>({ max: checkedMax })
   return (label, secret) => {
     if ((secret.network ?? network) !== network) return false
-    const owner = ownerOf(label)
-    if (owner === undefined) return undefined
+    const owners = ownersOf(label)
+    if (owners === undefined) return undefined
     const text = JSON.stringify([label, secret])
     const signer = signers.get(text) ?? signerOfSecret(label, secret) ?? 'nobody'
     signers.set(text, signer)
-    return signer === owner
+    return owners.includes(signer)
   }
 }
 
@@ -116,7 +116,7 @@ export function secretsInStore({ peers, sites, networkId }: Host): (store: Value
     seal: text => peers.seal(peers.self, text, secretsPurpose),
     open: box => peers.open(box, secretsPurpose),
   }
-  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf, networkId))
+  return store => withSecrets(store, seal, createSecretCheck(sites.ownersOf, networkId))
 }
 
 /** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */

@@ -15,7 +15,7 @@ export function openHandover({ networkId, sites, tenures, date }: Host): Service
   return {
     routes: serve(handoverApi.offer, async ({ params: { name }, body }) => {
       const { to, at, signature } = body
-      const from = sites.ownerOf(name)
+      const from = sites.publishersOf(name)?.[0]
       if (from === undefined || signerOfText(offerText(networkId, name, body), signature) !== from)
         throw new Fault('access/denied', `the owner of ${name} did not sign the offer`)
       if (to === from) throw new Fault('input/invalid', `${name} belongs to ${to} already`)

@@ -23,6 +23,7 @@ const tenureFile = v.object({
 export async function openTenures(
   { folder, log }: { readonly folder: string; readonly log: Pick<Log, 'error'> },
   lastOwnerOf: TenureOptions['lastOwnerOf'],
+  successionOf?: TenureOptions['successionOf'],
 ): Promise<Tenures> {
   const file = join(folder, 'tenures.json')
   let lastWrite: Promise<void> = Promise.resolve()
@@ -49,5 +50,5 @@ export async function openTenures(
     )
   }
   const restored = parsed.success ? parsed.output.names : isDamaged ? [] : undefined
-  return new Tenures({ lastOwnerOf, date: Date.now, restored, save })
+  return new Tenures({ lastOwnerOf, successionOf, date: Date.now, restored, save })
 }

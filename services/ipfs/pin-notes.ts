@@ -41,20 +41,25 @@ export class PinNotes {
     return this.#entries.get(`${label} ${source}`)?.[1]
   }
 
-  /** Whether the signer of a permit may publish the name at present. */
-  isPermitted(name: string, note: Pick<PinNote, 'key' | 'permit'>): boolean {
+  /** Whether the signer of a permit may publish the name now. A pin at another edge outlasts an inheritance. */
+  isPermitted(name: string, note: Pick<PinNote, 'key' | 'permit'>, isFromEdge = false): boolean {
+    const { sites } = this.#host
     const signer = signerOfPermit({ network: this.#host.networkId, name }, note)
-    return signer !== undefined && this.#host.sites.publishersOf(name)?.includes(signer) === true
+    const lists = [sites.publishersOf(name), isFromEdge ? sites.ownersOf(name) : []]
+    return signer !== undefined && lists.some(accounts => accounts?.includes(signer))
   }
 
   /** Returns whether the note is valid and new. A note stays when its deploy key is revoked later. */
-  add(name: string, note: PinNote): boolean {
+  add(name: string, note: PinNote, isFromEdge = false): boolean {
     const source = pinSource(note.key)
     const known = this.get(name, source)
     // Two edges may have accepted different pins in the same millisecond.
     const isNewer = !known || note.at > known.at || (note.at === known.at && note.signature > known.signature)
     if (!isNewer || note.at > this.#host.date() + aheadMsMax || !this.#isFollowed(name, source)) return false
-    if (!isSignedNote({ network: this.#host.networkId, name }, note) || !this.isPermitted(name, note))
+    if (
+      !isSignedNote({ network: this.#host.networkId, name }, note) ||
+      !this.isPermitted(name, note, isFromEdge)
+    )
       return false
     this.#entries.set(`${name} ${source}`, [name, note])
     for (const [key, [label, other]] of this.#entries)

@@ -5,6 +5,7 @@ import { changeToUndo, removeRecords, setRecords, undoChange } from '../../../cl
 import { exportWarnings, sortedSets, zoneFileOf } from '../../../client/domains/export-zone.ts'
 import { requireMailKept } from '../../../client/domains/guard-domain.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
+import { holderOf } from '../../../registry-contract/names/team.ts'
 import { type Change, checkPattern, type Entry } from '../../../resolver/changes/change.ts'
 import { differenceLines } from '../../../resolver/changes/draft.ts'
 import {
@@ -113,7 +114,8 @@ export async function requireOwnSite(session: Session, label: string): Promise<v
   const { reader, addresses } = await session.chain()
   const { owner, expiresAt } = await readName(reader, addresses, label)
   const isRegistered = expiresAt > (await reader.now()) * 1000
-  if (isRegistered && (owner === session.zone.log.id.owner || label === (await session.claim()).label)) return
+  if (isRegistered && (owner === holderOf(session.zone.log.id) || label === (await session.claim()).label))
+    return
   throw new Fault(
     'input/invalid',
     `the site ${label} ${isRegistered ? `belongs to ${owner}` : 'is not registered'}`,

@@ -1,18 +1,21 @@
 // What the commands for the records of a domain share: the zone at the edges, who signs, and how a change is reported.
 //
-// With a key file, a command needs neither the chain nor a wallet.
+// With a key file, a command needs no wallet, and the chain only in a private network.
 
 import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
+import { heldClaim } from '../../../client/domains/held-claim.ts'
 import { type ChangeResult, type Edit, RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { aliasWarnings, zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { listClaims } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
+import { holderOf } from '../../../registry-contract/names/team.ts'
 import type { LogId, Write } from '../../../resolver/changes/change.ts'
 import { type Author, keyAlgorithm, keyAuthor } from '../../../resolver/changes/change-key.ts'
 import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
@@ -55,12 +58,21 @@ export async function openSession(typed: string, options: DnsOptions): Promise<S
   stack.defer(async () => (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]())
   const chain = (): Promise<OpenChain> => (opened ??= openChainFor(options))
   const wallet = async (): Promise<Wallet> => (unlocked ??= (await chain()).openWallet())
-  const claims = file === undefined ? await listClaims(await chain(), domain) : undefined
-  if (claims?.length === 0) throw unclaimed(domain)
-  // Anybody can claim a domain, so the wallet decides between several claims.
-  const owner = file?.owner ?? (claims!.length === 1 ? claims![0]!.claim.owner : (await wallet()).address)
-  if (claims?.every(({ claim }) => claim.owner !== owner)) throw unclaimed(domain, owner)
-  const id = { network: networkIdOf(await addressesOf(network)), domain, owner }
+  const addresses = await addressesOf(network)
+  const needsChain = file === undefined || isPrivateNetwork(addresses)
+  const claims = needsChain ? await listClaims(await chain(), domain) : undefined
+  const claimant = async (): Promise<string> => {
+    if (claims!.length === 0) throw unclaimed(domain)
+    if (claims!.length === 1) return claims![0]!.claim.owner
+    // Anybody can claim a domain, so the wallet decides between several claims.
+    const { address } = await wallet()
+    const held = await heldClaim(claims!, address, network.edges)
+    if (held === undefined) throw unclaimed(domain, address)
+    return held.claim.owner
+  }
+  const owner = file?.owner ?? (await claimant())
+  const holders = claims?.find(({ claim }) => claim.owner === owner)?.claim.holders
+  const id = { network: networkIdOf(addresses), domain, owner, holders }
   const zone = await RemoteZone.open(id, network.edges, file === undefined ? claimMs : 0)
   const closing = stack.move()
   return {
@@ -82,15 +94,15 @@ export async function openSession(typed: string, options: DnsOptions): Promise<S
   }
 }
 
-/** Fault input/invalid unless the wallet has made the claim. */
-export function ownerAuthor(wallet: Wallet, { domain, owner }: LogId): Author {
-  if (wallet.address !== owner) throw unclaimed(domain, wallet.address)
+/** Fault input/invalid unless the wallet holds the claim. */
+export function ownerAuthor(wallet: Wallet, id: LogId): Author {
+  if (wallet.address !== holderOf(id)) throw unclaimed(id.domain, wallet.address)
   return { by: 'owner', sign: text => wallet.sign(text) }
 }
 
 function unclaimed(domain: string, wallet?: string): Fault {
   return new Fault('input/invalid', `${domain} is not claimed${wallet ? ` by ${wallet}` : ''}`, {
-    meaning: 'The records of a domain belong to the wallet that claimed it.',
+    meaning: 'The records of a domain belong to the wallet that claimed or inherited it.',
     hint: `Use that wallet or --key, or claim the domain: inxt domain claim ${domain} SITE`,
   })
 }

@@ -6,6 +6,7 @@
 // root servers, as edges do, and prints their result.
 
 import { Fault } from '../../../base/fault.ts'
+import { heldClaim } from '../../../client/domains/held-claim.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -15,12 +16,14 @@ import type { Call } from '../../../registry-contract/io/wallet/contract-reader.
 import {
   claimCall,
   claimOf,
+  inheritedClaimCall,
   releaseCall,
   requireDomain,
 } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
+import { holderOf } from '../../../registry-contract/names/team.ts'
 import { resultText, securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
@@ -67,14 +70,18 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   }
   const terminal = options.json ? quiet : createTerminal()
   const { addresses } = chain
+  let claimant: string | undefined
   const spent = await spend(chain, options, `claim ${domain} for ${label}`, async wallet => {
-    const claim = claimOf(addresses, domain, wallet.address, label)
-    const existing = (await listClaims(chain, domain)).find(({ claim }) => claim.owner === wallet.address)
+    const existing = await ownClaim(chain, domain, wallet.address)
+    claimant = existing?.claim.owner ?? wallet.address
+    const claim = claimOf(addresses, domain, claimant, label)
     if (existing?.claim.site === claim.site) return undefined
     if (existing !== undefined) await keepZoneOf(existing, chain, wallet, options)
-    return claimCall(addresses, claim)
+    return existing?.claim.holders
+      ? inheritedClaimCall(addresses, claim, claim.site)
+      : claimCall(addresses, claim)
   })
-  const claim = claimOf(addresses, domain, spent.payer, label)
+  const claim = claimOf(addresses, domain, claimant!, label)
   const edges = await listEdges(chain)
   const servers = nameServersOf(claim, edges)
   const records = options.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined
@@ -112,13 +119,26 @@ export async function domainRelease(
   const terminal = options.json ? quiet : createTerminal()
   const { addresses } = chain
   const spent = await spend(chain, options, `release ${domain}`, async wallet => {
-    const existing = (await listClaims(chain, domain)).find(({ claim }) => claim.owner === wallet.address)
+    const existing = await ownClaim(chain, domain, wallet.address)
     if (existing === undefined) return undefined
     if (!options.dropMx) await requireMailMoved(existing, chain, options)
-    return releaseCall(addresses, domain)
+    return existing.claim.holders
+      ? inheritedClaimCall(addresses, existing.claim)
+      : releaseCall(addresses, domain)
   })
   if (options.json) return printJson({ domain, ...spent })
   terminal.line(`\n  ${spent.payer} has no claim to ${domain} any more.${transactionText(spent)}\n`)
+}
+
+/** Fault access/denied if the account made a claim that another one has inherited. */
+async function ownClaim(chain: OpenChain, domain: string, account: string) {
+  const claims = await listClaims(chain, domain)
+  const held = await heldClaim(claims, account, chain.edges)
+  const passed = claims.find(({ claim }) => claim.owner === account)
+  if (held !== undefined || passed === undefined) return held
+  throw new Fault('access/denied', `${holderOf(passed.claim)} has inherited your claim to ${domain}`, {
+    hint: 'Only that member can move or release it.',
+  })
 }
 
 interface Spent {
@@ -156,7 +176,11 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   await using chain = await openChainFor(options)
   const { claims: found, edges, finding, result: evaluated } = await domainState(chain, domain, roots)
   const claims = found.map(({ claim }) => claim)
-  const rows = found.map(({ claim: { owner, token }, label = null }) => ({ owner, site: label, token }))
+  const rows = found.map(({ claim, label = null }) => ({
+    owner: holderOf(claim),
+    site: label,
+    token: claim.token,
+  }))
   const parent = delegationOf(finding)
   const security =
     evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined

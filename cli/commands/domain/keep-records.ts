@@ -50,7 +50,12 @@ export async function requireMailMoved(
 
 /** Returns undefined if no edge answers. A claim can be changed with the chain alone. */
 async function zoneOf({ claim }: Claimed, chain: OpenChain, options: AccountOptions) {
-  const id = { network: networkIdOf(chain.addresses), domain: claim.name, owner: claim.owner }
+  const id = {
+    network: networkIdOf(chain.addresses),
+    domain: claim.name,
+    owner: claim.owner,
+    holders: claim.holders,
+  }
   try {
     return await RemoteZone.open(id, (await findEdges(options)).edges, 0)
   } catch (error) {

@@ -1,6 +1,7 @@
 // `inxt network members`, `remove` and `assign`: who takes part in a private network.
 
 import { Fault } from '../../../base/fault.ts'
+import { type InheritancePlan, planInheritance } from '../../../client/plan-inheritance.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { type Member, Members } from '../../../registry-contract/built-in/io/members.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -10,9 +11,16 @@ import { requireConsent } from '../../cost-confirmation.ts'
 import { type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed, timeText } from '../publication-options.ts'
 import { checkDelegation, printDelegation } from './delegation.ts'
+import {
+  inheritanceLines,
+  type Parties,
+  requireInheritable,
+  requireTransfersKept,
+} from './inheritance-text.ts'
 import { invitationId } from './invitations.ts'
 import { asSequencer, type OwnEdge, type OwnEdgeOptions } from './own-edge.ts'
 
@@ -79,31 +87,37 @@ interface ChangeOptions extends OwnEdgeOptions {
 }
 
 /** Standard error has the question, so that it also appears with --json. */
-function confirmNewOwner(names: readonly string[], heir: Listed, yes: boolean): Promise<void> {
-  createTerminal(process.stderr).line(
-    `\n  ${heir.name} becomes the owner of ${listed(names)}. The content and the zone stay.` +
-      '\n  Secrets, stored values, volumes and deploy keys start empty, and custom domains must be claimed again.' +
-      '\n  The present owner can keep the data with `inxt name hand-over` and `inxt name transfer` instead.\n',
-  )
-  return requireConsent(yes)
+async function confirmPlan(plan: InheritancePlan, parties: Parties, yes: boolean): Promise<void> {
+  requireInheritable(plan, parties.names)
+  const lines = inheritanceLines(plan, parties)
+  if (lines.length > 0) createTerminal(process.stderr).line(`\n  ${lines.join('\n  ')}\n`)
+  if (parties.names.length > 0) await requireConsent(yes)
 }
 
 export async function networkAssign(typedName: string, typed: string, options: ChangeOptions): Promise<void> {
   const name = await siteLabel(typedName)
   await asSequencer(options, async ({ chain, wallet, members }) => {
-    const heir = findMember(await listMembers(chain, members), typed)
-    const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name)
+    const all = await listMembers(chain, members)
+    const heir = findMember(all, typed)
+    const record = await readName(chain.reader, chain.addresses, name)
+    const { owner, expiresAt } = record
     if (expiresAt === 0) throw new Fault('input/invalid', `${name} is not registered`)
     if (owner !== heir.account) {
-      await confirmNewOwner([name], heir, options.yes)
-      await members.assign(wallet, name, heir.account)
+      const plan = await planInheritance(chain, {
+        account: owner,
+        names: [{ ...record, label: name }],
+        isRemoved: false,
+      })
+      const leaver = all.find(({ account }) => account === owner)?.name ?? owner
+      await confirmPlan(plan, { leaver, heir: heir.name, names: [name] }, options.yes)
+      const { blockNumber } = await members.assign(wallet, name, heir.account)
+      await confirmAccessChange(chain, blockNumber, options)
     }
     if (options.json) return printJson({ name, owner: heir.account })
     createTerminal().line(`\n  ${name} belongs to ${heir.name}.\n`)
   })
 }
 
-/** Edges accept the signature of a name's owner, whether or not it is a member. So the names must move. */
 async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
   const names = await namesHeldBy(chain, account, Number.POSITIVE_INFINITY)
   return names.flatMap(({ owner, label }) => (owner === account ? label : []))
@@ -111,7 +125,7 @@ async function ownedNames(chain: OpenChain, account: string): Promise<string[]> 
 
 export async function networkRemove(
   typed: string,
-  options: ChangeOptions & { namesTo?: string },
+  options: ChangeOptions & { namesTo?: string; stopTransfers?: boolean },
 ): Promise<void> {
   await asSequencer(options, async edge => {
     const { chain, wallet, members } = edge
@@ -129,25 +143,33 @@ export async function networkRemove(
             all.filter(one => one !== gone),
             options.namesTo,
           )
-    const names = await ownedNames(chain, gone.account)
-    if (names.length > 0) {
-      if (heir === undefined)
-        throw ownsNames(gone.name, names, 'Add --names-to MEMBER, or let the owner transfer them.')
-      await confirmNewOwner(names, heir, options.yes)
-    }
+    const held = await namesHeldBy(chain, gone.account, Number.POSITIVE_INFINITY)
+    const names = held.flatMap(({ owner, label }) => (owner === gone.account ? label : []))
+    if (names.length > 0 && heir === undefined)
+      throw ownsNames(gone.name, names, 'Add --names-to MEMBER, or let the owner transfer them.')
+    const plan = await planInheritance(chain, { ...gone, names: held, isRemoved: true })
+    requireTransfersKept(plan, gone.name, options.stopTransfers === true)
+    await confirmPlan(plan, { leaver: gone.name, heir: heir?.name, names }, options.yes)
     const terminal = options.json ? quiet : createTerminal()
     terminal.line()
     if (gone.address !== undefined) await requireOtherCopies(chain, gone, options)
-    await terminal.step(`${gone.name} is removed`, () => members.remove(wallet, gone.account))
+    let receipt = await terminal.step(`${gone.name} is removed`, () => members.remove(wallet, gone.account))
     // The member could register names until now.
     const left = await ownedNames(chain, gone.account)
     if (heir === undefined && left.length > 0)
       throw ownsNames(gone.name, left, 'Move each with `inxt network assign`.')
     for (const name of left)
-      await terminal.step(`${name} belongs to ${heir!.name}`, () =>
+      receipt = await terminal.step(`${name} belongs to ${heir!.name}`, () =>
         members.assign(wallet, name, heir!.account),
       )
-    await reportRemoval(edge, gone, left, options)
+    const unconfirmedEdges = await confirmAccessChange(chain, receipt.blockNumber, options)
+    const { domains, dnsKeys, liveVersions } = plan
+    await reportRemoval(
+      edge,
+      gone,
+      { names: left, domains, dnsKeys, liveVersions, unconfirmedEdges },
+      options,
+    )
   })
 }
 
@@ -161,11 +183,11 @@ export async function leaveNetwork(edge: Omit<OwnEdge, 'members'>, options: OwnE
     throw ownsNames('this server', names, 'Transfer them first, with `inxt name transfer`.')
   await members.remove(wallet, own.account)
   if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
-  await reportRemoval({ ...edge, members }, own, [], options)
+  await reportRemoval({ ...edge, members }, own, { names: [] }, options)
 }
 
 function ownsNames(who: string, names: readonly string[], hint: string): Fault {
-  const meaning = 'The owner of a name can read its secrets and logs even without being a member.'
+  const meaning = 'Nobody could change a name whose owner is no member.'
   return new Fault('input/invalid', `${who} owns ${counted(names.length, 'name')}: ${listed(names)}`, {
     meaning,
     hint,
@@ -175,7 +197,7 @@ function ownsNames(who: string, names: readonly string[], hint: string): Fault {
 async function reportRemoval(
   { chain, settings, members }: OwnEdge,
   gone: Listed,
-  names: readonly string[],
+  outcome: object,
   { json }: OwnEdgeOptions,
 ): Promise<void> {
   const { suffix } = chain.addresses
@@ -185,7 +207,7 @@ async function reportRemoval(
       ? undefined
       : await checkDelegation(suffix, await edgesOn(chain.rpc, chain.addresses), roots)
   const invitations = (await members.invitations()).map(invitationId)
-  if (json) return printJson({ removed: gone.account, names, delegation, invitations })
+  if (json) return printJson({ removed: gone.account, ...outcome, delegation, invitations })
   const terminal = createTerminal()
   if (delegation !== undefined) printDelegation(terminal, suffix, delegation)
   if (invitations.length > 0)

@@ -17,6 +17,7 @@ import { readName } from '../../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, domainHash } from '../../../registry-contract/names/domain-claims.ts'
 import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../../registry-contract/names/team.ts'
 import { differenceLines } from '../../../resolver/changes/draft.ts'
 import {
   isMadeByEdges,
@@ -136,9 +137,9 @@ export class PublicationTarget {
       .filter(({ label }) => label === name)
       .map(({ claim }) => claim)
     const { owner } = await readName(chain.reader, chain.addresses, name)
-    const claim = claims.find(one => one.owner === owner) ?? claims[0]
+    const claim = claims.find(one => holderOf(one) === owner) ?? claims[0]
     if (claim === undefined) return undefined
-    const id = { network: networkIdOf(chain.addresses), domain, owner: claim.owner }
+    const id = { network: networkIdOf(chain.addresses), domain, owner: claim.owner, holders: claim.holders }
     const zone = await RemoteZone.open(id, live, 30_000).catch(error => {
       if (!isFault(error, 'edge/failed')) throw error
       return undefined
@@ -159,7 +160,7 @@ export class PublicationTarget {
     const writer = this.usesLog ? this.#claimed : this.#displaced
     if (
       (this.usesLog || this.#displaced) &&
-      (writer?.zone === undefined || writer.claim.owner !== wallet.address)
+      (writer?.zone === undefined || holderOf(writer.claim) !== wallet.address)
     ) {
       throw new Fault(
         'input/invalid',

@@ -107,6 +107,7 @@ export class Ledger {
   async query(method: string, params: readonly unknown[], height: number): Promise<RpcAnswer> {
     const view = {
       chainId: this.#options.chainId,
+      members: this.#options.members,
       evm: this.#evm,
       database: this.#database,
       height,

@@ -13,6 +13,7 @@ import { type Call, type Reader, revertOf } from '../../io/wallet/contract-reade
 import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
+import { inheritanceMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -111,8 +112,10 @@ export class Members {
     return send(wallet, this.#call('remove', account))
   }
 
+  /** The account inherits the name with its data and its domains (names/team.ts). */
   assign(wallet: Wallet, label: string, account: string): Promise<Receipt> {
-    return send(wallet, this.#call('assign', childNode(this.#addresses.suffixNode, label), account))
+    const { to, data } = this.#call('assign', childNode(this.#addresses.suffixNode, label), account)
+    return send(wallet, { to: to!, data: data + inheritanceMark })
   }
 
   #call(name: string, ...values: unknown[]): Call {

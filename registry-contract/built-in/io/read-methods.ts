@@ -4,7 +4,9 @@
 import { createAddressFromString } from '@ethereumjs/util'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
+import { type TeamEvents, teamMethod } from '../../io/read-team.ts'
 import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
+import { teamEventsOf, teamTopics } from '../team-calls.ts'
 import type { MinedTransaction, StateDatabase } from './state-database.ts'
 
 const logsMax = 5000
@@ -58,6 +60,8 @@ function paramsOf<const Items extends v.TupleItems>(params: readonly unknown[], 
 
 export interface ChainView {
   readonly chainId: number
+  /** The address of the contract Members. */
+  readonly members: string
   readonly evm: Evm
   readonly database: StateDatabase
   /** This is the last confirmed block. Later ones show only in the state with the tag `pending`. */
@@ -107,6 +111,8 @@ export class ReadMethods {
       }
       case 'eth_getLogs':
         return this.#logs(paramsOf(params, filter)[0])
+      case teamMethod:
+        return this.#teamEvents(...paramsOf(params, tag, v.nullish(hash)))
       case 'eth_getCode':
       case 'eth_getTransactionCount': {
         const [account, at] = paramsOf(params, address, tag)
@@ -131,6 +137,15 @@ export class ReadMethods {
       default:
         throw new Refusal('the built-in chain has no such method', -32601)
     }
+  }
+
+  #teamEvents(at: string, known: string | null | undefined): TeamEvents {
+    const database = this.#database
+    const to = at === 'pending' ? database.height() : this.#view.height
+    const from = ((known ? database.numberOf(known) : undefined) ?? -1) + 1
+    const calls = database.transactionsTo(this.#view.members, from, to)
+    const logs = database.logs({ from, to, addresses: [], topics: [teamTopics] }, Number.MAX_SAFE_INTEGER)
+    return { from, hash: database.header(to)?.hash, events: teamEventsOf(calls, logs) }
   }
 
   #numberOf(at: string): number {

@@ -36,6 +36,10 @@ export interface MinedTransaction extends Omit<ExecutedTransaction, 'logs'> {
   readonly position: number
 }
 
+function minedOf({ number, position, fields }: Record<string, unknown>): MinedTransaction {
+  return { ...JSON.parse(`${fields}`), number, position }
+}
+
 export class StateDatabase {
   readonly #database: DatabaseSync
   readonly #path: string
@@ -97,6 +101,17 @@ export class StateDatabase {
     return this.#transactions('number', number)
   }
 
+  /** Returns the transactions to a contract in a range of blocks, in their order. */
+  transactionsTo(contract: string, from: number, to: number): MinedTransaction[] {
+    const rows = this.#all(
+      "SELECT * FROM transactions WHERE number BETWEEN ? AND ? AND fields ->> 'to' = ? ORDER BY number, position",
+      from,
+      to,
+      contract,
+    )
+    return rows.map(minedOf)
+  }
+
   /** Returns at most `countMax` logs, as `eth_getLogs` has them. */
   logs({ from, to, addresses, topics }: LogFilter, countMax: number) {
     const lists = [addresses, ...topics].flatMap((list, i) =>
@@ -115,12 +130,14 @@ export class StateDatabase {
     )
     const quantity = (value: unknown): string => `0x${Number(value).toString(16)}`
     return rows.map(row => ({
-      address: row['address'],
-      topics: [row['topic0'], row['topic1'], row['topic2'], row['topic3']].filter(topic => topic !== null),
-      data: row['data'],
+      address: `${row['address']}`,
+      topics: [row['topic0'], row['topic1'], row['topic2'], row['topic3']]
+        .filter(topic => topic !== null)
+        .map(String),
+      data: `${row['data']}`,
       blockNumber: quantity(row['number']),
       blockHash: row['block_hash'],
-      transactionHash: row['transaction_hash'],
+      transactionHash: `${row['transaction_hash']}`,
       transactionIndex: quantity(row['transaction_position']),
       logIndex: quantity(row['position']),
       removed: false,
@@ -179,7 +196,7 @@ export class StateDatabase {
 
   #transactions(column: 'hash' | 'number', value: SQLInputValue): MinedTransaction[] {
     const rows = this.#all(`SELECT * FROM transactions WHERE ${column} = ? ORDER BY position`, value)
-    return rows.map(({ number, position, fields }) => ({ ...JSON.parse(`${fields}`), number, position }))
+    return rows.map(minedOf)
   }
 
   #change(action: () => void): void {

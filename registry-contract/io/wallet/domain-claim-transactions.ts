@@ -8,6 +8,7 @@ import { domainToASCII } from 'node:url'
 import { Interface } from 'ethers/abi'
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { Fault } from '../../../base/fault.ts'
+import { claimChangeData } from '../../built-in/team-calls.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { claimCalls } from '../../deployment/contract-functions.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
@@ -19,6 +20,7 @@ import { createRegistry, type Registry } from '../../names/registry.ts'
 import type { MinedLog } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { logsSince } from '../name-history.ts'
+import { readTeam } from '../read-team.ts'
 import type { Call, Reader } from './contract-reader.ts'
 
 const claims = new Interface(claimCalls)
@@ -50,8 +52,15 @@ export function releaseCall({ contracts }: Addresses, domain: string): Call {
   }
 }
 
+/** Moves an inherited claim to a site, or releases it without one. DomainClaims knows only who made a claim. */
+export function inheritedClaimCall({ builtIn }: Addresses, claim: ClaimEntry, site?: string): Call {
+  return { to: builtIn!.members, data: claimChangeData(claim, site) }
+}
+
 /** Valid claims to `domain`, by owner. Faults: `chain/unreachable`, `bytes/malformed`. */
 export async function claimsOn(rpc: Rpc, addresses: Addresses, domain: string): Promise<ClaimEntry[]> {
+  const team = await readTeam(rpc, addresses)
+  if (team !== undefined) return team.claims().filter(({ name }) => name === domain)
   const hash = domainHash(domain)!
   const made = await logsFrom(rpc, addresses, 'DomainClaims', [null, hash])
   const sites = new Set(made.flatMap(log => log.topics[3] ?? []))

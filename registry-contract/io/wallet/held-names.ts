@@ -2,9 +2,11 @@
 
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
+import { holderOf } from '../../names/team.ts'
 import type { NameRecord } from '../../proofs/storage-layout.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { readName } from '../read-name.ts'
+import { readTeam } from '../read-team.ts'
 import type { Reader } from './contract-reader.ts'
 import { labelOn, logsFrom } from './domain-claim-transactions.ts'
 
@@ -52,12 +54,13 @@ export async function namesHeldBy(
   return names.flat().sort((a, b) => a.label.localeCompare(b.label))
 }
 
-/** Domains that the account has claimed at some time. Faults as above. */
+/** Domains that the account has claimed at some time, or holds by inheritance. Faults as above. */
 export async function domainsClaimedBy(rpc: Rpc, addresses: Addresses, account: string): Promise<string[]> {
   const logs = await logsFrom(rpc, addresses, 'DomainClaims', [null, null, topicOf(account)])
   const names = logs.flatMap(log => {
     const event = decodeEvent('DomainClaims', log)
     return event?.event === 'DomainClaimed' ? [event.name] : []
   })
-  return [...new Set(names)].slice(-namesMax).sort()
+  const held = (await readTeam(rpc, addresses))?.claims().filter(claim => holderOf(claim) === account) ?? []
+  return [...new Set([...names, ...held.map(({ name }) => name)])].slice(-namesMax).sort()
 }

@@ -132,7 +132,7 @@ function followZones(
 
 function recoveryRoute({ networkId, sites, tenures, addresses, date }: Host, stores: SiteStores): Routes {
   return serve(storeApi.recover, async ({ params: { name }, body: { at, signature } }) => {
-    const owner = sites.ownerOf(name)
+    const owner = sites.publishersOf(name)?.[0]
     const isSigned = (address: string): boolean =>
       signerOfText(recoveryText(networkId, name, address, at), signature) === owner
     if (owner === undefined || !addresses.announced.some(isSigned))

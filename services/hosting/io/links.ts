@@ -67,7 +67,7 @@ export function linksOf(
   )
 }
 
-/** Connects to the nearest machine that runs `to`, if the same account owns `from`. */
+/** Connects to the nearest machine that runs `to`, if both have the same owner, or had before an inheritance. */
 export async function connectApplications(
   host: Host,
   { find, states, socketOf }: Pick<AppOriginOptions, 'find' | 'states' | 'socketOf'>,
@@ -76,7 +76,7 @@ export async function connectApplications(
 ): Promise<Duplex> {
   const { sites, peers, settings } = host
   const connectMs = settings['origin.connectMs']
-  if (sites.ownerOf(to) !== sites.ownerOf(from))
+  if (!sites.ownersOf(to)?.some(owner => sites.ownersOf(from)?.includes(owner)))
     throw new Fault('access/denied', `${to} does not belong to the owner of ${from}`)
   const socket = socketOf(to)
   if (socket !== undefined) return connectLocally(socket)

@@ -100,7 +100,7 @@ export class IpfsSources implements Sources {
     const call = { params: { name }, query: { source }, timeoutMs }
     const asking = this.#nearest(this.#host.peers.live(), neighboursAsked).map(async edge => {
       const note = (await callEdge(edge, followingApi.state, call).catch(withoutFault))?.note
-      if (note !== undefined) this.#notes.add(name, note)
+      if (note !== undefined) this.#notes.add(name, note, true)
     })
     await Promise.all(asking)
     const note = this.#notes.get(name, source)

@@ -1,0 +1,93 @@
+// What `inxt network remove` and `assign` say before they move names and domains.
+
+import { Fault } from '../../../base/fault.ts'
+import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
+import { listed } from '../publication-options.ts'
+
+export interface Parties {
+  readonly leaver: string
+  readonly heir: string | undefined
+  /** The heir gets these names. */
+  readonly names: readonly string[]
+}
+
+/** Throws Fault edge/failed if an edge would drop what the plan moves. */
+export function requireInheritable(
+  { earlierEdges, domains }: InheritancePlan,
+  names: readonly string[],
+): void {
+  const lost = [...names, ...domains.map(({ domain }) => domain)]
+  if (earlierEdges.length === 0 || lost.length === 0) return
+  throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
+    meaning:
+      'Edges of release 0.3.0 would stop the domains and functions, and drop secrets and values. Nothing was changed.',
+    hint: 'Upgrade and restart these edges first.',
+  })
+}
+
+/** Throws Fault input/invalid if a removal would end zone transfers. */
+export function requireTransfersKept(
+  { dnsKeys }: InheritancePlan,
+  leaver: string,
+  isAccepted: boolean,
+): void {
+  const used = dnsKeys.filter(({ servers }) => servers.length > 0)
+  if (used.length === 0 || isAccepted) return
+  const transfers = used.map(({ domain, servers }) => `${domain} with ${servers.join(', ')}`)
+  throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
+    meaning: `They use keys that ${leaver} made, which end with the removal. Nothing was changed.`,
+    hint: 'Assign the sites first, and let the heir set up new keys. To remove the member now, add --stop-transfers.',
+  })
+}
+
+export function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Parties): string[] {
+  const lineIf = (items: readonly string[], text: (list: string) => string): string[] =>
+    items.length === 0 ? [] : [text(listed(items))]
+  const domains = plan.domains.map(({ domain, site }) => {
+    const holder = site === undefined || names.includes(site) ? heir : `the owner of ${site}`
+    return `${domain} passes to ${holder}, with its records and its name servers.`
+  })
+  return [
+    ...lineIf(
+      names,
+      list => `${heir} inherits ${list}, with content, functions, secrets, stored values and volumes.`,
+    ),
+    ...domains,
+    ...lineIf(
+      names,
+      () => `Previews end, and so do the Redis passwords, purge keys and service registrations of ${leaver}.`,
+    ),
+    ...lineIf(
+      plan.deployKeys,
+      list => `The deploy key of ${list} ends, with all that it signed. Run \`inxt deploy-key new\` again.`,
+    ),
+    ...lineIf(
+      plan.followedKeys,
+      list => `${list} follows a key. A pinning key of ${leaver} ends, and its last version stays.`,
+    ),
+    ...plan.dnsKeys.map(
+      ({ domain, name }) => `The key ${name} of ${domain} ends. Make another with \`inxt dns key add\`.`,
+    ),
+    ...lineIf(
+      plan.signedDomains,
+      list =>
+        `${list} stays signed. To replace its keys, get the folder that \`inxt zone keys\` shows to ${leaver}.`,
+    ),
+    ...lineIf(
+      plan.unreadDomains,
+      list => `No edge answers with the records of ${list}, so its keys are not listed.`,
+    ),
+    ...plan.liveVersions.map(
+      ({ name, root }) =>
+        `${leaver} published the live version of ${name}, ${root}. It reads the secrets until another is published.`,
+    ),
+    ...lineIf(
+      plan.earlierEdges,
+      list => `${list} runs release 0.3.0, which goes on accepting the signatures of ${leaver}.`,
+    ),
+    ...lineIf(
+      names.length + domains.length > 0 ? plan.silentEdges : [],
+      list => `${list} does not answer. If it runs release 0.3.0, upgrade it before it returns.`,
+    ),
+  ]
+}

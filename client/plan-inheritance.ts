@@ -1,0 +1,119 @@
+// Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
+
+import { withoutFault } from '../base/fault.ts'
+import { askEdge } from '../registry-contract/built-in/io/edge-rpc.ts'
+import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { readTeam, teamEventsIn, teamMethod } from '../registry-contract/io/read-team.ts'
+import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
+import { edgesOn, labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { domainsClaimedBy, type HeldName } from '../registry-contract/io/wallet/held-names.ts'
+import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
+import { holderOf } from '../registry-contract/names/team.ts'
+import { signerOfText } from '../registry-contract/signed/signed-text.ts'
+import { RemoteZone } from './domains/remote-zone.ts'
+import { lastPublication } from './live-publisher.ts'
+import { followsText } from './publish/point-name.ts'
+import { edgesInRegistry } from './registry-from-edges.ts'
+import type { OpenChain } from './wallet/chain-access.ts'
+
+export interface Leaver {
+  readonly account: string
+  /** The account loses these names, of which it is the owner or the deploy key. */
+  readonly names: readonly HeldName[]
+  /** Without a removal, the account keeps its claims for other sites, and the keys of domains that it made. */
+  readonly isRemoved: boolean
+  /** The edge of a removed member does not count. */
+  readonly peerKey?: string | undefined
+}
+
+export interface InheritancePlan {
+  /** The owner of the site holds each domain afterwards. */
+  readonly domains: readonly { readonly domain: string; readonly site: string | undefined }[]
+  /** The deploy keys of these names end. */
+  readonly deployKeys: readonly string[]
+  /** These sites follow a key that the heir must replace before anybody can change them through it. */
+  readonly followedKeys: readonly string[]
+  /** These keys of domains end. Zone transfers that use one stop. */
+  readonly dnsKeys: readonly {
+    readonly domain: string
+    readonly name: string
+    readonly servers: readonly string[]
+  }[]
+  /** The private keys of these zones are on the machine that signed them. */
+  readonly signedDomains: readonly string[]
+  /** No edge answered with the records of these domains, so their keys are unknown. */
+  readonly unreadDomains: readonly string[]
+  /** The member published these versions, which stay live. */
+  readonly liveVersions: readonly { readonly name: string; readonly root: string }[]
+  /** Edges of release 0.3.0 take an inheritance for a sale, and do not check membership. */
+  readonly earlierEdges: readonly string[]
+  readonly silentEdges: readonly string[]
+}
+
+const answerMs = 5000
+
+/** Faults of the chain. */
+export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise<InheritancePlan> {
+  const { rpc, addresses } = chain
+  const { account, names, isRemoved } = leaver
+  const owned = names.filter(({ owner }) => owner === account)
+  const [team, edges] = await Promise.all([readTeam(rpc, addresses), surveyEdges(chain, leaver.peerKey)])
+  const touched = (team?.claims() ?? []).filter(claim => (claim.holders ?? [claim.owner]).includes(account))
+  const moved = touched.filter(
+    claim => holderOf(claim) === account && (isRemoved || owned.some(({ node }) => node === claim.site)),
+  )
+  const domains = await Promise.all(
+    team === undefined
+      ? (await domainsClaimedBy(rpc, addresses, account)).map(async domain => ({ domain, site: undefined }))
+      : moved.map(async ({ name, site }) => ({ domain: name, site: await labelOn(rpc, addresses, site) })),
+  )
+  const liveVersions = await Promise.all(
+    (isRemoved ? names : []).map(async ({ label }) => {
+      const last = await lastPublication(chain, label)
+      return last?.by === account && last.root !== undefined ? [{ name: label, root: last.root }] : []
+    }),
+  )
+  return {
+    domains,
+    deployKeys: owned.flatMap(({ label, delegate }) => (delegate === zeroAddress ? [] : label)),
+    followedKeys: names.flatMap(({ label, contenthash }) =>
+      followsText(contenthash)?.endsWith(' key') ? label : [],
+    ),
+    ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
+    liveVersions: liveVersions.flat(),
+    ...edges,
+  }
+}
+
+async function readZones(chain: OpenChain, claims: readonly ClaimEntry[], { account, isRemoved }: Leaver) {
+  const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
+  const network = networkIdOf(chain.addresses)
+  const dnsKeys: InheritancePlan['dnsKeys'][number][] = []
+  const [signedDomains, unreadDomains]: [string[], string[]] = [[], []]
+  for (const { name: domain, owner, holders } of claims) {
+    const log = (await RemoteZone.open({ network, domain, owner, holders }, edges).catch(withoutFault))?.log
+    if (log === undefined) unreadDomains.push(domain)
+    const { signing, primary, secondaries = [] } = log?.settings ?? {}
+    if (signing) signedDomains.push(domain)
+    for (const { id, name } of log !== undefined && isRemoved ? log.keys : []) {
+      const servers = [primary, ...secondaries].flatMap(server => (server?.key === id ? server.address : []))
+      if (log!.makerOf(id, signerOfText) === account) dnsKeys.push({ domain, name, servers })
+    }
+  }
+  return { dnsKeys, signedDomains, unreadDomains }
+}
+
+async function surveyEdges({ rpc, addresses }: OpenChain, leaving: string | undefined) {
+  const [earlierEdges, silentEdges]: [string[], string[]] = [[], []]
+  const edges = (await edgesOn(rpc, addresses)).filter(({ peerKey }) => peerKey !== leaving)
+  const limits = { timeoutMs: answerMs, signal: new AbortController().signal }
+  const asked = edges.map(async ({ peerKey, addresses: [address = ''], httpPort }) => {
+    const found = await askEdge({ peerKey, address, httpPort }, teamMethod, ['latest'], limits).catch(
+      withoutFault,
+    )
+    if (found === undefined) silentEdges.push(address)
+    else if (teamEventsIn(found.answer) === undefined) earlierEdges.push(address)
+  })
+  await Promise.all(asked)
+  return { earlierEdges: earlierEdges.sort(), silentEdges: silentEdges.sort() }
+}

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { Interface } from 'ethers/abi'
+import {
+  newPrivateKey,
+  type TestEdge,
+  TestNetwork,
+} from '../../registry-contract/built-in/io/testing-network.ts'
+import { memberCalls } from '../../registry-contract/deployment/contract-functions.ts'
+import {
+  claimCall,
+  claimOf,
+  claimsOn,
+  inheritedClaimCall,
+  releaseCall,
+} from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
+import { mayAct } from '../../registry-contract/names/rights.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import { TeamFollower } from './follow-team.ts'
+
+describe('the team of a private network', () => {
+  let network: TestNetwork
+  let edge: TestEdge
+  let founder: Wallet
+  let ada: Wallet
+  let follower: TeamFollower
+  const names = (wallet: Wallet) => new NameTransactions({ wallet, addresses: network.addresses })
+  const nodeOf = (label: string) => childNode(network.addresses.suffixNode, label)
+  const claimsTo = (domain: string) => claimsOn(edge.rpc, network.addresses, domain)
+  const claim = (by: Wallet, domain: string, label: string) =>
+    by.send(claimCall(network.addresses, claimOf(network.addresses, domain, by.address, label)))
+  const join = async (name: string): Promise<Wallet> => {
+    const wallet = await edge.wallet(newPrivateKey())
+    await network.members(wallet).join(wallet, network.invitations.publisher, 'publisher', name)
+    return wallet
+  }
+  const teamAt = async (height = Number.MAX_SAFE_INTEGER) => {
+    await follower.read()
+    return follower.at(height)
+  }
+
+  before(async () => {
+    network = await TestNetwork.found()
+    edge = network.edges[0]!
+    founder = await edge.wallet()
+    follower = new TeamFollower(edge.rpc)
+    ada = await join('ada')
+    await names(ada).register('blog')
+  })
+  after(() => network[Symbol.asyncDispose]())
+
+  test('an heir gets the data and the claims, from the block of the assignment on', async () => {
+    const ben = await join('ben')
+    await names(ben).register('shop')
+    await claim(ben, 'shop.example', 'shop')
+    const [made] = await claimsTo('shop.example')
+    const { blockNumber } = await network.members(founder).assign(founder, 'shop', ada.address)
+    const { owners, dataOwners } = (await teamAt()).successionOf(nodeOf('shop'))!
+    assert.deepEqual([owners, dataOwners.get(ada.address)], [[ben.address, ada.address], ben.address])
+    assert.deepEqual((await teamAt(blockNumber - 1)).claims(), [made])
+    await claim(ben, 'shop.example', 'blog')
+    await ben.send(releaseCall(network.addresses, 'shop.example'))
+    await ben.send(inheritedClaimCall(network.addresses, made!))
+    assert.deepEqual(await claimsTo('shop.example'), [{ ...made, holders: [ben.address, ada.address] }])
+  })
+
+  test('a removed member may do nothing, and the owner of the site moves and releases its claim', async () => {
+    const carol = await join('carol')
+    const blog = { owner: ada.address, delegate: carol.address }
+    await claim(carol, 'blog.example', 'blog')
+    assert.ok(mayAct(await teamAt(), carol.address, blog))
+    await network.members(founder).remove(founder, carol.address)
+    const team = await teamAt()
+    assert.deepEqual([mayAct(team, carol.address, blog), mayAct(team, ada.address, blog)], [false, true])
+    assert.equal(mayAct(team, ada.address, { owner: carol.address, delegate: ada.address }), false)
+    const [inherited] = await claimsTo('blog.example')
+    assert.equal(holderOf(inherited!), ada.address)
+    await ada.send(inheritedClaimCall(network.addresses, inherited!, nodeOf('shop')))
+    assert.deepEqual(await claimsTo('blog.example'), [{ ...inherited, site: nodeOf('shop') }])
+    await ada.send(inheritedClaimCall(network.addresses, inherited!))
+    assert.deepEqual(await claimsTo('blog.example'), [])
+  })
+
+  test('an assignment of release 0.3.0 stays a sale', async () => {
+    await claim(ada, 'old.example', 'blog')
+    const data = new Interface(memberCalls).encodeFunctionData('assign', [nodeOf('blog'), founder.address])
+    await founder.send({ to: network.addresses.builtIn!.members, data })
+    const succession = (await teamAt()).successionOf(nodeOf('blog'))
+    assert.deepEqual(succession, { owners: [founder.address], dataOwners: new Map() })
+    assert.deepEqual(await claimsTo('old.example'), [])
+  })
+
+  test('an edge that reads the chain later has the same team', async () => {
+    const late = new TeamFollower(edge.rpc)
+    await late.read()
+    const [one, other] = [await teamAt(), late.at(Number.MAX_SAFE_INTEGER)]
+    assert.equal(one.claims().length, 1)
+    assert.deepEqual(other.claims(), one.claims())
+    assert.deepEqual(other.successionOf(nodeOf('shop')), one.successionOf(nodeOf('shop')))
+  })
+})

@@ -1,0 +1,29 @@
+// Reads the events of a team (names/team.ts) from the built-in chain.
+
+import { Fault } from '../../base/fault.ts'
+import type { Addresses } from '../deployment/contract-addresses.ts'
+import { Team, type TeamEvent } from '../names/team.ts'
+import type { Rpc, RpcAnswer } from './rpc-endpoint.ts'
+
+/** Its parameters are a tag for the last block to read, and the `hash` of an earlier answer. */
+export const teamMethod = 'inxt_teamEvents'
+
+export interface TeamEvents {
+  /** The events are those from this block on. It is 0 if the earlier answer is of blocks that were replaced. */
+  readonly from: number
+  readonly hash: string | undefined
+  readonly events: readonly TeamEvent[]
+}
+
+/** Returns undefined for the answer of an edge of release 0.3.0. Fault chain/unreachable. */
+export function teamEventsIn(answer: RpcAnswer): TeamEvents | undefined {
+  if ('result' in answer) return answer.result as TeamEvents
+  if (answer.refusal.code === -32601) return undefined
+  throw new Fault('chain/unreachable', `The built-in chain refused ${teamMethod}.`)
+}
+
+/** Returns undefined for an open network, and if the edge that answers is of release 0.3.0. Faults of the chain. */
+export async function readTeam(rpc: Pick<Rpc, 'request'>, { builtIn }: Addresses): Promise<Team | undefined> {
+  const found = builtIn && teamEventsIn(await rpc.request(teamMethod, ['latest']))
+  return found && new Team(found.events)
+}
