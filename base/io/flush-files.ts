@@ -11,7 +11,7 @@ import { syncFolder } from './file.ts'
 import { thisPlatform } from './platform.ts'
 
 /** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
-const singlyMax = 128
+const singlyMax = 32
 /** The other threads of the pool stay free for readers. */
 const threadsMax = 2
 
