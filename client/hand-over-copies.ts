@@ -77,6 +77,6 @@ function onlyCopies(copies: readonly Copy[]): Fault {
   const more = copies.length > namedMax ? ` and ${copies.length - namedMax} more` : ''
   return new Fault('content/missing', `no other edge stores ${names.join(', ')}${more}`, {
     meaning: 'These versions would be lost with the edge, so it stays in the network.',
-    hint: 'Check with `inxt status` that this edge and another one run and have space, and repeat. --discard-copies gives the versions up.',
+    hint: 'Check that this edge and another one run and have space. --discard-copies gives the versions up.',
   })
 }

@@ -45,19 +45,19 @@ export async function flushFileSystem(folder: string): Promise<boolean> {
 }
 
 async function flushFile(path: string): Promise<void> {
-  try {
-    // Windows flushes only files that are open for writing.
-    await using file = await open(path, thisPlatform.flushesFolders ? 'r' : 'r+')
-    await file.datasync()
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-  }
+  // Windows flushes only files that are open for writing.
+  await using file = await open(path, thisPlatform.flushesFolders ? 'r' : 'r+')
+  await file.datasync()
+}
+
+function unlessDeleted(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'ENOENT') throw error
 }
 
 async function inThreads(paths: readonly string[], flush: (path: string) => Promise<void>): Promise<void> {
   const waiting = [...paths]
   const work = async (): Promise<void> => {
-    while (waiting.length > 0) await flush(waiting.pop()!)
+    while (waiting.length > 0) await flush(waiting.pop()!).catch(unlessDeleted)
   }
   await Promise.all(Array.from({ length: threadsMax }, work))
 }

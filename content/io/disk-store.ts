@@ -6,12 +6,11 @@
 //   <folder>/verified                  the files whose hash need not be verified again (verified-files.ts)
 //   <folder>/flushed                   older files have reached the disk (block-flusher.ts)
 //
-// A block is written to half/ and renamed, so a crash leaves a whole block or a file in half/. A power cut can
-// also leave torn files, so a start hashes those that were not flushed. The index is in memory
-// and rebuilt by listing the folders: 100,000 blocks take a second or two, and no second copy of the index needs
-// repair. A block is hashed before it is stored, and again when it is read after its file has changed, because an edge
-// that serves damaged blocks loses its reputation. An embedded database was rejected: lmdb doubles small values,
-// classic-level rewrites large ones.
+// A block is written to half/ and renamed, so a crash leaves a whole block or a file in half/. A power cut can also
+// leave torn files, so a start hashes those that were not flushed. The index is in memory and rebuilt by listing the
+// folders: 100,000 blocks take a second or two, and no second copy of the index needs repair. A block is hashed before
+// it is stored, and again when it is read after its file has changed, because an edge that serves damaged blocks loses
+// its reputation. An embedded database was rejected: lmdb doubles small values, classic-level rewrites large ones.
 
 import { type Dirent, readFileSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -70,7 +69,7 @@ export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStor
       cause,
     })
   }
-  // An earlier process may have left its last blocks in the kernel's memory. After a failure they wait for the next flush.
+  // The last blocks of an earlier process may be in the kernel's memory only. A failure leaves them to the next flush.
   await flusher.flush().catch(withoutFault)
   return createStore(options, { eviction, verified, flusher })
 }
@@ -273,7 +272,7 @@ async function restoreBlocks(
   }
 }
 
-/** This reads synchronously, which is ten times as fast: no reader waits yet. An unreadable file is left to the scrub. */
+/** The read is synchronous, because no reader waits yet. An unreadable file is left to the scrub. */
 function isTorn(path: string, key: string, sizeBytes: number): boolean {
   try {
     return sizeBytes > blockBytesMax || !verifies(parseCid(key), readFileSync(path))

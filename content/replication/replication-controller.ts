@@ -9,8 +9,8 @@
 //   unreferenced  a name referred to it recently: readers can finish the version that they began, while there is space
 //   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts)
 // A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A root that a name
-// refers to is released only when enough other edges have it. A failed fetch is
-// retried after a pause, so that sites without providers do not delay the others.
+// refers to is released only when enough other edges have it. A failed fetch is retried after a pause, so that sites
+// without providers do not delay the others.
 
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -209,7 +209,7 @@ function createSchedule({
   }
 }
 
-/** Counts the other copies of named sites that this edge need not store, and again after a pause if they are too few. */
+/** Counts the other copies of named sites that this edge need not store, and again after a pause. */
 function createSurplusSites({
   hasOtherCopies,
   retryMs,

@@ -266,6 +266,14 @@ describe('the folder', () => {
     await again.put(blocks[0]!)
   })
 
+  test('a flush succeeds after files and their folders were deleted', async () => {
+    const folder = newFolder()
+    const store = await openFolder(folder)
+    for (const block of pages(3)) await store.put(block)
+    await rm(join(folder, 'shards'), { recursive: true })
+    await assert.doesNotReject(store.flush())
+  })
+
   test('files that a power cut has emptied or torn are absent at the next start', async () => {
     const folder = newFolder()
     const store = await openFolder(folder)
