@@ -38,6 +38,8 @@ export interface TenureOptions {
 
 /** An offer ends before the grace period of 90 days can, so nobody gets data by registering an expired name. */
 export const offerMs = 30 * 86_400_000
+/** The clocks of the owner and of the edge may differ by this. */
+export const offerSkewMsMax = 600_000
 
 /** A key is the label, or the label with an underscore and more. No label contains an underscore. */
 export const labelOfTenure = (key: string): string => key.split('_', 1)[0]!
@@ -100,7 +102,9 @@ export class Tenures {
   async offer(label: string, offer: HandoverOffer): Promise<boolean> {
     this.keyOf(label) // an offer to this owner may be due
     const record = this.#records.get(label) ?? { label, keys: {} }
-    if (record.offer?.from === offer.from && record.offer.at > offer.at) return false
+    const before = record.offer?.from === offer.from ? record.offer.at : 0
+    // An offer that is further ahead was stored while the clocks were wrong.
+    if (before > offer.at && before <= this.#options.date() + offerSkewMsMax) return false
     this.#records.set(label, { ...record, offer })
     await this.#save()
     return true

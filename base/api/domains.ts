@@ -30,6 +30,12 @@ export const domainApi = defineRoutes({
     response: v.object({
       ids: about(v.array(v.string()), 'The ids of all changes that the edge has.'),
       changes: about(v.array(signedChange), 'The changes that the caller lacks.'),
+      unheard: v.optional(
+        about(
+          v.array(v.string()),
+          'Addresses of edges whose changes this one has not compared since its start.',
+        ),
+      ),
     }),
   },
   change: {

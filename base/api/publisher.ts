@@ -130,7 +130,12 @@ export const publisherApi = defineRoutes({
     summary: 'Returns the notes of the previews and kept versions that this edge serves, the newest first.',
     caller: 'anybody',
     rate: { perS: 50, burst: 200 },
-    response: v.object({ notes: v.pipe(v.array(versionNote), v.maxLength(100)) }),
+    response: v.object({
+      notes: v.pipe(v.array(versionNote), v.maxLength(100)),
+      listedAt: v.optional(
+        about(wholeNumber, 'The next list of kept versions needs a later time than this.'),
+      ),
+    }),
   },
   usage: {
     method: 'GET',

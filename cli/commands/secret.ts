@@ -11,6 +11,7 @@ import { askInTurn } from '../../client/ask-in-turn.ts'
 import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
+import { copiesNeeded } from '../../client/publish/store-copies.ts'
 import { requireOwner } from '../../client/require-owner.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
@@ -33,7 +34,7 @@ import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
-type SecretOptions = AccountOptions & { json: boolean; yes?: boolean; preview?: boolean }
+type SecretOptions = AccountOptions & { json: boolean; yes?: boolean; preview?: boolean; copies?: number }
 
 const readersOf = (name: string, { preview }: SecretOptions): string =>
   `the ${preview ? 'previews' : 'functions'} of ${name}`
@@ -171,10 +172,11 @@ async function change(
   ])
   // An earlier edge would drop a secret that names its network.
   const network = proofs.some(proof => proof?.isEarlier) ? undefined : channel.holder.network
+  const copies = copiesNeeded(live.length, options.copies)
   const send = async (key: string, value: string | null, at: number): Promise<void> => {
     const secret = { key, value, at, network }
     const signature = await wallet.sign(secretText(name, secret))
-    const message = utf8(JSON.stringify({ ...secret, signature }))
+    const message = utf8(JSON.stringify({ ...secret, signature, copies }))
     await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
       const { peer, isEarlier } = await channel.prove({ address })
       const edge = isEarlier ? { address, httpPort } : channel.encrypted({ address, httpPort })

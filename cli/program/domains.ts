@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander'
 import {
+  changeCopiesOption,
   collect,
   dropMxOption,
   example,
@@ -61,7 +62,7 @@ export function addDomains(program: Command): void {
     .option(...rootsOption)
     .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))
 
-  example(signing(asOwner(domain.command('import'))), 'inxt domain import example.com export.txt')
+  example(signing(asOwner(changing(domain.command('import')))), 'inxt domain import example.com export.txt')
     .description('replace the records of a domain by those of its present provider')
     .argument('[file]', 'export of Cloudflare, Route 53 or BIND (default: ask the present name servers)')
     .option(...fromOption)
@@ -96,8 +97,10 @@ export function addDomains(program: Command): void {
 
 const dryRunOption = ['--dry-run', 'show the difference, and change nothing', false] as const
 
+const changing = (command: Command): Command => command.option(...changeCopiesOption)
+
 function naming(command: Command): Command {
-  return withKey(command)
+  return changing(withKey(command))
     .option(...dryRunOption)
     .argument('<name>', 'name below the domain, such as www or *; @ is the domain itself')
     .argument('<type>', 'type of the record; SITE shows a site, and ALIAS has the addresses of another host')
@@ -156,14 +159,14 @@ export function addDns(program: Command): void {
     .option('--count <changes>', 'number of changes', wholeNumber, 20)
     .action(async (domain, options) => (await records()).dnsHistory(domain, options))
 
-  example(withKey(dns.command('undo')), 'inxt dns undo example.com')
+  example(withKey(changing(dns.command('undo'))), 'inxt dns undo example.com')
     .description('take a change of records back')
     .argument('[change]', 'id from the history (default: the latest that is not undone)')
     .option(...dryRunOption)
     .option(...dropMxOption)
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
 
-  example(signing(asOwner(dns.command('sign'))), 'inxt dns sign example.com')
+  example(signing(asOwner(changing(dns.command('sign')))), 'inxt dns sign example.com')
     .description('let edges sign the zone and renew its signatures; the key-signing key stays here')
     .option('--days <count>', 'validity of your signature of the keys (default: ten years)', wholeNumber)
     .addOption(
@@ -174,14 +177,14 @@ export function addDns(program: Command): void {
     .option('--alone', 'stop publishing the keys of another provider', false)
     .action(async (domain, options) => (await signatures()).dnsSign(domain, options))
 
-  example(asOwner(dns.command('unsign')), 'inxt dns unsign example.com')
+  example(asOwner(changing(dns.command('unsign'))), 'inxt dns unsign example.com')
     .description('stop signing the zone, after its DS record has left the caches')
     .action(async (domain, options) => (await signatures()).dnsUnsign(domain, options))
 
   addKeys(dns.command('key').description('keys that change some records, without a wallet or by RFC 2136'))
   addTransfers(dns)
 
-  example(onChain(dns.command('bridge')), 'inxt dns bridge example.com --key acme.example.com.key')
+  example(onChain(changing(dns.command('bridge'))), 'inxt dns bridge example.com --key acme.example.com.key')
     .description(
       'accept dynamic updates (RFC 2136) on this machine, and send them to the edges as signed changes',
     )
@@ -194,7 +197,10 @@ export function addDns(program: Command): void {
 function addKeys(key: Command): void {
   const keys = () => import('../commands/dns/keys.ts')
 
-  example(asOwner(key.command('add')), 'inxt dns key add example.com acme --name _acme-challenge --type TXT')
+  example(
+    asOwner(changing(key.command('add'))),
+    'inxt dns key add example.com acme --name _acme-challenge --type TXT',
+  )
     .description('make a key, and write it to a file')
     .argument('<key>', 'name of the key')
     .option(
@@ -214,7 +220,7 @@ function addKeys(key: Command): void {
     .description('list the keys, and what each may change')
     .action(async (domain, options) => (await keys()).keyList(domain, options))
 
-  example(asOwner(key.command('revoke')), 'inxt dns key revoke example.com acme')
+  example(asOwner(changing(key.command('revoke'))), 'inxt dns key revoke example.com acme')
     .description('revoke a key; its earlier changes stay')
     .argument('<key>', 'name of the key')
     .action(async (domain, name, options) => (await keys()).keyRevoke(domain, name, options))
@@ -231,7 +237,7 @@ function addTransfers(dns: Command): void {
     .description('a name server of yours from which edges transfer the zone')
 
   example(
-    asOwner(secondary.command('add')),
+    asOwner(changing(secondary.command('add'))),
     'inxt dns secondary add example.com 192.0.2.53 --key-name second',
   )
     .description('send NOTIFY to a secondary for every change')
@@ -239,13 +245,13 @@ function addTransfers(dns: Command): void {
     .requiredOption('--key-name <key>', 'name of the key that the secondary has')
     .action(async (domain, server, options) => (await transfers()).secondaryAdd(domain, server, options))
 
-  example(asOwner(secondary.command('remove')), 'inxt dns secondary remove example.com 192.0.2.53')
+  example(asOwner(changing(secondary.command('remove'))), 'inxt dns secondary remove example.com 192.0.2.53')
     .description('stop notifying a secondary')
     .argument(...address)
     .action(async (domain, server, options) => (await transfers()).secondaryRemove(domain, server, options))
 
   example(
-    asOwner(primary.command('set')),
+    asOwner(changing(primary.command('set'))),
     'inxt dns primary set example.com 192.0.2.53 --tsig-file main.example.com.key',
   )
     .description('replace the records by the zone of a primary, and follow its changes')
@@ -254,7 +260,7 @@ function addTransfers(dns: Command): void {
     .option(...dropMxOption)
     .action(async (domain, server, options) => (await transfers()).primarySet(domain, server, options))
 
-  example(asOwner(primary.command('remove')), 'inxt dns primary remove example.com')
+  example(asOwner(changing(primary.command('remove'))), 'inxt dns primary remove example.com')
     .description('stop following the primary, and keep its last records')
     .action(async (domain, options) => (await transfers()).primaryRemove(domain, options))
 

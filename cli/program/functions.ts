@@ -1,7 +1,15 @@
 // `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
-import { example, granting, onChain, spending, wholeNumber, withWallet } from './options.ts'
+import {
+  changeCopiesOption,
+  example,
+  granting,
+  onChain,
+  spending,
+  wholeNumber,
+  withWallet,
+} from './options.ts'
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
@@ -74,6 +82,7 @@ function addSecrets(program: Command): void {
     .argument(...siteWords)
     .option(...yes)
     .option(...preview)
+    .option(...changeCopiesOption)
     .action(async (key, name, options) => (await load()).secretSet(key, name, options))
 
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
@@ -82,6 +91,7 @@ function addSecrets(program: Command): void {
     .argument(...siteWords)
     .option(...yes)
     .option(...preview)
+    .option(...changeCopiesOption)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
   example(granting(secret.command('list')), 'inxt secret list mysite')
@@ -94,5 +104,6 @@ function addSecrets(program: Command): void {
     .argument(...keyWords)
     .argument(...siteWords)
     .option(...preview)
+    .option(...changeCopiesOption)
     .action(async (key, name, options) => (await load()).secretRemove(key, name, options))
 }

@@ -73,6 +73,11 @@ export function withWallet(command: Command): Command {
   ])
 }
 
+export const changeCopiesOption = [
+  '--copies <count>',
+  'edges that must store the change (default: 2, or 1 in a network of one edge)',
+  wholeNumber,
+] as const
 export const copiesOption = [
   '--copies <count>',
   'edges that must store the version before the name changes (default: 2, or 1 in a network of one edge)',

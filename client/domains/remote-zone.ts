@@ -3,6 +3,9 @@
 // The changes come from several edges and are verified here, so one edge can neither invent nor hide a change. A new
 // change goes to one edge first, the same for all clients, which refuses it if another change came in between. The
 // edit is then repeated on the new state.
+//
+// A change needs two edges, so that it outlives one disk. It is refused while a silent edge may have changes that all
+// others have lost, because it would not replace those.
 
 import { changeBytesMax, domainApi } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
@@ -16,6 +19,7 @@ import { type Change, type LogId, stampOf } from '../../resolver/changes/change.
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
+import { copiesNeeded } from '../publish/store-copies.ts'
 
 export interface ChangeResult {
   /** It is undefined if the zone was as wanted already. */
@@ -43,8 +47,14 @@ export class RemoteZone {
   readonly #edges: readonly EdgeEndpoint[]
   /** These edges answered the last read, with the ids of their changes. */
   #held = new Map<EdgeEndpoint, readonly string[]>()
+  /** These edges did not answer the last read, and no edge that did has heard from them since its own start. */
+  #unheard: readonly string[] = []
+  /** This many edges are of a release that stores no changes. */
+  #earlierCount = 0
+  readonly #copies: number | undefined
 
-  private constructor(id: LogId, edges: readonly EdgeEndpoint[]) {
+  private constructor(id: LogId, edges: readonly EdgeEndpoint[], copies: number | undefined) {
+    this.#copies = copies
     const byAddress = new Map(edges.map(edge => [edge.address, edge]))
     this.#log = new ChangeLog(id)
     this.#edges = rendezvous(id.domain, [...byAddress.keys()], sentToMax).map(
@@ -52,9 +62,17 @@ export class RemoteZone {
     )
   }
 
-  /** Edges may take `claimMs` to see a new claim. Faults: name/invalid, net/unreachable, edge/failed. */
-  static async open(id: LogId, edges: readonly EdgeEndpoint[], claimMs = 0): Promise<RemoteZone> {
-    const zone = new RemoteZone(id, edges)
+  /**
+   * Edges may take `claimMs` to see a new claim. With 1 for `copies`, any edge that answers is enough for a change.
+   * Faults: name/invalid, net/unreachable, edge/failed.
+   */
+  static async open(
+    id: LogId,
+    edges: readonly EdgeEndpoint[],
+    claimMs = 0,
+    copies?: number,
+  ): Promise<RemoteZone> {
+    const zone = new RemoteZone(id, edges, copies)
     for (const endsAt = performance.now() + claimMs; ; await delay(500)) {
       try {
         await zone.read()
@@ -78,10 +96,15 @@ export class RemoteZone {
     const { domain, owner } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
+    let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
     const body = { owner, known: this.#log.ids() }
     await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
       try {
-        const { ids, changes } = await callEdge(edge, domainApi.read, {
+        const {
+          ids,
+          changes,
+          unheard = [],
+        } = await callEdge(edge, domainApi.read, {
           params: { domain },
           body,
           timeoutMs,
@@ -89,6 +112,7 @@ export class RemoteZone {
         })
         this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now()))
         held.set(edge, ids)
+        silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
         if (isFault(error)) failures.push(error)
         throw error
@@ -96,19 +120,30 @@ export class RemoteZone {
     })
     if (held.size === 0) throw readFailure(domain, failures)
     this.#held = held
+    this.#unheard = silent
+    this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
 
-  /** Faults: those of `edit` and of `Draft.sign`, dns/conflict, and those of the edge that refused the change. */
+  /**
+   * Faults: those of `edit` and of `Draft.sign`, dns/conflict, publish/too-few-copies, and those of the edge that
+   * refused the change.
+   */
   async change(author: Author, note: string, edit: Edit): Promise<ChangeResult> {
     const abandoned: string[] = []
     for (let attempt = 1; ; attempt++) {
+      if (this.#obstacle() !== undefined) await this.read()
+      const obstacle = this.#obstacle()
+      if (obstacle !== undefined) throw tooFew(obstacle, 'Nothing was changed.')
       const draft = new Draft(this.#log)
       await edit(draft)
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
       const change = await draft.sign({ author, note, date: Date.now(), abandoned })
       if (change === undefined) return { change, confirmed: [], unconfirmed: [] }
       try {
-        return await this.#spread(change, await this.#propose(change))
+        const result = await this.#spread(change, await this.#propose(change))
+        if (result.confirmed.length >= this.#needed()) return result
+        const what = `only ${result.confirmed.join(', ')} stored the change, and not ${result.unconfirmed.join(', ')}`
+        throw tooFew(what, 'The change is served, but would be lost with one disk.')
       } catch (error) {
         if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
       }
@@ -116,6 +151,21 @@ export class RemoteZone {
       await delay(Math.random() * 50 * attempt)
       await this.read()
     }
+  }
+
+  #needed(): number {
+    return copiesNeeded(this.#edges.length - (this.#copies ? 0 : this.#earlierCount), this.#copies)
+  }
+
+  #obstacle(): string | undefined {
+    const silent = this.#edges.flatMap(edge => (this.#held.has(edge) ? [] : edge.address)).sort()
+    if (this.#held.size < Math.min(this.#needed(), readFromMax))
+      return `a change needs ${this.#needed()} edges, and these do not answer: ${silent.join(', ')}`
+    if (this.#unheard.length === 0 || this.#copies === 1) return undefined
+    return (
+      `${this.#unheard.join(', ')} does not answer, and may have later records of ${this.#log.id.domain}: ` +
+      'all other edges have started since they last heard from it'
+    )
   }
 
   /** A complete change ends all earlier writes, so no edge may have one that is unknown here. */
@@ -188,6 +238,12 @@ async function withGrace(
   await Promise.race([all, late]).finally(() => over.abort())
   await all
 }
+
+const tooFew = (what: string, meaning: string): Fault =>
+  new Fault('publish/too-few-copies', what, {
+    meaning,
+    hint: 'Start the missing edges, or remove them from the network. --copies 1 goes on without them.',
+  })
 
 function readFailure(domain: string, failures: readonly Fault[]): Fault {
   const telling = failures.find(failure => !isEdgeFailure(failure))

@@ -8,6 +8,7 @@ import {
 } from '../../base/api/publisher.ts'
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { timeAfter } from '../../base/ordered-time.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -56,9 +57,20 @@ export async function readNotes(
   edges: readonly NetworkEdge[],
   name: string,
 ): Promise<VersionNote[]> {
+  return signedNotes(chain, name, await askForNotes(edges, name))
+}
+
+function askForNotes(edges: readonly NetworkEdge[], name: string) {
   const ask = (edge: NetworkEdge) =>
     callEdge(edge, publisherApi.keptVersions, { params: { name }, timeoutMs }).catch(withoutFault)
-  const answers = await Promise.all(edges.slice(0, edgesAsked).map(ask))
+  return Promise.all(edges.slice(0, edgesAsked).map(ask))
+}
+
+async function signedNotes(
+  chain: OpenChain,
+  name: string,
+  answers: Awaited<ReturnType<typeof askForNotes>>,
+): Promise<VersionNote[]> {
   const notes = new Map(
     answers.flatMap(answer => answer?.notes ?? []).map(note => [JSON.stringify(note), note]),
   )
@@ -91,7 +103,8 @@ export async function keepVersions(
   name: OwnedName,
   { root, source, dropEarlier }: NextLiveVersion,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
-  const notes = await readNotes(session.account.chain, session.monitor.live(), name.label)
+  const answers = await askForNotes(session.monitor.live(), name.label)
+  const notes = await signedNotes(session.account.chain, name.label, answers)
   const live = cidOf(name.contenthash)
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
   const kept = last?.versions ?? (live === undefined ? [] : [{ root: live }])
@@ -102,7 +115,7 @@ export async function keepVersions(
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
-  const at = Math.max(Date.now(), (last?.at ?? 0) + 1)
+  const at = timeAfter([last?.at ?? 0, ...answers.map(answer => answer?.listedAt ?? 0)], Date.now())
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }).catch(error => {
     // A contract cannot sign a note. It publishes without one, unless earlier versions must go offline.
     if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error

@@ -5,6 +5,7 @@ import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import type { VersionNote } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
+import { timeAfter } from '../../base/ordered-time.ts'
 import { versionLabel } from '../../edge/sites/version-hosts.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
 import { KeptVersions } from './kept-versions.ts'
@@ -123,4 +124,29 @@ test('notes end with a sale, and the list with an unpublish', () => {
   assert.deepEqual(kept.notesOf('shop'), [preview])
   name.owner = accountOf(builder)
   assert.deepEqual(kept.notesOf('shop'), [])
+})
+
+test('notes from a time when the clocks were ahead give way to later ones, and cannot be replayed', () => {
+  const name = { ...start().name, root: 'live' }
+  const today = 1e12
+  let now = today + 100 * 86_400_000
+  const limits = { previewTtlMs: 1e6, bytesMax: 1e6, sizeOf: () => 1, wasLive: async () => true }
+  const kept = new KeptVersions({ ...limits, network: 'test', nameOf: () => name, now: () => now })
+  const signed = (at: number, isPreview: boolean, ...roots: string[]) => {
+    const note = {
+      at,
+      isPreview,
+      versions: roots.map(root => ({ root, ...(isPreview && { branch: 'main' }) })),
+    }
+    return { ...note, signature: owner.signMessageSync(noteText('test', 'shop', note)) }
+  }
+  const [list, preview] = [signed(now, false, 'live', 'dropped'), signed(now, true, 'old')]
+  for (const note of [list, preview]) assert.equal(kept.add('shop', note), true)
+  now = today
+  const later = [signed(timeAfter([kept.listedAt('shop')!], now), false, 'live'), signed(now, true, 'new')]
+  for (const note of later) assert.equal(kept.add('shop', note), true)
+  assert.equal(kept.add('shop', list), false)
+  for (const note of [preview, signed(8e15, false, 'live')])
+    assert.throws(() => kept.add('shop', note), { code: 'publish/refused' })
+  assert.deepEqual(kept.notesOf('shop'), later)
 })

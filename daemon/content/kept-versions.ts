@@ -9,6 +9,7 @@
 import { LRUCache } from 'lru-cache'
 import type { VersionNote } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 
@@ -76,10 +77,18 @@ export class KeptVersions {
     const name = nameOf(label)
     if (name === undefined) throw new Fault('name/invalid', `this edge serves no name ${label}`)
     if (note.isPreview && previewTtlMs === 0) throw refused('this edge serves no previews')
-    if (note.at > now() + aheadMsMax) throw refused('the date is in the future: is one of the clocks wrong?')
+    const isAhead = ({ at }: VersionNote): boolean => at > now() + aheadMsMax
+    // The time of a preview decides when it expires. That of the list of kept versions only orders the lists.
+    if (note.isPreview ? isAhead(note) : !isPlausibleTime(note.at, now()))
+      throw refused('the date is in the future: is one of the clocks wrong?')
     const known = this.#names.get(label)
+    // A preview that was signed while the clocks were ahead gives way to a new one of its branch.
+    const givesWay = (other: VersionNote): boolean =>
+      note.isPreview && other.isPreview && isAhead(other) && branchOf(other) === branchOf(note)
     const before =
-      known?.owner === name.owner ? known.notes.filter(other => this.#stays(label, name, other)) : []
+      known?.owner === name.owner
+        ? known.notes.filter(other => this.#stays(label, name, other) && !givesWay(other))
+        : []
     const replaced = before.find(other => subjectOf(other) === subjectOf(note))
     if (replaced !== undefined && replaced.at >= note.at) return false
     const signers = [...name.publishers, ...(isFromEdge && !note.isPreview ? name.owners : [])]
@@ -119,6 +128,11 @@ export class KeptVersions {
 
   expiryOf({ isPreview, at }: VersionNote): number | undefined {
     return isPreview ? at + this.#options.previewTtlMs : undefined
+  }
+
+  /** Returns the time that the next list of kept versions must exceed. The last list may no longer count. */
+  listedAt(label: string): number | undefined {
+    return this.#names.peek(label)?.notes.find(note => !note.isPreview)?.at
   }
 
   /** Returns the notes that count now, the newest first. */

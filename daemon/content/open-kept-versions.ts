@@ -131,7 +131,10 @@ export async function openKeptVersions(
     },
     routes: {
       ...copyRoutes({ network, pinnedSites, replication, kept, comparison }),
-      ...serve(publisherApi.keptVersions, ({ params }) => ({ notes: kept.notesOf(params.name) })),
+      ...serve(publisherApi.keptVersions, ({ params }) => ({
+        notes: kept.notesOf(params.name),
+        listedAt: kept.listedAt(params.name),
+      })),
       ...serve(publisherApi.keepVersions, async ({ params, body }) => {
         if (kept.add(params.name, body)) changed()
         await file.saved()

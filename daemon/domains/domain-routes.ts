@@ -31,7 +31,7 @@ export function domainRoutes(domains: Domains, exchange: LogExchange): Routes {
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known } }) => {
       const log = logs.find({ domain, owner })
       if (log === undefined) logs.requireClaim({ domain, owner })
-      return { ids: log?.ids() ?? [], changes: log?.beyond(known) ?? [] }
+      return { ids: log?.ids() ?? [], changes: log?.beyond(known) ?? [], unheard: exchange.unheard() }
     }),
     ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
       const claimant = { domain, owner }

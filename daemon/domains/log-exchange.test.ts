@@ -25,6 +25,7 @@ async function start(t: TestContext) {
   t.after(() => stack.disposeAsync())
   const edges = stack.use(new TestEdges())
   const members = [await edges.add(), await edges.add()]
+  const all = [...members]
   const open = async (overlay: TestEdge) => {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
     stack.defer(() => rm(folder, { recursive: true }))
@@ -32,7 +33,8 @@ async function start(t: TestContext) {
     const reopen = () => ChangeLogs.open({ ...context, network: 'test', standingOf: () => 'served' })
     const logs = await reopen()
     const registry = { claims: () => [claimant], edges: () => [{ address: 'other' }] }
-    const network = { overlay, follower: { registry }, members: () => members, self: () => ({}) }
+    const registered = () => all.map(({ peer }, i) => ({ peer, address: `10.0.0.${i}` }))
+    const network = { overlay, follower: { registry }, members: () => members, registered, self: () => ({}) }
     const exchange = new LogExchange(context as EdgeContext, network as unknown as Network, logs, () => {})
     const add = async (line: string, log = logs.get(claimant)) =>
       exchange.propose(claimant, [], (await changeOf(log, adding(line), owner)).signed)
@@ -69,4 +71,14 @@ test('edges have the changes of both sides after a partition', async t => {
     await exchange.round()
     assert.deepEqual([texts(), exchange.hasCaughtUp], [['"left"', '"right"'], true])
   }
+})
+
+test('an edge names the edges that it has not caught up with since its start', async t => {
+  const { one, members } = await start(t)
+  const cut = members.splice(0)
+  await one.exchange.round()
+  assert.deepEqual(one.exchange.unheard(), ['10.0.0.1'])
+  members.push(...cut)
+  await one.exchange.round()
+  assert.deepEqual(one.exchange.unheard(), [])
 })

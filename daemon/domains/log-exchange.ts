@@ -40,6 +40,7 @@ const partnersMax = 4
 const aloneMs = 15_000
 /** The sender of a change waits this long for the other edges. */
 const spreadMs = 2000
+const unheardMax = 32
 
 export class LogExchange {
   readonly #network: Network
@@ -49,6 +50,8 @@ export class LogExchange {
   readonly #ask: Ask<typeof request, typeof response>
   /** These members were alive at the last round. */
   #known: ReadonlySet<PeerId> = new Set()
+  /** This edge has caught up with these since its start. */
+  readonly #heard = new Set<PeerId>()
   #summary: { digest: string; logs: (Claimant & { digest: string })[] } | undefined
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
@@ -91,6 +94,15 @@ export class LogExchange {
     return this.#hasCaughtUp
   }
 
+  /** This edge may have been restored from a backup, and then lacks changes that only these edges have. */
+  unheard(): string[] {
+    const { overlay, registered } = this.#network
+    const isHeard = (peer: PeerId): boolean => peer === overlay.peer || this.#heard.has(peer)
+    return registered()
+      .flatMap(({ peer, address }) => (isHeard(peer) ? [] : address))
+      .slice(0, unheardMax)
+  }
+
   /** Stores a new change and sends it to the other edges. Throws the Faults of `ChangeLogs.add`. */
   async propose(
     claimant: Claimant,
@@ -112,6 +124,7 @@ export class LogExchange {
     // A network without claims has no logs, and the changes of a later claim are sent to this edge.
     if (this.#network.follower.registry.claims().length === 0) {
       this.#hasCaughtUp = true
+      for (const peer of this.#others()) this.#heard.add(peer)
       return
     }
     const others = shuffle(realRandom, this.#others())
@@ -145,6 +158,7 @@ export class LogExchange {
           this.#context.meter.count('domains.unstored')
         })
       }
+      this.#heard.add(peer)
       return true
     } catch (error) {
       if (!isFault(error)) throw error

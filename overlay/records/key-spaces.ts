@@ -196,3 +196,10 @@ export function violationOf(name: SpaceName, record: SignedRecord): RuleViolatio
     throw error
   }
 }
+
+/** No valid record lives longer than this. */
+const lifeMsMax = dayMs + Math.max(...Object.values(spaces).map(({ ttlMsMax }) => ttlMsMax))
+
+/** A record from a time when the clocks were far ahead ends too, because its sequence would block its successors. */
+export const hasEnded = ({ expiresAt }: { readonly expiresAt: number }, date: number): boolean =>
+  expiresAt <= date || expiresAt > date + lifeMsMax

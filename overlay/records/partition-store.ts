@@ -8,7 +8,7 @@
 
 import { boundAfter, type GridKey, type Path } from '../pgrid/path.ts'
 import type { Partition } from '../pgrid/view.ts'
-import { type SpaceName, spaceOf, spaces } from './key-spaces.ts'
+import { hasEnded, type SpaceName, spaceOf, spaces } from './key-spaces.ts'
 import { type Charged, type Linked, Quotas } from './quotas.ts'
 import type { SignedRecord } from './record.ts'
 import { createMemoryStore, type Listed, listed, type RecordStore, type Row } from './row-store.ts'
@@ -131,7 +131,7 @@ export class PartitionStore implements Partition {
    */
   sweep(now: number): number {
     const date = this.#dateOf(now)
-    const count = this.#drop(({ expiresAt }) => expiresAt <= date)
+    const count = this.#drop(record => hasEnded(record, date))
     this.#store.remove(this.#unusedRows.splice(0, removedAtOnceMax))
     return count
   }
@@ -155,7 +155,7 @@ export class PartitionStore implements Partition {
     date: number,
   ): Entry | undefined {
     if (ofKey.length < spaces[space].perKeyMax) return undefined
-    const expired = ofKey.find(({ expiresAt }) => expiresAt <= date)
+    const expired = ofKey.find(record => hasEnded(record, date))
     return (
       expired ??
       (attribution.proofHeight > 0 ? ofKey.find(({ proofHeight }) => proofHeight === 0) : undefined)

@@ -58,7 +58,7 @@ interface KeyPage {
   readonly next: string | undefined
 }
 
-const homesMax = 3
+export const homesMax = 3
 const homesMs = 1000
 const sitesMax = 10_000
 /** Each attempt fails only if another change succeeded. */
@@ -129,11 +129,13 @@ export class ReplicatedValues {
 
   /**
    * Returns what this edge and each reachable home have. `isBehind` says that an edge has a higher version, but does
-   * not give it to this one yet. Fault net/unreachable if none answers.
+   * not give it to this one yet. Edges that were silent are asked only to reach `countMin`.
+   * Fault net/unreachable if none answers.
    */
   async copiesOf(
     site: string,
     key: string,
+    countMin = 1,
   ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean }> {
     const { self, unseenOf } = this.#options
     const homes = this.#rankedHomesOf(site)
@@ -154,7 +156,7 @@ export class ReplicatedValues {
       }
     }
     await Promise.all((this.#isOwn(site) ? [self, ...awake] : awake).map(read))
-    if (copies.length === 0) await Promise.all(others.filter(edge => !awake.includes(edge)).map(read))
+    if (copies.length < countMin) await Promise.all(others.filter(edge => !awake.includes(edge)).map(read))
     const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
     if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noHome(site)
     return { copies, isBehind }

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createGuard } from '../../base/io/public-address.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
+import { hasEnded } from '../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -266,7 +267,7 @@ export class Discovery {
       now: clock.now,
       onReport: failing => {
         // Two checks may end in the same millisecond, and a report counts only if its sequence is higher.
-        sequence = Math.max(sequence + 1, date())
+        sequence = hasEnded({ expiresAt: sequence + 1 }, date()) ? date() : sequence + 1
         const record = failureRecord(
           reportedIds(observed(), failing),
           { peer: peers.self, sign: peers.sign },

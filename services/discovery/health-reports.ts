@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { hasEnded } from '../../overlay/records/key-spaces.ts'
 import { type Instance, serviceOf } from './instance.ts'
 
 export const observersMax = 3
@@ -82,7 +83,7 @@ export class FailureReports {
 
   /** Returns whether a report with failures expired. */
   expire(date: number): boolean {
-    const expired = [...this.#reports.values()].filter(({ expiresAt }) => expiresAt <= date)
+    const expired = [...this.#reports.values()].filter(report => hasEnded(report, date))
     for (const { observer } of expired) this.#reports.delete(observer)
     return expired.some(({ failing }) => failing.size > 0)
   }

@@ -57,3 +57,11 @@ test('one site cannot use all of the table', () => {
   assert.equal(table.apply(testInstance({ key: 'y', site: 'other' })), 'full')
   assert.equal(table.apply(testInstance({ key: '0', sequence: 2 })), 'new', 'known services can still change')
 })
+
+test('a registration from a time when the clocks were far ahead does not block the next one', () => {
+  const table = new ServiceTable({ instancesMax: 10, perSiteMax: 5, onChange() {} })
+  const aheadMs = 100 * 86_400_000
+  table.apply(testInstance({ sequence: aheadMs, expiresAt: aheadMs + 1000 }))
+  table.expire(1)
+  assert.equal(table.apply(testInstance({ sequence: 2 })), 'new')
+})

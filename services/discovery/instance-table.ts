@@ -3,6 +3,7 @@
 // The highest sequence of a key counts, and a withdrawal is kept until its registration would have expired. Otherwise a
 // late copy would bring the service back.
 
+import { hasEnded } from '../../overlay/records/key-spaces.ts'
 import type { Instance } from './instance.ts'
 
 export interface TableOptions {
@@ -70,7 +71,7 @@ export class ServiceTable<Kept extends Instance = Instance> {
   /** Removes what expired before `date`. */
   expire(date: number): void {
     for (const [site, entries] of this.#sites) {
-      const expired = [...entries.values()].filter(({ expiresAt }) => expiresAt <= date)
+      const expired = [...entries.values()].filter(entry => hasEnded(entry, date))
       for (const { key } of expired) entries.delete(key)
       this.#count -= expired.length
       if (entries.size === 0) this.#sites.delete(site)

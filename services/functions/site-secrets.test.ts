@@ -224,3 +224,14 @@ test('a later secret wins against a copy with a higher version', async () => {
   state.silent = ['b']
   assert.deepEqual((await edges[0]!.secrets.of('mysite')).values, {})
 })
+
+test('a secret that needs two copies is not stored while one edge answers', async () => {
+  const { state, edges } = await network(['a', 'b'])
+  const [{ secrets }] = edges as [(typeof edges)[0]]
+  state.silent = ['b']
+  await assert.rejects(secrets.set('mysite', signed('one', state.now), 2), /not stored: it needs 2 edges/)
+  assert.deepEqual(await secrets.list('mysite'), [])
+  state.silent = []
+  await secrets.set('mysite', signed('two', state.now), 2)
+  assert.match(Buffer.from((await edges[1]!.store.get(site, 'all'))!.value!).toString(), /"two"/)
+})

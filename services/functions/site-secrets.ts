@@ -172,8 +172,8 @@ export interface SiteSecrets {
   of(label: string, isPreview?: boolean): SecretValues | Promise<SecretValues>
   /** Names and dates. */
   list(label: string): Promise<{ key: string; at: number }[]>
-  /** Faults: secret/refused, net/unreachable, store/full. */
-  set(label: string, json: unknown): Promise<void>
+  /** Resolves when `copies` edges have it on disk. Faults: secret/refused, net/unreachable, store/full. */
+  set(label: string, json: unknown, copies?: number): Promise<void>
 }
 
 /**
@@ -264,12 +264,29 @@ export function createSiteSecrets(
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
     list: async label => (await read(tenures.keyOf(label))).map(({ key, at }) => ({ key, at })),
-    async set(label, json) {
+    async set(label, json, copies = 1) {
       const secret = parseSecret(json)
       if (secret === undefined) throw refused('it is malformed')
       if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
       const known = await catchUp(tenures.keyOf(label))
-      await values.change(spaceOf(tenures.keyOf(label), 'secrets'), storeKey, current => {
+      const space = spaceOf(tenures.keyOf(label), 'secrets')
+      const requireCopies = async (
+        counts: (list: SiteSecret[]) => boolean,
+        outcome: string,
+      ): Promise<void> => {
+        if (copies === 1) return
+        const found = (await values.copiesOf(space, storeKey, copies)).copies.filter(copy =>
+          counts(decode(copy?.value)),
+        )
+        if (found.length >= copies) return
+        const what = `${outcome}: it needs ${copies} edges, and all but ${found.length} are away or full`
+        throw new Fault('net/unreachable', what, {
+          meaning: 'The change would be lost with one disk.',
+          hint: 'Run the command again when more edges work. --copies 1 accepts a single copy.',
+        })
+      }
+      await requireCopies(() => true, 'the secret was not stored')
+      await values.change(space, storeKey, current => {
         const before = merge(decode(current?.value), known, one => isSigned(label, one))
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
@@ -285,6 +302,9 @@ export function createSiteSecrets(
         return { value: encode(all), ...lasting }
       })
       forget(idOf(label, secret.key.startsWith(previewMark)))
+      const hasIt = (list: SiteSecret[]): boolean =>
+        list.some(one => one.key === secret.key && one.at >= secret.at)
+      await requireCopies(hasIt, 'the secret is in use, but not safe')
     },
   }
 }

@@ -6,10 +6,8 @@ import { Fault } from '../../base/fault.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host, Service } from '../host.ts'
+import { offerSkewMsMax } from '../tenures.ts'
 import { handoverApi, offerText } from './api.ts'
-
-/** The clocks of the owner and of the edge may differ by this. */
-const skewMsMax = 600_000
 
 export function openHandover({ networkId, sites, tenures, date }: Host): Service {
   return {
@@ -19,7 +17,7 @@ export function openHandover({ networkId, sites, tenures, date }: Host): Service
       if (from === undefined || signerOfText(offerText(networkId, name, body), signature) !== from)
         throw new Fault('access/denied', `the owner of ${name} did not sign the offer`)
       if (to === from) throw new Fault('input/invalid', `${name} belongs to ${to} already`)
-      if (Math.abs(date() - at) > skewMsMax)
+      if (Math.abs(date() - at) > offerSkewMsMax)
         throw new Fault('access/denied', 'the offer was not signed just now: is one of the two clocks wrong?')
       if (!(await tenures.offer(name, { from, to, at })))
         throw new Fault('access/denied', `the owner of ${name} has signed a later offer`)

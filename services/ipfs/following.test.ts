@@ -137,7 +137,7 @@ test('a pin counts only if it is new, unchanged, for this site, and permitted by
     replayed: noteAt(1),
     changed: { ...noteAt(3), pin: { cid: 'b' } },
     'of another network': noteAt(3, { ...site, network: 'other' }),
-    'of the future': noteAt(host.date() + 3_600_000),
+    'of the far future': noteAt(host.date() + 1e13),
     'of another key': new PinningKey(testKey(2).publicKey).signNote(site, { permit, at: 3 }),
   }
   for (const [what, note] of Object.entries(rejected)) assert.equal(notes.add('shop', note), false, what)

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { followingApi, type PinNote } from '../../base/api/following.ts'
 import type { StateFile } from '../../base/io/state-file.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { isSignedNote, pinSource, signerOfPermit } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
 
@@ -12,8 +13,6 @@ const savedFile = v.object({
   version: v.literal(1),
   notes: v.array(v.tuple([v.string(), followingApi.note.body])),
 })
-/** The clocks of edges may differ by this. */
-const aheadMsMax = 300_000
 
 export class PinNotes {
   readonly #host: Host
@@ -55,7 +54,8 @@ export class PinNotes {
     const known = this.get(name, source)
     // Two edges may have accepted different pins in the same millisecond.
     const isNewer = !known || note.at > known.at || (note.at === known.at && note.signature > known.signature)
-    if (!isNewer || note.at > this.#host.date() + aheadMsMax || !this.#isFollowed(name, source)) return false
+    if (!isNewer || !isPlausibleTime(note.at, this.#host.date()) || !this.#isFollowed(name, source))
+      return false
     if (
       !isSignedNote({ network: this.#host.networkId, name }, note) ||
       !this.isPermitted(name, note, isFromEdge)

@@ -28,6 +28,7 @@ import { createTerminal, printJson, printWarning, quiet, type Terminal } from '.
 export interface DnsOptions extends AccountOptions {
   readonly key?: string
   readonly dryRun?: boolean
+  readonly copies?: number
   readonly json: boolean
 }
 
@@ -73,7 +74,7 @@ export async function openSession(typed: string, options: DnsOptions): Promise<S
   const owner = file?.owner ?? (await claimant())
   const holders = claims?.find(({ claim }) => claim.owner === owner)?.claim.holders
   const id = { network: networkIdOf(addresses), domain, owner, holders }
-  const zone = await RemoteZone.open(id, network.edges, file === undefined ? claimMs : 0)
+  const zone = await RemoteZone.open(id, network.edges, file === undefined ? claimMs : 0, options.copies)
   const closing = stack.move()
   return {
     domain,

@@ -130,7 +130,8 @@ export class Survey {
   get fullDisks(): string | undefined {
     const full = [...this.replies].flatMap(([peer, { isFull }]) => (isFull ? peer : []))
     if (full.length === 0) return undefined
-    return `${full.map(this.#context.nameOf).join(' and ')} cannot write the store: the disk is full, or functions.diskBytesMax is reached`
+    const names = full.map(this.#context.nameOf).join(' and ')
+    return `${names} cannot write the store: the disk is full, or functions.diskBytesMax is reached`
   }
 
   /** Says what keeps the store from getting a leader, if only people can change that. */
