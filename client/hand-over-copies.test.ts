@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
-import { handOverCopies, type StoringEdge } from './hand-over-copies.ts'
+import { awaitSharedValues, handOverCopies, type StoringEdge } from './hand-over-copies.ts'
 
 const copies = [
   { root: 'bliveversion', site: 'shop' },
@@ -35,4 +35,17 @@ test('versions that no other edge takes are named', async t => {
     message: 'no other edge stores shop (bkeptversion)',
   })
   await assert.rejects(handOverCopies({ copies, others: [] }), /bliveversion.*bkeptversion/)
+})
+
+test('an edge stays until it has passed its values on', async t => {
+  const answers = [['shop'], ['shop'], []]
+  const server = createServer((_, response) => {
+    response.setHeader('connection', 'close').end(JSON.stringify({ sites: answers.shift() }))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close())
+  const edge = { peerKey: '', address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  await assert.rejects(awaitSharedValues(edge, 0), /no other edge has the secrets or values of shop/)
+  await awaitSharedValues(edge)
+  assert.deepEqual(answers, [])
 })

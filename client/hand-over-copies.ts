@@ -70,6 +70,27 @@ export async function handOverCopies(options: HandOverOptions): Promise<void> {
   }
 }
 
+/**
+ * Waits until the leaving edge has passed its secrets and stored values on, which edges do by themselves. One that does
+ * not answer, or is of release 0.3.0, is not waited for. Fault content/missing.
+ */
+export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
+  for (const endsAt = realClock.now() + patienceMs; ; await delay(roundMs)) {
+    const { sites = [] } =
+      (await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(withoutFault)) ?? {}
+    if (sites.length === 0) return
+    if (realClock.now() < endsAt) continue
+    throw new Fault(
+      'content/missing',
+      `no other edge has the secrets or values of ${sites.slice(0, namedMax).join(', ')}`,
+      {
+        meaning: 'They would be lost with the edge, so it stays in the network.',
+        hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies gives the values up.',
+      },
+    )
+  }
+}
+
 function onlyCopies(copies: readonly Copy[]): Fault {
   const names = copies
     .slice(0, namedMax)

@@ -41,6 +41,14 @@ export const peerApi = defineRoutes({
     body: v.object({ roots: v.pipe(v.array(root), v.maxLength(listedMax)) }),
     response: v.object({}),
   },
+  unsharedValues: {
+    method: 'GET',
+    path: '/inxt/copies/values',
+    summary: 'Lists some sites whose secrets or stored values the edge has not yet given to another one.',
+    caller: 'anybody',
+    rate: { perS: 2, burst: 20 },
+    response: v.object({ sites: v.pipe(v.array(label), v.maxLength(listedMax)) }),
+  },
   noteDigests: {
     method: 'GET',
     path: '/inxt/notes',

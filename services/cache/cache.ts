@@ -14,6 +14,7 @@ import { openValueFiles } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import type { KeyValues } from './site-keys.ts'
+import { unsharedRoute } from './unshared-values.ts'
 import { createValueRoutes } from './value-routes.ts'
 import {
   inTenure,
@@ -57,7 +58,12 @@ export async function openCache(host: Host, protect: (store: ValueStore) => Valu
     ...shared,
     acceptClient,
     keysOf: stores.keysOf,
-    routes: { ...shared.routes, ...stores.routes, ...createValueRoutes(host, stores.keysOf) },
+    routes: {
+      ...shared.routes,
+      ...stores.routes,
+      ...createValueRoutes(host, stores.keysOf),
+      ...unsharedRoute(host, shared, logs),
+    },
   }
 }
 

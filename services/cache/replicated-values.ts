@@ -86,6 +86,8 @@ export class ReplicatedValues {
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
     max: sitesMax,
   })
+  /** Holds the site and the home of each running copy. */
+  readonly #copying = new Set<string>()
   #lastVersion = 0
 
   constructor(options: ReplicatedValuesOptions) {
@@ -297,6 +299,11 @@ export class ReplicatedValues {
     return this.#former.incomplete()
   }
 
+  /** Whether another home has received all that this edge stores of a site. */
+  isShared(site: string): boolean {
+    return [...(this.#copiedTo.get(site) ?? [])].some(home => !this.#copying.has(valueId(site, home)))
+  }
+
   /** Gives new homes what this edge stores. Returns whether all of them have it. */
   async copyToNewHomes(): Promise<boolean> {
     const { self } = this.#options
@@ -311,7 +318,8 @@ export class ReplicatedValues {
       for (const home of homes.filter(home => home !== self && !copied.has(home))) {
         // The mark comes first, so that a write that fails during the copy can remove it.
         copied.add(home)
-        if (await this.#copyTo(home, site)) continue
+        this.#copying.add(valueId(site, home))
+        if (await this.#copyTo(home, site).finally(() => this.#copying.delete(valueId(site, home)))) continue
         copied.delete(home)
         isComplete = false
       }

@@ -1,7 +1,7 @@
 // The step before an edge leaves or is removed: other edges take over what only it stores.
 
 import { join } from 'node:path'
-import { copiesAt, handOverCopies } from '../../../client/hand-over-copies.ts'
+import { awaitSharedValues, copiesAt, handOverCopies } from '../../../client/hand-over-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { createPinnedRootsFile } from '../../../content/io/pinned-roots-file.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -29,9 +29,10 @@ export async function requireOtherCopies(
     return terminal.line(
       `\n  ${leaving.address} does not answer. \`inxt status\` names sites that no other edge has.`,
     )
-  if (copies.length === 0) return
   const others = edges.filter(edge => edge !== leaving)
-  await terminal.step(`other edges store every version that ${leaving.address} has`, () =>
-    handOverCopies({ copies, others }),
-  )
+  if (copies.length > 0)
+    await terminal.step(`other edges store every version that ${leaving.address} has`, () =>
+      handOverCopies({ copies, others }),
+    )
+  await awaitSharedValues(leaving, others.length === 0 ? 0 : undefined)
 }

@@ -1,0 +1,26 @@
+// Tells `inxt edge leave` and `inxt network remove` which sites would lose secrets or values with this edge.
+
+import { listedMax, peerApi } from '../../base/api/peers.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { Host } from '../host.ts'
+import type { StoreLogs } from './leader/store-log.ts'
+import type { ReplicatedValues } from './replicated-values.ts'
+import { isFormerSpace, isSecretSpace, labelOfSpace } from './value-spaces.ts'
+import type { ValueStore } from './value-store.ts'
+
+export function unsharedRoute(
+  { peers, sites, tenures }: Host,
+  { store, values }: { readonly store: ValueStore; readonly values: ReplicatedValues },
+  logs: StoreLogs,
+): Routes {
+  const isOnlyMember = (space: string): boolean => `${logs.of(space).members?.list}` === peers.self
+  return serve(peerApi.unsharedValues, () => {
+    const secrets = store.sites().filter(space => isSecretSpace(space) && !values.isShared(space))
+    const labels = [...secrets, ...logs.spaces().filter(isOnlyMember)]
+      .filter(space => !isFormerSpace(tenures, space))
+      .map(labelOfSpace)
+      .filter(label => sites.ownerOf(label) !== undefined)
+    return { sites: [...new Set(labels)].slice(0, listedMax) }
+  })
+}
