@@ -27,6 +27,7 @@ function checkNamed(
     ]
   if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
   if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
+  if (problems.some(({ kind }) => kind === 'split')) return []
   const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
   return [failed(name, 'DNS does not name this edge', hint)]
 }

@@ -116,7 +116,10 @@ export function createNetwork(
       if (serving !== undefined) return serving
       const members = network.members()
       const reachable = members.filter(
-        ({ peer }) => !exclusions.has(peer) && !withdrawals.of(peer)?.hasWrongClock,
+        ({ peer }) =>
+          !exclusions.has(peer) &&
+          !withdrawals.of(peer)?.hasWrongClock &&
+          !withdrawals.of(peer)?.hasLostSplit,
       )
       return (serving = reachable.length === 0 ? members : reachable)
     },

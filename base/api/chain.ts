@@ -14,6 +14,9 @@ export type Envelope = Infer<typeof envelope>
 /** This is the text of the envelope that asks an edge to take over. `at` is in ms since the epoch. */
 export const takeOverRequest = v.object({ at: v.number(), without: v.array(v.string()) })
 
+/** This asks an edge what a repair would discard. With the hash from the answer as `discard`, the edge does that. */
+export const repairRequest = v.object({ at: v.number(), discard: v.optional(hex(32)) })
+
 const id = v.union([v.pipe(v.string(), v.maxLength(100)), v.number()])
 
 export const chainApi = defineRoutes({
@@ -81,6 +84,31 @@ export const chainApi = defineRoutes({
       isChanged: about(v.boolean(), 'It is false if the edge was the sequencer already.'),
       isConfirmed: about(v.boolean(), 'It is false while changes wait for a second edge.'),
       unreachable: about(v.array(v.string()), 'The addresses of the edges that did not answer.'),
+    }),
+  },
+  repair: {
+    method: 'POST',
+    path: '/inxt/chain/repair',
+    summary:
+      "Shows or discards this edge's side of a split chain. The request must be signed with the edge's own key.",
+    caller: 'anybody',
+    bytesMax: 16 * 1024,
+    rate: { perS: 1, burst: 10 },
+    body: envelope,
+    response: v.object({
+      split: about(
+        v.optional(
+          v.object({
+            edge: about(v.string(), 'The address of an edge with the chain that stays.'),
+            from: about(wholeNumber, 'The first block that is discarded.'),
+            to: wholeNumber,
+            hash: about(hex(32), 'The hash of the last block that is discarded.'),
+            changes: about(v.array(v.string()), 'What these blocks have changed, in words.'),
+          }),
+        ),
+        'It is absent if the chain has not split.',
+      ),
+      file: about(v.optional(v.string()), 'The blocks were discarded, and are kept in this file.'),
     }),
   },
 })

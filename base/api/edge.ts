@@ -51,11 +51,11 @@ const overlayStatus = v.object({
   }),
 })
 
-export const problemKinds = ['clock', 'disk', 'twin', 'changes', 'stale'] as const
+export const problemKinds = ['clock', 'disk', 'twin', 'changes', 'split', 'stale'] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
 const problem = v.object({
-  kind: about(v.string(), 'It is `clock`, `disk`, `twin`, `changes` or `stale`.'),
+  kind: about(v.string(), 'It is `clock`, `disk`, `twin`, `changes`, `split` or `stale`.'),
   what: v.string(),
   hint: v.string(),
 })
@@ -238,6 +238,7 @@ export const edgeApi = defineRoutes({
       now: about(nonNegative, 'The system time in ms since the epoch.'),
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
+        hasLostSplit: v.optional(v.boolean()),
         hasFullDisk: v.boolean(),
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),

@@ -8,6 +8,7 @@ import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
+import { markFailed } from '../command-caller.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
@@ -27,6 +28,7 @@ export async function status(options: StatusOptions): Promise<void> {
   const network = await findEdges(options)
   const reports = await edgeReports(network)
   const chosen = chooseEdge(reports, options.edge)
+  if (reports.some(({ status }) => status?.problems?.some(({ kind }) => kind === 'split'))) markFailed()
   if (options.json) {
     const edges = reports.map(({ edge, status }) => ({
       ...edge,
@@ -125,8 +127,10 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
     }),
   )
   for (const { edge, status } of reports)
-    for (const { what } of status?.problems ?? [])
+    for (const { what, hint } of status?.problems ?? []) {
       terminal.line(`  ${terminal.paint('yellow', `edge ${edge.number}:`)} ${printableText(what)}`)
+      terminal.line(`    ${terminal.paint('dim', printableText(hint))}`)
+    }
 }
 
 function isRunning(pid: number): boolean {

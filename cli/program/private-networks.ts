@@ -120,4 +120,11 @@ export function addPrivateNetworks(network: Command): void {
     .description('make the edge of this server the sequencer of its private network')
     .option('--without <addresses>', 'edges that are gone too; changes that only they have are lost')
     .action(async options => (await import('../commands/network/take-over.ts')).networkTakeOver(options))
+
+  example(asOwnEdge(network.command('repair')), 'sudo inxt network repair')
+    .description(
+      "after a split of the chain: show this edge's own changes, discard them and follow the others",
+    )
+    .option(...yes)
+    .action(async options => (await import('../commands/network/repair.ts')).networkRepair(options))
 }

@@ -2,24 +2,27 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { chainApi, type Envelope, takeOverRequest } from '../../base/api/chain.ts'
+import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../base/api/chain.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import type { Infer } from '../../base/schema.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
 import { askEdge, resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
+import type { Transport } from '../../registry-contract/built-in/io/exchange.ts'
 import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
-import { Replica, type Transport, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
+import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
 import {
   openEnvelope,
   peerKeyOf,
@@ -53,8 +56,8 @@ const listedMax = 16
 const waitingMax = 512
 /** A client network may keep the ledger busy for this many ms. */
 const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
-/** The request for a take-over comes from this machine, so the clocks agree. */
-const takeOverAgeMsMax = 60_000
+/** The request of the operator comes from this machine, so the clocks agree. */
+const requestAgeMsMax = 60_000
 
 interface Parts {
   readonly context: EdgeContext
@@ -108,7 +111,7 @@ export class BuiltIn implements Rpc {
       log.info({ block: copy.tip.number }, 'fetching the chain from another edge')
       await replica.download()
     }
-    replica.start()
+    await replica.start()
     return new BuiltIn({ context, addresses, key, ledger, copy, replica })
   }
 
@@ -155,28 +158,55 @@ export class BuiltIn implements Rpc {
       ...serve(chainApi.sync, ({ body, client, signal }) =>
         replica.answerSync(body, signal, work => this.#inTurn(client, work)),
       ),
-      ...serve(chainApi.takeOver, ({ body }) => this.#takeOver(body)),
+      ...serve(chainApi.takeOver, ({ body }) =>
+        replica.takeOver(this.#openOwn(body, 'take-over', takeOverRequest).without),
+      ),
+      ...serve(chainApi.repair, ({ body }) => this.#repair(this.#openOwn(body, 'repair', repairRequest))),
     }
   }
 
-  /** Reports an obstacle to changes if it lasts some seconds, because each start has a short one. */
+  hasLostSplit(): boolean {
+    return this.#parts.replica.hasLostSplit()
+  }
+
+  /** Reports a split at once, and an obstacle to changes after some seconds, because each start has a short one. */
   watch(problems: Problems): void {
     const { context, copy, replica } = this.#parts
     let clearAt = realClock.now()
+    let rightAt = realClock.now()
     const check = async (): Promise<void> => {
+      const split = replica.split()
+      problems.set('split', split?.what, split?.hint)
       const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered
       if (obstacle === undefined) clearAt = realClock.now()
       const hasLasted = realClock.now() - clearAt > usualTimes.answerMs
-      problems.set('changes', hasLasted ? obstacle?.message : undefined, obstacle?.hint)
+      const isNews = hasLasted && obstacle?.what !== split?.what
+      problems.set('changes', isNews ? obstacle?.what : undefined, obstacle?.hint)
+      // Commands and resolvers take the time of the newest block for the present. The delay leaves the other edges time
+      // to say that this clock is the wrong one.
+      if (!copy.isSequencer || problems.has('clock') || !(await this.#isTipInFuture()))
+        rightAt = realClock.now()
+      if (realClock.now() - rightAt > usualTimes.answerMs) await replica.renewTime().catch(withoutFault)
     }
     const onError = (err: unknown): void =>
       context.log.error({ err }, 'checking the chain failed because of a bug')
     context.stack.defer(startInterval(usualTimes.retryMs, check, onError))
   }
 
+  async #isTipInFuture(): Promise<boolean> {
+    const block = await this.call('eth_getBlockByNumber', ['latest']).catch(withoutFault)
+    return (
+      1000 * Number((block as { timestamp: string } | undefined)?.timestamp) > Date.now() + clockToleranceMs
+    )
+  }
+
   async #answer({ method, params }: RpcRequest, client: string): Promise<RpcAnswer> {
-    const { addresses, ledger, replica } = this.#parts
+    const { addresses, ledger, copy, replica } = this.#parts
     if (method === 'inxt_addresses') return { result: addresses }
+    const outdated = replica.outdated()
+    // Commands try the next edge after this Fault.
+    if (outdated !== undefined)
+      throw new Fault('net/unreachable', `${copy.addressOf(this.#self)} lacks the last changes: ${outdated}`)
     if (method !== 'eth_sendRawTransaction') return this.#inTurn(client, () => this.request(method, params))
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)
@@ -202,17 +232,34 @@ export class BuiltIn implements Rpc {
     }
   }
 
-  #takeOver(envelope: Envelope) {
+  #openOwn<S extends typeof takeOverRequest | typeof repairRequest>(
+    envelope: Envelope,
+    purpose: 'take-over' | 'repair',
+    schema: S,
+  ): Infer<S> {
     if (envelope.key !== this.#self)
       throw new Fault('access/denied', 'the request lacks the key of this edge')
-    const { at, without } = openEnvelope(envelope, 'take-over', takeOverRequest)
-    if (Math.abs(Date.now() - at) > takeOverAgeMsMax)
+    const request = openEnvelope(envelope, purpose, schema)
+    if (Math.abs(Date.now() - request.at) > requestAgeMsMax)
       throw new Fault('access/denied', 'the request is too old')
-    return this.#parts.replica.takeOver(without)
+    return request
+  }
+
+  async #repair({ discard }: Infer<typeof repairRequest>) {
+    const { addresses, ledger, replica } = this.#parts
+    const plan = await replica.planRepair()
+    if (plan === undefined) return {}
+    if (discard !== undefined) return { file: await replica.repair({ ...plan, hash: discard }) }
+    // It loads the interfaces of the contracts, which an edge does not need otherwise.
+    const { describeChanges } = await import('../../registry-contract/built-in/io/describe-changes.ts')
+    const { peer, from, to, hash } = plan
+    return {
+      split: { edge: peer.address, from, to, hash, changes: await describeChanges(ledger, addresses, plan) },
+    }
   }
 }
 
 const notRegistered = {
-  message: 'this edge was removed from the network, or is not registered yet',
+  what: 'this edge was removed from the network, or is not registered yet',
   hint: 'A removed edge returns with `inxt edge join` and a new invitation.',
 }

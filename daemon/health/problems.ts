@@ -25,6 +25,11 @@ const texts: Record<ProblemKind, { readonly effect: string; readonly hint: strin
     hint: '`inxt network members` shows the sequencer and the other edges.',
     end: 'changes can be made again',
   },
+  split: {
+    effect: 'edges disagree about names and members',
+    hint: '`inxt network repair` on the losing side shows what it would discard.',
+    end: 'the edges have the same chain again',
+  },
   stale: {
     effect: 'this edge serves an earlier version, or DNS does not name it for the site',
     hint: 'Check that this machine can open connections to other edges.',

@@ -1,7 +1,7 @@
 // The blocks of the built-in chain, and the order of two copies of it.
 //
 // One edge, the sequencer, writes all blocks of a term. Each take-over begins a term with a higher number. Two copies
-// that have the same term therefore agree on it, as far as both reach.
+// that have the same term therefore agree on it, unless the sequencer was rolled back: only hashes show that.
 
 import * as v from 'valibot'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
@@ -24,6 +24,8 @@ export const blockSchema = v.object({
   signature: hex(64),
 })
 export type SealedBlock = Infer<typeof blockSchema>
+
+export const noHash = `0x${'00'.repeat(32)}`
 
 /** An edge that keeps a copy of the chain. */
 export interface ChainPeer {
@@ -57,7 +59,13 @@ export function isAhead(a: readonly TermEnd[], b: readonly TermEnd[]): boolean {
   return (compareTerms(mine, other) || mine.lastBlock - other.lastBlock) > 0
 }
 
-/** Returns the last block that both copies have, or -1. */
+/** Returns the terms of the copy if it ended with this block. */
+export function termsUpTo(terms: readonly TermEnd[], lastBlock: number): TermEnd[] {
+  const begun = terms.filter((_, i) => (terms[i - 1]?.lastBlock ?? -1) < lastBlock)
+  return begun.map(term => ({ ...term, lastBlock: Math.min(term.lastBlock, lastBlock) }))
+}
+
+/** Returns the last block that both copies have by their terms, or -1. */
 export function commonHeight(a: readonly TermEnd[], b: readonly TermEnd[]): number {
   const shared = a.findLastIndex((term, i) => b[i] !== undefined && compareTerms(term, b[i]) === 0)
   return shared < 0 ? -1 : Math.min(a[shared]!.lastBlock, b[shared]!.lastBlock)

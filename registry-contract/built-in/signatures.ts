@@ -10,7 +10,7 @@ import type { RpcAnswer } from '../io/rpc-endpoint.ts'
 import { isSignedByEdge } from '../names/edge-owner.ts'
 
 /** A signature for one purpose is not valid for another. */
-type Purpose = 'block' | 'rpc' | 'sync-request' | 'sync-response' | 'take-over'
+type Purpose = 'block' | 'repair' | 'rpc' | 'sync-request' | 'sync-response' | 'take-over'
 
 const bytesOf = (purpose: Purpose, text: string): Uint8Array => utf8(`inxt/chain-${purpose}/1\0${text}`)
 

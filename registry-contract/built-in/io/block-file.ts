@@ -12,6 +12,7 @@ import {
   ftruncateSync,
   openSync,
   readSync,
+  rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs'
@@ -91,6 +92,7 @@ export class BlockFile {
         flush: true,
       })
     } catch (cause) {
+      rmSync(path, { force: true })
       throw unwritten(path, cause)
     }
     return path
@@ -123,7 +125,17 @@ export class BlockFile {
         at += writeSync(this.#descriptor, bytes, at, bytes.length - at, from + at)
       fsyncSync(this.#descriptor)
     } catch (cause) {
+      this.#cutOff(from)
       throw unwritten(this.path, cause)
+    }
+  }
+
+  /** The next start would otherwise find a block that this edge has reported as not stored. */
+  #cutOff(from: number): void {
+    try {
+      ftruncateSync(this.#descriptor, from)
+    } catch {
+      // The caller reports the first failure, and the next write cuts the file off again.
     }
   }
 }

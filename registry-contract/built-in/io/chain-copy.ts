@@ -6,7 +6,7 @@
 // sequencer, and has their blocks, has every confirmed block, and the old sequencer can confirm no more.
 
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
-import { withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { RpcRefusal } from '../../io/rpc-endpoint.ts'
@@ -14,12 +14,13 @@ import {
   type ChainEdge,
   type ChainPeer,
   compareTerms,
+  noHash,
   type SealedBlock,
   type Term,
   type Tip,
 } from '../blocks.ts'
 import { distinctPeers } from '../edge-urls.ts'
-import type { LedgerCalls } from './ledger.ts'
+import type { Adoption, LedgerCalls } from './ledger.ts'
 import { readRole, type SavedRole, writeRole } from './role-file.ts'
 
 export interface CopyOptions {
@@ -34,8 +35,8 @@ export interface CopyOptions {
   readonly onBlocks: () => void
 }
 
-const noTip: Tip = { number: -1, hash: `0x${'00'.repeat(32)}`, terms: [], edges: [] }
-const noTerm: Term = { number: 0, sequencer: noTip.hash }
+const noTip: Tip = { number: -1, hash: noHash, terms: [], edges: [] }
+const noTerm: Term = { number: 0, sequencer: noHash }
 
 export class ChainCopy {
   readonly #options: CopyOptions
@@ -109,6 +110,10 @@ export class ChainCopy {
     return this.#confirmed.edges.some(({ peerKey }) => peerKey === key)
   }
 
+  addressOf(key: string): string {
+    return this.#tip.edges.find(({ peerKey }) => peerKey === key)?.address ?? 'another edge'
+  }
+
   /** Returns the edges that can confirm a block after which these edges are registered. */
   witnesses(after: readonly ChainEdge[] = this.#tip.edges): ChainEdge[] {
     return after.filter(({ peerKey }) => peerKey !== this.#options.self && this.isEdge(peerKey))
@@ -141,31 +146,37 @@ export class ChainCopy {
     })
   }
 
-  /** Adds the blocks of another edge. Throws the Faults of `Ledger.adopt`. */
-  adopt(blocks: readonly SealedBlock[]): Promise<void> {
+  /**
+   * Adds the blocks of another edge. They replace no change that this edge may have confirmed. Throws the Faults of
+   * `Ledger.adopt`.
+   */
+  adopt(blocks: readonly SealedBlock[], mayConfirm: boolean): Promise<void> {
     return this.#exclusively(async () => {
-      const { ledger, log, self, onBlocks } = this.#options
-      const [before, confirmed] = [this.term, this.#confirmed]
-      const { tip = noTip, discarded } = await ledger
-        .adopt(
-          blocks,
-          confirmed.edges.map(({ peerKey }) => peerKey),
-        )
-        .catch(async error => {
-          // The disk may have failed after the ledger removed blocks.
-          const left = (await ledger.tip()) ?? noTip
-          if (left.number < this.#tip.number) this.#tip = this.#confirmed = left
-          throw error
+      const { number, edges } = this.#confirmed
+      const { unconfirmedFrom = number + 1 } = this.#role
+      if (!mayConfirm || this.isTakenOver) await this.#save({ unconfirmedFrom })
+      const trusted = edges.map(({ peerKey }) => peerKey)
+      await this.#store(this.#options.ledger.adopt(blocks, trusted, Math.min(number, unconfirmedFrom - 1)))
+    })
+  }
+
+  /** Notes that this edge confirms all its blocks from now on, if it may. */
+  async vouch(mayConfirm: () => boolean): Promise<void> {
+    if (this.#role.unconfirmedFrom === undefined) return
+    await this.#exclusively(async () => {
+      if (mayConfirm() && !this.isTakenOver) await this.#save({ unconfirmedFrom: undefined })
+    })
+  }
+
+  /** Replaces even confirmed blocks, if the newest one has this hash. Returns the file that keeps them. */
+  replace(blocks: readonly SealedBlock[], hash: string): Promise<string> {
+    return this.#exclusively(async () => {
+      if (hash !== this.#tip.hash)
+        throw new Fault('state/locked', 'the chain of this edge has changed meanwhile', {
+          meaning: 'Nothing was discarded.',
+          hint: 'Run the command again.',
         })
-      if (tip.hash === this.#tip.hash) return
-      this.#tip = this.#confirmed = tip
-      if (discarded !== undefined && discarded.from <= confirmed.number && before.sequencer === self)
-        log.error(discarded, 'an edge has taken over without confirmed changes: make them again')
-      else if (discarded !== undefined) log.warn(discarded, 'an edge has taken over without the last changes')
-      if (before.sequencer === self && this.term.sequencer !== self)
-        log.info('another edge is the sequencer now: this one steps down')
-      onBlocks()
-      await this.#remember()
+      return (await this.#store(this.#options.ledger.replace(blocks)))!.file
     })
   }
 
@@ -174,7 +185,7 @@ export class ChainCopy {
     return this.#exclusively(async () => {
       const { ledger, self } = this.#options
       if (this.promise.sequencer !== self || (transactions.length > 0 && !this.isSequencer)) return undefined
-      await this.#save({ confirmed: this.#confirmed.number })
+      await this.#save({ confirmed: this.#confirmed.number, unconfirmedFrom: undefined })
       const sealed = await ledger.seal(this.promise, transactions)
       if ('refusal' in sealed) return sealed
       this.#tip = sealed
@@ -197,6 +208,25 @@ export class ChainCopy {
   /** Resolves when no change is under way. */
   settled(): Promise<void> {
     return this.#exclusively(async () => {})
+  }
+
+  async #store(adoption: Promise<Adoption>): Promise<Adoption['discarded']> {
+    const { ledger, log, self, onBlocks } = this.#options
+    const before = this.term
+    const { tip = noTip, discarded } = await adoption.catch(async error => {
+      // The disk may have failed after the ledger removed blocks.
+      const left = (await ledger.tip()) ?? noTip
+      if (left.number < this.#tip.number) this.#tip = this.#confirmed = left
+      throw error
+    })
+    if (tip.hash === this.#tip.hash) return undefined
+    this.#tip = this.#confirmed = tip
+    if (discarded !== undefined) log.warn(discarded, 'the chain of the network has replaced the last blocks')
+    if (before.sequencer === self && this.term.sequencer !== self)
+      log.info('another edge is the sequencer now: this one steps down')
+    onBlocks()
+    await this.#remember()
+    return discarded
   }
 
   async #confirm(witnessed: number): Promise<void> {

@@ -1,8 +1,8 @@
 // One verified copy of the built-in chain: it executes every block before it stores it.
 //
 // A block is valid if its sequencer has signed it and its execution gives its hash. Within a term the sequencer stays
-// the same, and any edge may begin a later term. When that is safe is decided in replica.ts, which also makes sure that
-// only one call at a time changes the ledger.
+// the same, and any edge may begin a later term. When that is safe is decided in take-over.ts. chain-copy.ts makes sure
+// that only one call at a time changes the ledger.
 
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
@@ -141,27 +141,36 @@ export class Ledger {
 
   /**
    * Adds consecutive blocks of another edge. They replace stored ones only if they reach a later term that one of the
-   * `trusted` edges has begun: a removed edge could otherwise continue the chain from before its removal. Throws Fault
-   * proof/invalid, and changes nothing then.
+   * `trusted` edges has begun: a removed edge could otherwise continue the chain from before its removal. No change up
+   * to the block `keptTo` is replaced. Throws Fault proof/invalid, and changes nothing then.
    */
-  async adopt(offered: readonly SealedBlock[], trusted: readonly string[]): Promise<Adoption> {
+  async adopt(offered: readonly SealedBlock[], trusted: readonly string[], keptTo = -1): Promise<Adoption> {
     const firstNew = offered.findIndex(({ number, hash }) => this.#database.header(number)?.hash !== hash)
     if (firstNew < 0) return { tip: await this.tip() }
     const blocks = offered.slice(firstNew)
     const from = blocks[0]!.number
-    const isFork = from <= this.#database.height()
-    if (isFork) {
+    if (from <= this.#database.height()) {
+      const differs = (what: string): Fault =>
+        new Fault('proof/invalid', `block ${from} differs from the stored one, and ${what}`)
       const present = this.#database.terms().at(-1)!
       const later = blocks.find(({ term }) => compareTerms(term, present) > 0)
       if (later === undefined || !trusted.includes(later.term.sequencer))
-        throw new Fault(
-          'proof/invalid',
-          `block ${from} differs from the stored one, and no edge has taken over`,
-        )
+        throw differs('no edge has taken over')
+      if (this.#database.hasTransactions(from, keptTo)) throw differs('would replace confirmed changes')
     }
+    return this.replace(blocks)
+  }
+
+  /** Stores valid blocks in place of any others from the first one's number on. Throws Fault proof/invalid. */
+  async replace(blocks: readonly SealedBlock[]): Promise<Adoption> {
+    const from = blocks[0]!.number
     const nodes = new Nodes(this.#database.node)
     const verified = await this.#verify(blocks, nodes)
-    const file = isFork ? this.#file.setAside(this.#endOf(from - 1), `discarded-${nowS()}`) : undefined
+    const last = this.#database.header(this.#database.height())
+    const isFork = last !== undefined && from <= Number(last.number)
+    const file = isFork
+      ? this.#file.setAside(this.#endOf(from - 1), `discarded-${nowS()}-${last.hash.slice(2, 10)}`)
+      : undefined
     if (isFork) this.#database.truncate(from - 1)
     this.#store(verified, nodes)
     return { tip: await this.tip(), ...(file !== undefined && { discarded: { from, file } }) }

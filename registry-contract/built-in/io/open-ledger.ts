@@ -65,6 +65,7 @@ export function openLedger(options: LedgerOptions): LedgerCalls {
     attempt: remote('attempt'),
     seal: remote('seal'),
     adopt: remote('adopt'),
+    replace: remote('replace'),
     async close() {
       const closed = worker && remote('close')()
       isClosed = true

@@ -83,9 +83,9 @@ describe('three copies of the built-in chain', () => {
     assert.equal(Number(await a.rpc.call('eth_blockNumber', [])), number)
     await until(
       'the edges notice',
-      () => /no second edge/.test(`${a.replica.obstacle()}`) && !!b.replica.obstacle(),
+      () => /waits for 192.0.2.2, 192.0.2.3/.test(`${a.replica.obstacle()?.what}`) && !!b.replica.obstacle(),
     )
-    await refused(a, /Nothing was changed: no second edge answers/)
+    await refused(a, /Nothing was changed: the sequencer 192.0.2.1 has started again/)
     await refused(b, /Nothing was changed: the sequencer 192.0.2.1 does not answer/)
     assert.equal(a.copy.tip.number, number + 1)
     isolate()

@@ -1,43 +1,21 @@
 // Keeps the copies of the built-in chain equal, takes changes to the sequencer, and lets an operator replace it.
 //
-// Edges exchange one message. A request says how far its sender's copy reaches and which term it has promised; the
-// response has the missing blocks. Each edge keeps such a request open at the sequencer, where the next one confirms
-// what the last one delivered. It also asks all other edges now and then, and often while changes wait. Nothing here
-// elects anybody: only `takeOver` begins a term (docs/decisions/0031).
+// Each edge keeps a request (exchange.ts) open at the sequencer, where the next one confirms what the last one
+// delivered. It also asks all other edges now and then, and often while changes wait. Nothing here elects anybody: only
+// `takeOver` begins a term (docs/decisions/0031).
 
-import { type KeyObject, randomUUID } from 'node:crypto'
-import * as v from 'valibot'
 import type { Envelope } from '../../../base/api/chain.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import type { Log } from '../../../base/io/log.ts'
-import { hex, type Infer, wholeNumber } from '../../../base/schema.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
-import {
-  blockSchema,
-  type ChainPeer,
-  commonHeight,
-  compareTerms,
-  isAhead,
-  type SealedBlock,
-  type Term,
-  termEndSchema,
-  termSchema,
-} from '../blocks.ts'
-import { openEnvelope, peerKeyOf, sealEnvelope } from '../signatures.ts'
+import { type ChainPeer, compareTerms } from '../blocks.ts'
+import { peerKeyOf } from '../signatures.ts'
+import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
 import type { ChainCopy } from './chain-copy.ts'
-import type { LedgerCalls, Trial } from './ledger.ts'
-
-interface Limits {
-  readonly timeoutMs: number
-  readonly signal: AbortSignal
-}
-
-/** Both methods throw Faults. */
-export interface Transport {
-  sync(to: ChainPeer, request: Envelope, limits: Limits): Promise<Envelope>
-  forward(to: ChainPeer, transaction: string, limits: Limits): Promise<RpcAnswer>
-}
+import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
+import type { Trial } from './ledger.ts'
+import { planRepair, type RepairPlan, repair } from './repair.ts'
+import { beginTerm, contested } from './take-over.ts'
 
 export const usualTimes = {
   /** The sequencer holds a request for this long if it has no new block. */
@@ -51,12 +29,7 @@ export const usualTimes = {
   patienceMs: 5000,
 }
 
-export interface ReplicaOptions {
-  readonly copy: ChainCopy
-  readonly ledger: Pick<LedgerCalls, 'blocksAfter'>
-  readonly key: KeyObject
-  readonly transport: Transport
-  readonly log: Pick<Log, 'info' | 'warn' | 'error'>
+export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle'> {
   readonly times?: typeof usualTimes
 }
 
@@ -66,24 +39,6 @@ export interface TakeOver {
   readonly isConfirmed: boolean
   readonly unreachable: string[]
 }
-
-/** So many of the longest blocks fit a request. */
-const pushedMax = 5
-
-const position = {
-  /** The response repeats it, so that an old one does not fit. */
-  id: v.pipe(v.string(), v.maxLength(100)),
-  terms: v.array(termEndSchema),
-  promise: termSchema,
-}
-const syncRequest = v.object({
-  ...position,
-  hash: hex(32),
-  holdMs: wholeNumber,
-  /** A receiver that is too far behind to know the sender would not fetch these from it. */
-  blocks: v.pipe(v.array(blockSchema), v.maxLength(pushedMax)),
-})
-const syncResponse = v.object({ ...position, blocks: v.array(blockSchema), knowsSender: v.boolean() })
 
 const takeOverHint = 'Start it again. If it is gone for good, run `inxt network take-over` on another edge.'
 const unconfirmed = 'The change is not confirmed, but may still take effect'
@@ -95,13 +50,9 @@ export class Replica {
   readonly #times: typeof usualTimes
   readonly #self: string
   readonly #stopped = new AbortController()
-  /** It holds the time of the last exchange with the sequencer, or on the sequencer with each witness. */
-  readonly #heardAt = new Map<string, number>()
-  readonly #conflicts = new Map<string, string>()
+  readonly #exchange: Exchange
   #running: Promise<unknown> = Promise.resolve()
-  /** A sequencer that starts may have been replaced, or restored from an old backup, so it asks the others first. */
   #hasSurveyed = false
-  #isBehind = false
   #isTakingOver = false
 
   constructor(options: ReplicaOptions) {
@@ -109,13 +60,19 @@ export class Replica {
     this.#copy = options.copy
     this.#times = options.times ?? usualTimes
     this.#self = peerKeyOf(options.key)
+    this.#exchange = new Exchange({
+      ...options,
+      times: this.#times,
+      stopped: this.#stopped.signal,
+      obstacle: () => this.#ownObstacle(),
+    })
   }
 
   /** Fetches the chain from the first edge that answers. Throws Fault chain/unreachable if it has no block then. */
   async download(): Promise<void> {
     let failure: Fault | undefined = new Fault('chain/unreachable', 'no other edge is known')
     for (const peer of this.#copy.peers()) {
-      failure = await this.#fetch(peer).then(() => undefined, asFault)
+      failure = await this.#exchange.fetch(peer).then(() => undefined, asFault)
       if (failure === undefined) return
     }
     if (this.#copy.tip.number >= 0) return
@@ -129,8 +86,10 @@ export class Replica {
     )
   }
 
-  start(): void {
+  /** Resolves when all other edges were asked once, or after a short time. */
+  async start(): Promise<void> {
     this.#running = Promise.all([this.#repeat(() => this.#follow()), this.#repeat(() => this.#survey())])
+    await this.#until(() => this.#hasSurveyed, this.#times.retryMs)
   }
 
   async stop(): Promise<void> {
@@ -140,67 +99,36 @@ export class Replica {
   }
 
   /** Returns why no change can be made through this edge now, or undefined. */
-  obstacle(): Fault | undefined {
-    const copy = this.#copy
-    const wait = (what: string, hint: string) =>
-      new Fault('chain/unreachable', what, { meaning: waitMeaning, hint })
-    const sequencer = this.#addressOf(copy.promise.sequencer)
-    if (copy.isTakenOver)
-      return wait(`${sequencer} has begun to take over`, 'If this lasts, run `inxt network take-over` again.')
-    if (!copy.isSequencer)
-      return this.#isHeard(copy.term.sequencer)
-        ? undefined
-        : wait(`the sequencer ${sequencer} does not answer`, takeOverHint)
-    if (!this.#hasSurveyed || this.#isBehind)
-      return wait('the sequencer is comparing its chain with the other edges', 'Try again in a few seconds.')
-    const witnesses = copy.witnesses()
-    if (witnesses.length === 0 || witnesses.some(({ peerKey }) => this.#isHeard(peerKey))) return undefined
-    return wait(
-      `no second edge answers (${witnesses.map(({ address }) => address).join(', ')})`,
-      `Start one. Remove those that are gone for good with \`inxt network remove ADDRESS\` on ${sequencer}.`,
-    )
+  obstacle(): Obstacle | undefined {
+    const { isSequencer, term } = this.#copy
+    return this.#ownObstacle() ?? (isSequencer ? undefined : this.#exchange.obstacleAt(term.sequencer))
   }
 
-  /**
-   * Answers the request of another edge, or of anybody who wants the blocks. The work for others than edges runs
-   * through `limited`. Faults: access/denied, bytes/malformed.
-   */
-  async answerSync(
+  /** Returns undefined unless another edge has a chain that has split from this one. */
+  split(): Obstacle | undefined {
+    const others = this.#exchange.splits()
+    return others.length === 0 ? undefined : describeSplit(this.#copy.term, others)
+  }
+
+  /** Returns whether an edge answers whose chain has won against this one. */
+  hasLostSplit(): boolean {
+    return this.#winners().some(({ peerKey }) => this.#exchange.isAnswering(peerKey))
+  }
+
+  /** Returns why clients should ask another edge, which has the present chain. */
+  outdated(): string | undefined {
+    if (this.hasLostSplit()) return 'its chain has split from that of the network'
+    const { unstored } = this.#exchange
+    return this.#exchange.isAnswering(this.#copy.term.sequencer) ? unstored?.message : undefined
+  }
+
+  /** As `Exchange.answer`. */
+  answerSync(
     envelope: Envelope,
     aborted: AbortSignal,
     limited: <T>(work: () => Promise<T>) => Promise<T>,
   ): Promise<Envelope> {
-    const {
-      id,
-      terms,
-      promise,
-      hash,
-      holdMs,
-      blocks: pushed,
-    } = openEnvelope(envelope, 'sync-request', syncRequest)
-    const { key } = envelope
-    const copy = this.#copy
-    if (pushed.length > 0) await limited(() => copy.adopt(pushed))
-    if (copy.isEdge(key)) {
-      await this.#notePromise(promise)
-      const number = terms.at(-1)?.lastBlock ?? -1
-      if (await copy.acknowledge(key, { number, hash }, promise)) this.#heardAt.set(key, realClock.now())
-      if (isAhead(terms, copy.tip.terms)) this.#isBehind = true
-      copy.notify()
-      const hasNews = (): boolean => isAhead(copy.tip.terms, terms) || compareTerms(copy.promise, promise) > 0
-      const signal = AbortSignal.any([aborted, this.#stopped.signal])
-      await copy.until(hasNews, Math.min(holdMs, this.#times.holdMs), signal)
-      if (aborted.aborted && copy.isSequencer) this.#heardAt.delete(key)
-    }
-    const own = { terms: copy.tip.terms, promise: copy.promise }
-    const read = () => this.#options.ledger.blocksAfter(commonHeight(own.terms, terms))
-    const blocks = isAhead(own.terms, terms) ? await (copy.isEdge(key) ? read() : limited(read)) : []
-    return sealEnvelope(this.#options.key, 'sync-response', {
-      id,
-      ...own,
-      blocks,
-      knowsSender: copy.isEdge(key),
-    })
+    return this.#exchange.answer(envelope, aborted, limited)
   }
 
   /**
@@ -216,21 +144,30 @@ export class Replica {
     // Edges that are gone must be removable although nobody else could confirm that.
     const isRemoval = 'edges' in trial && trial.edges.length < copy.tip.edges.length
     const isPossible = (): boolean =>
-      this.obstacle() === undefined || (isRemoval && copy.isSequencer && this.#hasSurveyed && !this.#isBehind)
+      this.#ownObstacle() === undefined || (isRemoval && copy.isSequencer && this.#doubt() === undefined)
     const waitMs = this.#times.patienceMs + (this.#hasSurveyed ? 0 : this.#times.answerMs)
     if (!(await this.#until(isPossible, waitMs))) throw this.#refusal('Nothing was changed')
     if (!copy.isSequencer && mayForward) return this.#forward(transaction)
     if (!copy.isSequencer) throw this.#refusal('Nothing was changed')
     const { term } = copy
-    const sealed = 'block' in trial ? trial.block : await copy.seal([transaction])
+    const sealed = 'block' in trial ? trial.block : await this.#seal([transaction])
     if (sealed === undefined) throw this.#refusal('Nothing was changed')
     if (typeof sealed === 'object') return sealed
     const isSameTerm = (): boolean => compareTerms(copy.term, term) === 0
     const isConfirmed = (): boolean => isSameTerm() && copy.confirmed.number >= sealed
-    const isHopeless = (): boolean => !copy.isSequencer || !isSameTerm() || this.obstacle() !== undefined
+    const isHopeless = (): boolean =>
+      !copy.isSequencer ||
+      !isSameTerm() ||
+      (!isRemoval && this.#ownObstacle() !== undefined) ||
+      this.#isAlone()
     await this.#until(() => isConfirmed() || isHopeless(), 3 * this.#times.patienceMs)
     if (isConfirmed()) return { result: trial.hash }
     throw this.#refusal(unconfirmed)
+  }
+
+  /** Adds a block without a change if changes can be made, so that the newest block has the present time. */
+  async renewTime(): Promise<void> {
+    if (this.#copy.isSequencer && this.#ownObstacle() === undefined) await this.#seal([])
   }
 
   /** Makes this edge the sequencer. It goes on without the edges at the addresses of `without`. Throws Faults. */
@@ -239,20 +176,11 @@ export class Replica {
     this.#isTakingOver = true
     try {
       const copy = this.#copy
-      // A promise stops all changes, so the first round only finds out whether the second one can succeed.
-      const unreachable = await this.#reachAll(without, [])
-      const isChanged = !copy.isSequencer
+      const parts = { copy, exchange: this.#exchange, self: this.#self, without }
+      const { isChanged, unreachable } = await beginTerm(parts)
       if (isChanged) {
-        const term = { number: copy.promise.number + 1, sequencer: this.#self }
-        await copy.promiseTo(term)
-        unreachable.push(...(await this.#reachAll(without, unreachable, term)))
-        if (typeof (await copy.seal([])) !== 'number') throw contested()
-        this.#heardAt.clear()
-        this.#hasSurveyed = true
-        this.#options.log.info(
-          { term: term.number, block: copy.tip.number },
-          'this edge is the sequencer now',
-        )
+        const position = { term: copy.term.number, block: copy.tip.number }
+        this.#options.log.info(position, 'this edge is the sequencer now')
       }
       const isAway = ({ peerKey }: ChainPeer): boolean => unreachable.some(peer => peer.peerKey === peerKey)
       const isConfirmed = await this.#until(
@@ -271,39 +199,85 @@ export class Replica {
     }
   }
 
-  /** Fetches the blocks of all edges, also of those that these blocks name. Returns the edges that failed. */
-  async #reachAll(
-    without: readonly string[],
-    skipped: readonly ChainPeer[],
-    term?: Term,
-  ): Promise<ChainPeer[]> {
-    const copy = this.#copy
-    const asked = new Set(skipped.map(({ peerKey }) => peerKey))
-    const failed: ChainPeer[] = []
-    for (let peers = copy.peers(); peers.some(({ peerKey }) => !asked.has(peerKey)); peers = copy.peers()) {
-      const ask = async (peer: ChainPeer): Promise<void> => {
-        asked.add(peer.peerKey)
-        const promise = await this.#fetch(peer).catch(asFault)
-        if (isFault(promise) || (term !== undefined && compareTerms(promise, term) !== 0)) failed.push(peer)
+  /** As `planRepair`. */
+  planRepair(): Promise<RepairPlan | undefined> {
+    return planRepair({ ...this.#options, exchange: this.#exchange })
+  }
+
+  /** As `repair`. */
+  repair(plan: RepairPlan): Promise<string> {
+    return repair({ ...this.#options, exchange: this.#exchange }, plan)
+  }
+
+  #ownObstacle(): Obstacle | undefined {
+    const [copy, exchange] = [this.#copy, this.#exchange]
+    const sequencer = copy.addressOf(copy.promise.sequencer)
+    if (this.#winners().length > 0) return this.split()
+    if (exchange.unstored !== undefined && !copy.isSequencer) return exchange.witnessObstacle()
+    if (copy.isTakenOver)
+      return {
+        what: `${sequencer} has begun to take over`,
+        hint: 'If this lasts, run `inxt network take-over` again.',
       }
-      await Promise.all(peers.filter(({ peerKey }) => !asked.has(peerKey)).map(ask))
+    if (!copy.isSequencer)
+      return exchange.isInContact(copy.term.sequencer)
+        ? undefined
+        : { what: `the sequencer ${sequencer} does not answer`, hint: takeOverHint }
+    const [doubt, witnesses] = [this.#doubt(), copy.witnesses()]
+    if (doubt !== undefined) return doubt
+    if (witnesses.length === 0 || witnesses.some(({ peerKey }) => exchange.isInContact(peerKey)))
+      return undefined
+    const reported = witnesses.map(({ peerKey }) => exchange.obstacleAt(peerKey)).find(Boolean)
+    if (exchange.splits().length > 0) return this.split()
+    return (
+      reported ?? {
+        what: `no second edge answers (${addressList(witnesses)})`,
+        hint: `Start one. Remove those that are gone for good with \`inxt network remove ADDRESS\` on ${sequencer}.`,
+      }
+    )
+  }
+
+  /** Returns why the sequencer cannot be sure that it has all confirmed blocks. */
+  #doubt(): Obstacle | undefined {
+    const exchange = this.#exchange
+    const awaited = exchange.catchUp.awaitedToSeal()
+    if (awaited.length === 0 && !exchange.isBehind) return undefined
+    const own = this.#copy.addressOf(this.#self)
+    if (exchange.unstored !== undefined) return exchange.witnessObstacle()
+    if (exchange.splits().some(({ peer }) => awaited.some(({ peerKey }) => peerKey === peer.peerKey)))
+      return this.split()
+    if (awaited.length === 0)
+      return {
+        what: 'the sequencer is comparing its chain with the other edges',
+        hint: 'Try again in a few seconds.',
+      }
+    return {
+      what:
+        `the sequencer ${own} has started again, and waits for ${addressList(awaited)}, ` +
+        `which may have later changes`,
+      hint:
+        `Start that edge. If it is gone for good, ` +
+        `run \`inxt network take-over --without ${addressList(awaited, ',')}\` on ${own}.`,
     }
-    if (!copy.isEdge(this.#self)) throw new Fault('access/denied', 'this edge is not a member of the network')
-    if (term !== undefined && compareTerms(copy.promise, term) !== 0) throw contested()
-    const missing = [...skipped, ...failed].filter(
-      ({ peerKey, address }) =>
-        copy.isEdge(peerKey) && peerKey !== copy.term.sequencer && !without.includes(address),
-    )
-    if (missing.length === 0 || copy.isSequencer) return failed.filter(({ peerKey }) => copy.isEdge(peerKey))
-    const addresses = missing.map(({ address }) => address)
-    throw new Fault(
-      'chain/unreachable',
-      `the take-over needs ${addresses.join(', ')}, and got no answer from there`,
-      {
-        meaning: 'An edge that does not answer may have confirmed changes that no other edge has.',
-        hint: `Start it. If it is gone for good, accept that risk with --without ${addresses.join()}`,
-      },
-    )
+  }
+
+  /** A removal may end the wait of a witness that answers but confirms nothing. */
+  #isAlone(): boolean {
+    return !this.#copy.witnesses().some(({ peerKey }) => this.#exchange.isAnswering(peerKey))
+  }
+
+  #winners(): ChainPeer[] {
+    const { term } = this.#copy
+    return this.#exchange.splits().flatMap(other => (sideAgainst(term, other) === 'losing' ? other.peer : []))
+  }
+
+  #seal(transactions: readonly string[]): ReturnType<ChainCopy['seal']> {
+    return this.#copy.seal(transactions).catch(error => {
+      if (!isFault(error, 'store/full') && !isFault(error, 'state/unwritten')) throw error
+      const own = this.#copy.addressOf(this.#self)
+      const what = `Nothing was changed: the sequencer ${own} cannot store changes (${error.message}).`
+      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: diskHint(own) })
+    })
   }
 
   async #forward(transaction: string): Promise<RpcAnswer> {
@@ -317,14 +291,13 @@ export class Replica {
       throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: takeOverHint })
     })
     // The client's next request must find the change here. It is confirmed, so a failure only delays that.
-    if ('result' in answer) await this.#fetch(sequencer).catch(asFault)
+    if ('result' in answer) await this.#exchange.fetch(sequencer).catch(withoutFault)
     return answer
   }
 
   #refusal(outcome: string): Fault {
-    const { message = 'no second edge has stored it', hint = 'Run the command again.' } =
-      this.obstacle() ?? {}
-    return new Fault('chain/unreachable', `${outcome}: ${message}.`, { meaning: waitMeaning, hint })
+    const { what = 'no second edge has stored it', hint = 'Run the command again.' } = this.obstacle() ?? {}
+    return new Fault('chain/unreachable', `${outcome}: ${what}.`, { meaning: waitMeaning, hint })
   }
 
   async #follow(): Promise<void> {
@@ -334,89 +307,33 @@ export class Replica {
     const ended = new AbortController()
     const signal = AbortSignal.any([ended.signal, this.#stopped.signal])
     const watched = this.#copy.until(isReplaced, 3_600_000, signal).then(() => ended.abort())
-    const [startedAt, before] = [realClock.now(), this.#copy.tip.hash]
+    const state = (): string => `${this.#copy.tip.hash} ${this.#exchange.witnessObstacle()?.what}`
+    const [startedAt, before] = [realClock.now(), state()]
     if (peer !== undefined) {
-      const holdMs = this.#isHeard(sequencer) ? this.#times.holdMs : 0
-      const answer = await this.#exchange(peer, holdMs, signal).catch(asFault)
-      if (isFault(answer)) this.#heardAt.delete(sequencer)
-      else this.#heardAt.set(sequencer, realClock.now())
+      const holdMs = this.#exchange.isInContact(sequencer) ? this.#times.holdMs : 0
+      const answer = await this.#exchange.exchange(peer, { holdMs, signal }).catch(withoutFault)
+      this.#exchange.setContact(sequencer, answer !== undefined)
       this.#copy.notify()
     }
     ended.abort()
     await watched
     // The requests of an edge that is not registered are not held.
-    const hasNews = (): boolean => isReplaced() || this.#copy.tip.hash !== before
+    const hasNews = (): boolean => isReplaced() || state() !== before
     await this.#until(hasNews, startedAt + this.#times.retryMs - realClock.now())
   }
 
   async #survey(): Promise<void> {
     const { retryMs, surveyMs } = this.#times
-    await Promise.all(this.#copy.peers().map(peer => this.#fetch(peer).catch(asFault)))
+    const exchange = this.#exchange
+    await Promise.all(this.#copy.peers().map(peer => exchange.fetch(peer).catch(withoutFault)))
     this.#hasSurveyed = true
-    this.#isBehind = false
+    exchange.isBehind = false
     this.#copy.notify()
     const endsAt = realClock.now() + surveyMs
+    const isCalm = (): boolean =>
+      !exchange.isBehind && !this.#ownObstacle() && !exchange.witnessObstacle() && !this.split()
     do await this.#until(() => false, 2 * retryMs)
-    while (!this.#stopped.signal.aborted && realClock.now() < endsAt && !this.#isBehind && !this.obstacle())
-  }
-
-  /** Fetches blocks until the peer has no later ones, and returns its promise. */
-  async #fetch(peer: ChainPeer): Promise<Term> {
-    for (;;) {
-      const { terms, promise } = await this.#exchange(peer, 0, this.#stopped.signal)
-      if (!isAhead(terms, this.#copy.tip.terms)) return promise
-    }
-  }
-
-  /** Exchanges one message with the peer, or as many as it needs to learn that this edge is registered. */
-  async #exchange(peer: ChainPeer, holdMs: number, signal: AbortSignal): Promise<Infer<typeof syncResponse>> {
-    const copy = this.#copy
-    let response = await this.#request(peer, holdMs, [], signal)
-    while (!response.knowsSender && copy.isEdge(this.#self) && isAhead(copy.tip.terms, response.terms)) {
-      const { terms } = response
-      const blocks = await this.#options.ledger.blocksAfter(commonHeight(copy.tip.terms, terms))
-      response = await this.#request(peer, 0, blocks.slice(0, pushedMax), signal)
-      if (!isAhead(response.terms, terms)) break
-    }
-    return response
-  }
-
-  async #request(peer: ChainPeer, holdMs: number, blocks: readonly SealedBlock[], signal: AbortSignal) {
-    const { key, transport } = this.#options
-    const copy = this.#copy
-    const { terms, hash } = copy.tip
-    const id = randomUUID()
-    const request = sealEnvelope(key, 'sync-request', {
-      id,
-      terms,
-      hash,
-      promise: copy.promise,
-      holdMs,
-      blocks,
-    })
-    const envelope = await transport.sync(peer, request, { timeoutMs: holdMs + this.#times.answerMs, signal })
-    const response = openEnvelope(envelope, 'sync-response', syncResponse)
-    if (envelope.key !== peer.peerKey || response.id !== id)
-      throw new Fault('edge/failed', `${peer.address} does not have the key that is known for it`)
-    if (isAhead(response.terms, copy.tip.terms)) {
-      await copy.adopt(response.blocks).catch(error => {
-        this.#logConflict(peer, asFault(error))
-        throw error
-      })
-      if (copy.tip.hash === hash) throw new Fault('edge/failed', `${peer.address} does not send its blocks`)
-    }
-    if (copy.isEdge(peer.peerKey)) await this.#notePromise(response.promise)
-    return response
-  }
-
-  async #notePromise(promise: Term): Promise<void> {
-    if (this.#copy.isEdge(promise.sequencer)) await this.#copy.promiseTo(promise)
-  }
-
-  #logConflict({ peerKey, address }: ChainPeer, { message: what }: Fault): void {
-    if (this.#conflicts.get(peerKey) === what) return
-    this.#conflicts.set(peerKey, what)
-    this.#options.log.error({ edge: address, what }, 'the blocks of another edge were not stored')
+    while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
   }
 
   async #repeat(step: () => Promise<void>): Promise<void> {
@@ -432,28 +349,12 @@ export class Replica {
     return this.#copy.until(condition, withinMs, this.#stopped.signal)
   }
 
-  #isHeard(key: string): boolean {
-    const { holdMs, answerMs } = this.#times
-    return realClock.now() < (this.#heardAt.get(key) ?? Number.NEGATIVE_INFINITY) + holdMs + answerMs
-  }
-
   #peerOf(key: string): ChainPeer | undefined {
     return this.#copy.peers().find(({ peerKey }) => peerKey === key)
-  }
-
-  #addressOf(key: string): string {
-    return this.#copy.tip.edges.find(({ peerKey }) => peerKey === key)?.address ?? 'another edge'
   }
 }
 
 function asFault(error: unknown): Fault {
   if (isFault(error)) return error
   throw error
-}
-
-function contested(): Fault {
-  return new Fault('state/locked', 'another edge is taking over at the same time', {
-    meaning: 'Only one edge can be the sequencer.',
-    hint: '`inxt network members` shows which edge is the sequencer now.',
-  })
 }

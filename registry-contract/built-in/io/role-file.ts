@@ -11,6 +11,8 @@ const schema = v.object({
   promise: v.optional(termSchema),
   /** A sequencer has later blocks than this one, which no second edge has confirmed. */
   confirmed: v.optional(wholeNumber),
+  /** This edge took the blocks from this one on while it could confirm none, so a later term may replace them. */
+  unconfirmedFrom: v.optional(wholeNumber),
   /** An edge that has lost its blocks fetches them from these. */
   peers: v.array(v.object({ peerKey: hex(32), address: v.string(), httpPort: wholeNumber })),
   /** The peers were registered at this block. */

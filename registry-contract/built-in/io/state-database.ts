@@ -112,6 +112,10 @@ export class StateDatabase {
     return rows.map(minedOf)
   }
 
+  hasTransactions(from: number, to: number): boolean {
+    return this.#one('SELECT 1 FROM transactions WHERE number BETWEEN ? AND ?', from, to) !== undefined
+  }
+
   /** Returns at most `countMax` logs, as `eth_getLogs` has them. */
   logs({ from, to, addresses, topics }: LogFilter, countMax: number) {
     const lists = [addresses, ...topics].flatMap((list, i) =>

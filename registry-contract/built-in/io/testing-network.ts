@@ -1,7 +1,7 @@
 // A private network in one process, for tests: real ledgers and replicas, whose messages a test can block.
 
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
@@ -14,10 +14,11 @@ import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { ChainCopy } from './chain-copy.ts'
 import { resultOf } from './edge-rpc.ts'
+import type { Transport } from './exchange.ts'
 import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
-import { Replica, type Transport } from './replica.ts'
+import { Replica } from './replica.ts'
 
 /** No message takes time here, so only the wait for an edge that is away is short. */
 const times = { holdMs: 2000, answerMs: 60_000, retryMs: 50, surveyMs: 60_000, patienceMs: 10_000 }
@@ -95,7 +96,7 @@ export class TestEdge implements ChainPeer {
     })
     if (!copy.isEdge(this.peerKey)) await this.replica.download()
     this.isRunning = true
-    this.replica.start()
+    await this.replica.start()
   }
 
   async stop(): Promise<void> {
@@ -104,6 +105,18 @@ export class TestEdge implements ChainPeer {
     this.#stopped.abort()
     await this.replica.stop()
     await this.ledger.close()
+  }
+
+  /** Copies the disk. The returned function stops the edge and puts that copy in place. */
+  async snapshot(): Promise<() => Promise<void>> {
+    const saved = await mkdtemp(`${this.folder}-`)
+    await this.copy.settled()
+    await cp(this.folder, saved, { recursive: true, filter: path => !/sqlite|\.half$/.test(path) })
+    return async () => {
+      await this.stop()
+      await rm(this.folder, { recursive: true })
+      await cp(saved, this.folder, { recursive: true })
+    }
   }
 
   async #send(transaction: string, mayForward: boolean): Promise<RpcAnswer> {

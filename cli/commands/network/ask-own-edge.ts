@@ -1,0 +1,28 @@
+// Requests that only the operator of an edge may make, who proves that with the edge's own key.
+
+import type { Envelope } from '../../../base/api/chain.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { overlayListenAddress } from '../../../daemon/edge-context.ts'
+import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
+import { sealEnvelope } from '../../../registry-contract/built-in/signatures.ts'
+import { identityIn } from '../edge/leave.ts'
+import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
+
+/** Signs a message with the key of this server's edge, and lets `send` take it to that edge. Throws Faults. */
+export async function askOwnEdge<T>(
+  options: OwnEdgeOptions,
+  purpose: 'take-over' | 'repair',
+  message: object,
+  send: (own: EdgeEndpoint, request: { body: Envelope; timeoutMs: number }) => Promise<T>,
+): Promise<T> {
+  const { data, settings } = await ownSettings(options)
+  if (!isEdgeUrls(settings['chain.rpc']))
+    throw new Fault('input/invalid', `${settings['edge.suffix']} is an open network, which has no sequencer`)
+  const body = sealEnvelope((await identityIn(data)).key, purpose, { at: Date.now(), ...message })
+  const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+  return send(own, { body, timeoutMs: 120_000 }).catch(error => {
+    if (!isFault(error, 'net/unreachable')) throw error
+    throw new Fault(error.code, error.message, { hint: 'The edge of this server must run. Then try again.' })
+  })
+}

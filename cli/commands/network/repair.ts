@@ -1,0 +1,38 @@
+// `inxt network repair`: lets the running edge of this server leave the losing side of a split chain.
+
+import { chainApi } from '../../../base/api/chain.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { askOwnEdge } from './ask-own-edge.ts'
+import type { OwnEdgeOptions } from './own-edge.ts'
+
+export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }): Promise<void> {
+  const ask = (discard?: string) =>
+    askOwnEdge(options, 'repair', { discard }, (own, request) => callEdge(own, chainApi.repair, request))
+  const { split } = await ask()
+  if (split === undefined) {
+    if (options.json) return printJson({ isChanged: false })
+    return createTerminal().line('\n  No edge that answers has another chain. Nothing was changed.\n')
+  }
+  // Standard error has the question, so that it also appears with --json.
+  const { line } = createTerminal(process.stderr)
+  line(
+    `\n  This edge discards its blocks ${split.from} to ${split.to}, and takes the chain of ${split.edge}.`,
+  )
+  line(
+    split.changes.length === 0
+      ? '  These blocks change no name, domain or member.'
+      : `  These changes are lost:\n\n${split.changes.map(change => `    ${change}`).join('\n')}`,
+  )
+  line()
+  await requireConsent(options.yes)
+  const { file } = await ask(split.hash)
+  if (options.json) return printJson({ isChanged: file !== undefined, ...split, file })
+  createTerminal().line(
+    file === undefined
+      ? '  The split has ended meanwhile. Nothing was changed.\n'
+      : `  This edge has the chain of ${split.edge} now. Make the lost changes again.\n` +
+          `  The discarded blocks are in ${file}\n`,
+  )
+}

@@ -1,0 +1,86 @@
+// Which other edges an edge must hear from before it acts on the built-in chain.
+//
+// A disk that was restored or rolled back looks like any other, so every start counts as a possible rollback. The edge
+// may then lack blocks that it confirmed and promises that it made. At most one edge is assumed to be in that state, so
+// the others still have them (docs/decisions/0031).
+
+import type { ChainPeer } from './blocks.ts'
+
+/** A message takes less time than this, and returning to a snapshot takes more. */
+const lostMsMax = 20_000
+/** The fastest of this many messages gives the difference between two clocks. */
+const offsetsKept = 8
+
+export interface Membership {
+  /** These are the registered edges without this one. */
+  readonly others: readonly ChainPeer[]
+  /** This is the peer key of the sequencer, which may be this edge. */
+  readonly sequencer: string
+}
+
+export class CatchUp {
+  readonly #membership: () => Membership
+  readonly #heard = new Set<string>()
+  readonly #offsetsMs = new Map<string, number[]>()
+  #maySeal = false
+  #mayConfirm = false
+
+  constructor(membership: () => Membership) {
+    this.#membership = membership
+  }
+
+  /** Notes that an edge has answered, and has no block or promise that this one lacks. */
+  hear(key: string): void {
+    this.#heard.add(key)
+  }
+
+  /** An edge that has heard a sequencer has every block that it ever confirmed to that sequencer. */
+  hasHeard(key: string): boolean {
+    return this.#heard.has(key)
+  }
+
+  /** A sequencer waits for all of these, because any one of them may have the only copy of a confirmed block. */
+  awaitedToSeal(): ChainPeer[] {
+    if (this.#maySeal) return []
+    const awaited = this.#membership().others.filter(({ peerKey }) => !this.#heard.has(peerKey))
+    if (awaited.length === 0) this.#maySeal = this.#mayConfirm = true
+    return awaited
+  }
+
+  /**
+   * A witness waits for one of these. The sequencer may not know that it was replaced, but every other edge would have
+   * taken part in that take-over.
+   */
+  awaitedToConfirm(): ChainPeer[] {
+    if (this.#mayConfirm) return []
+    const { others, sequencer } = this.#membership()
+    if (!this.#heard.has(sequencer)) return others.filter(({ peerKey }) => peerKey === sequencer)
+    const witnesses = others.filter(({ peerKey }) => peerKey !== sequencer)
+    this.#mayConfirm = witnesses.length === 0 || witnesses.some(({ peerKey }) => this.#heard.has(peerKey))
+    return this.#mayConfirm ? [] : witnesses
+  }
+
+  /** The edge that takes over has asked all edges, or has its operator's word that the rest is gone. */
+  noteTakeOver(by: 'self' | 'other'): void {
+    this.#mayConfirm = true
+    if (by === 'self') this.#maySeal = true
+  }
+
+  startAgain(): void {
+    this.#heard.clear()
+    this.#offsetsMs.clear()
+    this.#maySeal = this.#mayConfirm = false
+  }
+
+  /**
+   * Notes by how much the steady clock of another edge is ahead of this one's. A machine that returns to a snapshot
+   * with its memory does not start, but finds that time has passed without it. Returns true in that case.
+   */
+  noteClock(key: string, offsetMs: number): boolean {
+    const earlier = this.#offsetsMs.get(key) ?? []
+    const hasLostTime = earlier.length > 0 && offsetMs > Math.max(...earlier) + lostMsMax
+    if (hasLostTime) this.startAgain()
+    this.#offsetsMs.set(key, [offsetMs, ...earlier].slice(0, offsetsKept))
+    return hasLostTime
+  }
+}

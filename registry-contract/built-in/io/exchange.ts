@@ -1,0 +1,391 @@
+// The one message with which edges keep their copies of the built-in chain equal, and what an edge learns from it.
+//
+// A request says how far its sender's copy reaches and which term it has promised; the response has the missing blocks.
+// A request to the sequencer also confirms the sender's newest block. Version 0.3.0 lacks the optional fields.
+
+import { type KeyObject, randomUUID } from 'node:crypto'
+import * as v from 'valibot'
+import type { Envelope } from '../../../base/api/chain.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import type { Log } from '../../../base/io/log.ts'
+import { hex, type Infer, wholeNumber } from '../../../base/schema.ts'
+import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
+import {
+  blockSchema,
+  type ChainPeer,
+  commonHeight,
+  compareTerms,
+  isAhead,
+  noHash,
+  type SealedBlock,
+  type Term,
+  type TermEnd,
+  termEndSchema,
+  termSchema,
+  termsUpTo,
+} from '../blocks.ts'
+import { CatchUp } from '../catch-up.ts'
+import { openEnvelope, peerKeyOf, sealEnvelope } from '../signatures.ts'
+import { addressList, type Obstacle, type OtherChain, sideAgainst } from '../split.ts'
+import type { ChainCopy } from './chain-copy.ts'
+import type { LedgerCalls } from './ledger.ts'
+
+interface Limits {
+  readonly timeoutMs: number
+  readonly signal: AbortSignal
+}
+
+/** Both methods throw Faults. */
+export interface Transport {
+  sync(to: ChainPeer, request: Envelope, limits: Limits): Promise<Envelope>
+  forward(to: ChainPeer, transaction: string, limits: Limits): Promise<RpcAnswer>
+}
+
+export interface ExchangeOptions {
+  readonly copy: ChainCopy
+  readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt'>
+  readonly key: KeyObject
+  readonly transport: Transport
+  readonly log: Pick<Log, 'info' | 'warn' | 'error'>
+  readonly times: { readonly holdMs: number; readonly answerMs: number }
+  readonly stopped: AbortSignal
+  /** The sequencer tells the other edges why changes wait. */
+  readonly obstacle: () => Obstacle | undefined
+}
+
+/** So many of the longest blocks fit a request. */
+const pushedMax = 5
+
+const sentence = v.pipe(v.string(), v.maxLength(8000))
+const position = {
+  /** The response repeats it, so that an old one does not fit. */
+  id: v.pipe(v.string(), v.maxLength(100)),
+  terms: v.array(termEndSchema),
+  promise: termSchema,
+  /** This is the time of the sender's steady clock. */
+  at: v.optional(v.number()),
+  /** The sender keeps blocks that the receiver's chain has replaced. */
+  isSplit: v.optional(v.boolean()),
+  /** For this reason the sequencer adds no block, or a witness confirms none. */
+  obstacle: v.optional(v.object({ what: sentence, hint: sentence })),
+}
+const syncRequest = v.object({
+  ...position,
+  /** This is the hash of the newest block, or zeros if the sender confirms nothing. */
+  hash: hex(32),
+  holdMs: wholeNumber,
+  /** A receiver that is too far behind to know the sender would not fetch these from it. */
+  blocks: v.pipe(v.array(blockSchema), v.maxLength(pushedMax)),
+  isTakingOver: v.optional(v.boolean()),
+})
+const syncResponse = v.object({
+  ...position,
+  blocks: v.array(blockSchema),
+  knowsSender: v.boolean(),
+  /** By their terms, both copies should have this block. */
+  common: v.optional(v.object({ number: wholeNumber, hash: hex(32) })),
+  hasHeardSequencer: v.optional(v.boolean()),
+})
+type SyncRequest = Infer<typeof syncRequest>
+export type SyncResponse = Infer<typeof syncResponse>
+
+interface RequestOptions {
+  readonly holdMs?: number
+  readonly signal?: AbortSignal
+  readonly isTakingOver?: boolean
+}
+
+const heightOf = (terms: readonly TermEnd[]): number => terms.at(-1)?.lastBlock ?? -1
+
+export class Exchange {
+  readonly catchUp: CatchUp
+  /** Another edge has shown that it has later blocks. */
+  isBehind = false
+  /** The disk did not take the blocks of another edge. */
+  unstored: Fault | undefined
+  readonly #options: ExchangeOptions
+  readonly #copy: ChainCopy
+  readonly #self: string
+  /** It holds the time of the last exchange with the sequencer, or on the sequencer with each witness. */
+  readonly #contactAt = new Map<string, number>()
+  readonly #lastMessages = new Map<string, { at: number; obstacle: Obstacle | undefined }>()
+  readonly #splits = new Map<string, OtherChain>()
+  readonly #conflicts = new Map<string, string>()
+
+  constructor(options: ExchangeOptions) {
+    const { copy } = options
+    this.#options = options
+    this.#copy = copy
+    this.#self = peerKeyOf(options.key)
+    this.catchUp = new CatchUp(() => ({
+      others: copy.tip.edges.filter(({ peerKey }) => peerKey !== this.#self),
+      sequencer: copy.term.sequencer,
+    }))
+  }
+
+  isInContact(key: string): boolean {
+    return this.#isRecent(this.#contactAt.get(key))
+  }
+
+  setContact(key: string, isInContact: boolean): void {
+    if (isInContact) this.#contactAt.set(key, realClock.now())
+    else this.#contactAt.delete(key)
+  }
+
+  /** Returns whether a message of the edge has arrived in the last seconds. */
+  isAnswering(key: string): boolean {
+    return this.#isRecent(this.#lastMessages.get(key)?.at)
+  }
+
+  obstacleAt(key: string): Obstacle | undefined {
+    return this.isAnswering(key) ? this.#lastMessages.get(key)?.obstacle : undefined
+  }
+
+  /** Returns the registered edges whose chain has split from this one. */
+  splits(): OtherChain[] {
+    return [...this.#splits.values()].filter(({ peer }) => this.#copy.isEdge(peer.peerKey))
+  }
+
+  /** Returns why this edge confirms no block as a witness, or undefined. */
+  witnessObstacle(): Obstacle | undefined {
+    const own = this.#copy.addressOf(this.#self)
+    if (this.unstored !== undefined)
+      return { what: `${own} cannot store changes (${this.unstored.message})`, hint: diskHint(own) }
+    const awaited = this.#awaited()
+    if (awaited.length === 0) return undefined
+    const { sequencer } = this.#copy.term
+    if (awaited[0]!.peerKey === sequencer)
+      return { what: `${own} is comparing its chain with the sequencer`, hint: 'Try again in a few seconds.' }
+    return {
+      what: `${own} has started again, and confirms no change until it has heard from ${addressList(awaited, ' or ')}`,
+      hint:
+        `Start that edge. If it is gone for good, ` +
+        `run \`inxt network remove ${awaited[0]!.address}\` on ${this.#copy.addressOf(sequencer)}.`,
+    }
+  }
+
+  /**
+   * Answers the request of another edge, or of anybody who wants the blocks. The work for others than edges runs
+   * through `limited`. Faults: access/denied, bytes/malformed.
+   */
+  async answer(
+    envelope: Envelope,
+    aborted: AbortSignal,
+    limited: <T>(work: () => Promise<T>) => Promise<T>,
+  ): Promise<Envelope> {
+    const request = openEnvelope(envelope, 'sync-request', syncRequest)
+    const { ledger, times, stopped, obstacle } = this.#options
+    const [{ id, terms, promise }, { key }, copy] = [request, envelope, this.#copy]
+    if (request.blocks.length > 0) await limited(() => this.#adopt(request.blocks))
+    const peer = copy.confirmed.edges.find(({ peerKey }) => peerKey === key)
+    if (peer !== undefined) {
+      const before = obstacle()?.what
+      await this.#noteRequest(peer, request)
+      copy.notify()
+      const hasNews = (): boolean =>
+        isAhead(copy.tip.terms, terms) ||
+        compareTerms(copy.promise, promise) > 0 ||
+        obstacle()?.what !== before
+      await copy.until(hasNews, Math.min(request.holdMs, times.holdMs), AbortSignal.any([aborted, stopped]))
+      if (aborted.aborted && copy.isSequencer) this.setContact(key, false)
+    }
+    const own = this.#position(key)
+    const number = commonHeight(own.terms, terms)
+    const read = async () => {
+      const hash = await ledger.hashAt(number)
+      const blocks = isAhead(own.terms, terms) ? await ledger.blocksAfter(number) : []
+      return { blocks, ...(hash !== undefined && { common: { number, hash } }) }
+    }
+    const newest = (isAhead(terms, own.terms) ? terms : own.terms).at(-1)
+    return sealEnvelope(this.#options.key, 'sync-response', {
+      id,
+      ...own,
+      ...(await (peer === undefined ? limited(read) : read())),
+      knowsSender: copy.isEdge(key),
+      hasHeardSequencer: newest !== undefined && this.catchUp.hasHeard(newest.sequencer),
+    })
+  }
+
+  /** Fetches blocks until the peer has no later ones, and returns its last response. Throws Faults. */
+  async fetch(peer: ChainPeer, options: RequestOptions = {}): Promise<SyncResponse> {
+    for (;;) {
+      const response = await this.exchange(peer, options)
+      if (!isAhead(response.terms, this.#copy.tip.terms)) return response
+    }
+  }
+
+  /** Exchanges one message with the peer, or as many as it needs to learn that this edge is registered. */
+  async exchange(peer: ChainPeer, options: RequestOptions): Promise<SyncResponse> {
+    const copy = this.#copy
+    let response = await this.#request(peer, [], options)
+    const isUnknown = (): boolean =>
+      !response.knowsSender && copy.isEdge(this.#self) && !this.#splits.has(peer.peerKey)
+    while (isUnknown() && isAhead(copy.tip.terms, response.terms)) {
+      const { terms } = response
+      const blocks = await this.#options.ledger.blocksAfter(commonHeight(copy.tip.terms, terms))
+      response = await this.#request(peer, blocks.slice(0, pushedMax), { ...options, holdMs: 0 })
+      if (!isAhead(response.terms, terms)) break
+    }
+    return response
+  }
+
+  /** Returns blocks of the peer from this number on, without storing them. The terms before it must agree. */
+  async blocksOf(peer: ChainPeer, from: number): Promise<readonly SealedBlock[]> {
+    const terms = termsUpTo(this.#copy.tip.terms, from - 1)
+    return (await this.#send(peer, { terms, hash: noHash, holdMs: 0, blocks: [] })).blocks
+  }
+
+  async #noteRequest(peer: ChainPeer, request: SyncRequest): Promise<void> {
+    const [{ terms, hash, promise }, { peerKey: key }, copy] = [request, peer, this.#copy]
+    this.#noteMessage(key, request)
+    await this.#notePromise(promise)
+    if (request.isTakingOver && promise.sequencer === key && compareTerms(promise, copy.promise) === 0)
+      this.catchUp.noteTakeOver('other')
+    const number = heightOf(terms)
+    const isComparable = hash !== noHash && commonHeight(copy.tip.terms, terms) === number
+    const isSame = isComparable ? (await this.#options.ledger.hashAt(number)) === hash : undefined
+    const knowsSender = this.#splits.get(key)?.knowsThisEdge ?? true
+    this.#noteChain(peer, { ...request, knowsSender }, isSame)
+    if (isAhead(terms, copy.tip.terms) && !this.#splits.has(key)) this.isBehind = true
+    if (!copy.isSequencer || this.catchUp.awaitedToSeal().length > 0) return
+    const isWitness = await copy.acknowledge(key, { number, hash }, promise)
+    if (request.obstacle !== undefined) this.setContact(key, false)
+    else if (isWitness) this.setContact(key, true)
+  }
+
+  async #request(peer: ChainPeer, blocks: SealedBlock[], options: RequestOptions): Promise<SyncResponse> {
+    const copy = this.#copy
+    await copy.vouch(() => this.#awaited().length === 0).catch(withoutFault)
+    const { terms, hash } = copy.tip
+    const mayConfirm = this.#awaited().length === 0
+    const { signal, isTakingOver, holdMs = 0 } = options
+    const fields = { terms, blocks, isTakingOver, hash: mayConfirm ? hash : noHash }
+    const response = await this.#send(peer, { ...fields, holdMs: mayConfirm ? holdMs : 0 }, signal)
+    if (copy.isEdge(peer.peerKey)) this.#noteMessage(peer.peerKey, response)
+    try {
+      await this.#takeBlocks(peer, response, hash)
+    } finally {
+      if (copy.isEdge(peer.peerKey)) await this.#notePromise(response.promise)
+    }
+    if (copy.isEdge(peer.peerKey) && !isAhead(response.terms, copy.tip.terms)) this.catchUp.hear(peer.peerKey)
+    copy.notify()
+    return response
+  }
+
+  /** Throws Fault proof/invalid if the peer's chain has split from this one, and has not lost. */
+  async #takeBlocks(peer: ChainPeer, response: SyncResponse, sentHash: string): Promise<void> {
+    const [{ common, terms }, copy] = [response, this.#copy]
+    const isComparable = common !== undefined && common.number <= commonHeight(copy.tip.terms, terms)
+    let isSame = isComparable ? (await this.#options.ledger.hashAt(common.number)) === common.hash : undefined
+    if (isSame !== false && isAhead(terms, copy.tip.terms)) {
+      try {
+        await this.#adopt(response.blocks)
+        if (copy.tip.hash === sentHash)
+          throw new Fault('edge/failed', `${peer.address} does not send its blocks`)
+        isSame = true
+      } catch (error) {
+        if (isFault(error)) this.#logConflict(peer, error)
+        if (!isFault(error, 'proof/invalid') || !copy.isEdge(peer.peerKey)) throw error
+        isSame = false
+      }
+    } else if (peer.peerKey === copy.term.sequencer) this.unstored = undefined
+    this.#noteChain(peer, response, isSame)
+    const split = this.#splits.get(peer.peerKey)
+    if (split !== undefined && sideAgainst(copy.term, split) !== 'winning')
+      throw new Fault('proof/invalid', `the chain of ${peer.address} has split from this one`)
+  }
+
+  /** `isSame` says whether the last block that both should have has the same hash, if that is known. */
+  #noteChain(
+    peer: ChainPeer,
+    { terms, isSplit, knowsSender }: Pick<SyncResponse, 'terms' | 'isSplit' | 'knowsSender'>,
+    isSame: boolean | undefined,
+  ): void {
+    const [{ tip, term: own }, term] = [this.#copy, terms.at(-1)]
+    if (term === undefined) return
+    const isForked = commonHeight(tip.terms, terms) < Math.min(tip.number, term.lastBlock)
+    if (isSame && !isForked) this.#splits.delete(peer.peerKey)
+    // Only the edge with the earlier term knows whether it may discard its last blocks by itself.
+    else if (isSame === false || (isSplit && compareTerms(own, term) >= 0))
+      this.#splits.set(peer.peerKey, { peer, terms, knowsThisEdge: knowsSender })
+  }
+
+  async #adopt(blocks: readonly SealedBlock[]): Promise<void> {
+    const copy = this.#copy
+    const { hash } = copy.tip
+    const wasCurrent = copy.isSequencer && this.catchUp.awaitedToSeal().length === 0
+    await copy.adopt(blocks, this.#awaited().length === 0).catch(error => {
+      if (isFault(error, 'store/full') || isFault(error, 'state/unwritten')) this.unstored = error
+      throw error
+    })
+    if (copy.tip.hash === hash) return
+    this.unstored = undefined
+    // A sequencer that lacked its own blocks comes from a backup, which knew too few edges.
+    if (wasCurrent && copy.isSequencer) this.catchUp.startAgain()
+  }
+
+  async #send(
+    peer: ChainPeer,
+    fields: Pick<SyncRequest, 'hash' | 'holdMs' | 'blocks' | 'isTakingOver'> & { terms: readonly TermEnd[] },
+    signal = this.#options.stopped,
+  ): Promise<SyncResponse> {
+    const { key, transport, times } = this.#options
+    const id = randomUUID()
+    const request = sealEnvelope(key, 'sync-request', {
+      id,
+      ...this.#position(peer.peerKey),
+      ...fields,
+    })
+    const envelope = await transport.sync(peer, request, {
+      timeoutMs: fields.holdMs + times.answerMs,
+      signal,
+    })
+    const response = openEnvelope(envelope, 'sync-response', syncResponse)
+    if (envelope.key !== peer.peerKey || response.id !== id)
+      throw new Fault('edge/failed', `${peer.address} does not have the key that is known for it`)
+    return response
+  }
+
+  #position(receiver: string) {
+    const copy = this.#copy
+    const obstacle = copy.isSequencer ? this.#options.obstacle() : this.witnessObstacle()
+    return {
+      terms: copy.tip.terms,
+      promise: copy.promise,
+      at: realClock.now(),
+      isSplit: this.#splits.has(receiver),
+      obstacle: copy.isEdge(receiver) ? obstacle : undefined,
+    }
+  }
+
+  #noteMessage(key: string, { at, obstacle }: Pick<SyncRequest, 'at' | 'obstacle'>): void {
+    const now = realClock.now()
+    this.#lastMessages.set(key, { at: now, obstacle })
+    if (at !== undefined && this.catchUp.noteClock(key, at - now))
+      this.#options.log.warn('time has passed without this edge: it compares its chain with the others again')
+  }
+
+  #awaited(): ChainPeer[] {
+    const isOwnTerm = this.#copy.term.sequencer === this.#self
+    return isOwnTerm ? this.catchUp.awaitedToSeal() : this.catchUp.awaitedToConfirm()
+  }
+
+  async #notePromise(promise: Term): Promise<void> {
+    if (this.#copy.isEdge(promise.sequencer)) await this.#copy.promiseTo(promise)
+  }
+
+  #logConflict({ peerKey, address }: ChainPeer, { message: what }: Fault): void {
+    if (this.#conflicts.get(peerKey) === what) return
+    this.#conflicts.set(peerKey, what)
+    this.#options.log.error({ edge: address, what }, 'the blocks of another edge were not stored')
+  }
+
+  #isRecent(at = Number.NEGATIVE_INFINITY): boolean {
+    const { holdMs, answerMs } = this.#options.times
+    return realClock.now() < at + holdMs + answerMs
+  }
+}
+
+export const diskHint = (address: string): string =>
+  `Free some space on the disk of ${address}. The edge goes on by itself.`

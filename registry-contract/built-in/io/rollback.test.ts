@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { afterEach, beforeEach, describe, test } from 'node:test'
+import { delay } from '../../../base/io/clock.ts'
+import { NameTransactions } from '../../io/wallet/name-transactions.ts'
+import { describeChanges } from './describe-changes.ts'
+import { newPrivateKey, type TestEdge, TestNetwork } from './testing-network.ts'
+
+async function until(what: string, condition: () => unknown): Promise<void> {
+  const endsAt = performance.now() + 60_000
+  while (!condition()) {
+    assert.ok(performance.now() < endsAt, what)
+    await delay(10)
+  }
+}
+
+describe('the built-in chain after the disk of one edge was rolled back', () => {
+  let network: TestNetwork
+  let [a, b, c] = [] as unknown as [TestEdge, TestEdge, TestEdge]
+  let count = 0
+
+  async function change(through: TestEdge): Promise<string> {
+    const data = `0xf14fcbc8${(++count).toString(16).padStart(64, '0')}` // commit(bytes32)
+    const to = network.addresses.contracts.NameRegistrar.address
+    return (await (await through.wallet()).send({ to, data })).transaction
+  }
+  async function waits(edge: TestEdge, cause: RegExp): Promise<void> {
+    const text = (): string => `${edge.replica.obstacle()?.what} ${edge.replica.obstacle()?.hint}`
+    await until(`${edge.address} names the cause`, () => cause.test(text()))
+    const { patienceMs } = edge.times
+    edge.times.patienceMs = 100
+    await assert.rejects(change(edge), /Nothing was changed/)
+    edge.times.patienceMs = patienceMs
+  }
+  const level = (edges = [a, b, c]) =>
+    until('the copies are equal', () =>
+      edges.every(
+        ({ copy, replica }) =>
+          copy.tip.hash === edges[0]!.copy.tip.hash && !replica.obstacle() && !replica.split(),
+      ),
+    )
+  async function assertAllHave(hash: string): Promise<void> {
+    await level()
+    for (const edge of [a, b, c]) assert.ok(await edge.rpc.call('eth_getTransactionReceipt', [hash]))
+  }
+
+  beforeEach(async () => {
+    network = await TestNetwork.found()
+    a = network.edges[0]!
+    b = await network.addEdge(a)
+    c = await network.addEdge(a)
+    await level()
+  })
+  afterEach(() => network[Symbol.asyncDispose]())
+
+  /** Afterwards only b, which is stopped, has the blocks of `work`. */
+  async function rollBackSequencer<T>(work: () => Promise<T>): Promise<T> {
+    const rollBack = await a.snapshot()
+    await c.stop()
+    const result = await work()
+    await b.stop()
+    await rollBack()
+    await c.start()
+    await a.start()
+    return result
+  }
+
+  test('a sequencer waits for every edge, and each edge names the one that is awaited', async () => {
+    const hash = await rollBackSequencer(() => change(a))
+    a.times.patienceMs = 100
+    for (const edge of [a, c]) await waits(edge, /waits for 192.0.2.2.*take-over --without 192.0.2.2/)
+    await assert.rejects(a.replica.takeOver([]), /needs 192.0.2.2/)
+    a.times.patienceMs = c.times.patienceMs
+    await b.start()
+    await change(c)
+    await assertAllHave(hash)
+  })
+
+  test('a take-over needs the old sequencer if a witness has started since their last contact', async () => {
+    const rollBack = await b.snapshot()
+    await c.stop()
+    const hash = await change(a)
+    await c.start()
+    await level()
+    network.isCut = (from, to) => from === c || to === c
+    const onlyThere = await change(a)
+    await a.stop()
+    await rollBack()
+    network.isCut = () => false
+    await b.start()
+    for (const edge of [b, c])
+      await assert.rejects(edge.replica.takeOver([]), { message: /needs 192.0.2.1/, meaning: /192.0.2.2/ })
+    await a.start()
+    await c.replica.takeOver([])
+    await assertAllHave(hash)
+    await assertAllHave(onlyThere)
+  })
+
+  test('a witness that has lost its promise confirms nothing for the replaced sequencer', async () => {
+    const rollBack = await c.snapshot()
+    network.isCut = (from, to) => from === a || to === a
+    a.times.patienceMs = 100
+    await assert.rejects(change(a), /not confirmed/)
+    const { number } = a.copy.confirmed
+    await b.replica.takeOver([])
+    const hash = await change(b)
+    await rollBack()
+    network.isCut = (from, to) => from === b || to === b
+    await c.start()
+    await until('it has the block that was not confirmed', () => c.copy.tip.hash === a.copy.tip.hash)
+    a.times.answerMs = 0
+    await waits(a, /192.0.2.3 has started again.*heard from 192.0.2.2/)
+    assert.equal(a.copy.confirmed.number, number)
+    network.isCut = () => false
+    await assertAllHave(hash)
+  })
+
+  test('a former sequencer from a backup of its term steps down', async () => {
+    const rollBack = await a.snapshot()
+    await b.replica.takeOver([])
+    const hash = await change(b)
+    await rollBack()
+    await a.start()
+    await assertAllHave(hash)
+    assert.ok(b.copy.isSequencer)
+  })
+
+  test('changes go on while one witness is away, and its removal ends the wait of the other', async () => {
+    await b.stop()
+    await change(a)
+    await c.stop()
+    await c.start()
+    await waits(a, /network remove 192.0.2.2/)
+    const wallet = await a.wallet()
+    await network.members(wallet).remove(wallet, (await a.wallet(b.privateKey)).address)
+    await change(c)
+  })
+
+  async function forceSplit(): Promise<void> {
+    await rollBackSequencer(async () => {
+      const ada = await a.wallet(newPrivateKey())
+      await network.members(ada).join(ada, network.invitations.publisher, 'publisher', 'ada')
+      const names = new NameTransactions({ wallet: ada, addresses: network.addresses })
+      await names.register('shop')
+      for (const digit of 'ab') await names.setContenthash('shop', `0xe30101701220${digit.repeat(64)}`)
+    })
+  }
+
+  async function assertRepairs(kept: string): Promise<void> {
+    const { hash } = b.copy.tip
+    await b.start()
+    await until('all report the split', () => [a, b].every(({ replica }) => replica.split()))
+    assert.deepEqual(
+      [b.copy.tip.hash, b.replica.hasLostSplit(), a.replica.hasLostSplit()],
+      [hash, true, false],
+    )
+    await waits(b, /has split.*inxt network repair/)
+    await assert.rejects(a.replica.planRepair(), /not on the losing side/)
+    const plan = (await b.replica.planRepair())!
+    assert.deepEqual(await describeChanges(b.ledger, network.addresses, plan), [
+      'the publisher ada joined',
+      'shop was registered',
+      'shop was published (2 times)',
+    ])
+    await assert.rejects(b.replica.repair({ ...plan, hash: a.copy.tip.hash }), /has changed meanwhile/)
+    const lines = (await readFile(await b.replica.repair(plan), 'utf8')).trim().split('\n')
+    assert.deepEqual([lines.length, JSON.parse(lines.at(-1)!).hash], [5, hash])
+    await assertAllHave(kept)
+    assert.equal(await b.replica.planRepair(), undefined)
+    await change(b)
+  }
+
+  test('a split by --without is reported, and only a repair discards the losing side', async () => {
+    await forceSplit()
+    const { isChanged, isConfirmed } = await a.replica.takeOver([b.address])
+    assert.deepEqual([isChanged, isConfirmed], [true, true])
+    await assertRepairs(await change(a))
+  })
+
+  /** Version 0.3.0 went on in its old term. */
+  async function goOnInOldTerm(count: number): Promise<string> {
+    for (let i = 0; i < count; i++) await a.copy.seal([])
+    await a.replica.takeOver([b.address])
+    return change(a)
+  }
+
+  test('a split within one term is found by hashes', async () => {
+    await forceSplit()
+    await assertRepairs(await goOnInOldTerm(5))
+  })
+
+  test('the losing side can take over instead, even at the same height and term', async () => {
+    const hash = await rollBackSequencer(() => change(a))
+    await a.copy.seal([])
+    await b.start()
+    await until('both report the split', () => a.replica.split() && b.replica.hasLostSplit())
+    assert.deepEqual(a.copy.tip.terms, b.copy.tip.terms)
+    await until('the witness follows the sequencer', () => c.copy.tip.hash === a.copy.tip.hash)
+    await assert.rejects(b.replica.takeOver([]), /has split from this one/)
+    await b.replica.takeOver([a.address, c.address])
+    for (const edge of [a, c]) await edge.replica.repair((await edge.replica.planRepair())!)
+    await assertAllHave(hash)
+  })
+})

@@ -1,0 +1,91 @@
+// Begins a new term of the built-in chain with this edge as its sequencer (docs/decisions/0031).
+
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { type ChainPeer, compareTerms, type Term } from '../blocks.ts'
+import { addressList, sideAgainst } from '../split.ts'
+import type { ChainCopy } from './chain-copy.ts'
+import type { Exchange } from './exchange.ts'
+
+interface Parts {
+  readonly copy: ChainCopy
+  readonly exchange: Exchange
+  readonly self: string
+  /** The operator accepts the loss of changes that only the edges at these addresses have. */
+  readonly without: readonly string[]
+}
+
+/** Changes nothing if this edge is the sequencer and waits for no edge to compare with. Throws Faults. */
+export async function beginTerm(parts: Parts): Promise<{ isChanged: boolean; unreachable: ChainPeer[] }> {
+  const { copy, exchange, self } = parts
+  // A promise stops all changes, so the first round only finds out whether the second one can succeed.
+  const unreachable = await reachAll(parts, [])
+  if (isSettled(parts)) return { isChanged: false, unreachable }
+  const term = { number: copy.promise.number + 1, sequencer: self }
+  await copy.promiseTo(term)
+  unreachable.push(...(await reachAll(parts, unreachable, term)))
+  if (typeof (await copy.seal([])) !== 'number') throw contested()
+  for (const { peerKey } of copy.peers()) exchange.setContact(peerKey, false)
+  exchange.catchUp.noteTakeOver('self')
+  return { isChanged: true, unreachable }
+}
+
+function isSettled(parts: Parts): boolean {
+  const { copy, exchange } = parts
+  return copy.isSequencer && exchange.catchUp.awaitedToSeal().length === 0 && rivals(parts).length === 0
+}
+
+function rivals({ copy, exchange }: Parts): ChainPeer[] {
+  return exchange.splits().flatMap(other => (sideAgainst(copy.term, other) === 'winning' ? [] : other.peer))
+}
+
+/** Fetches the blocks of all edges, also of those that these blocks name. Returns the edges that failed. */
+async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term): Promise<ChainPeer[]> {
+  const { copy, exchange, self, without } = parts
+  const asked = new Set(skipped.map(({ peerKey }) => peerKey))
+  const failed: ChainPeer[] = []
+  const restarted: string[] = []
+  exchange.unstored = undefined
+  const ask = async (peer: ChainPeer): Promise<void> => {
+    asked.add(peer.peerKey)
+    const response = await exchange.fetch(peer, { isTakingOver: term !== undefined }).catch(withoutFault)
+    if (response === undefined || (term !== undefined && compareTerms(response.promise, term) !== 0))
+      failed.push(peer)
+    else if (response.hasHeardSequencer === false && copy.isEdge(peer.peerKey)) restarted.push(peer.address)
+  }
+  for (let peers = copy.peers(); peers.some(({ peerKey }) => !asked.has(peerKey)); peers = copy.peers())
+    await Promise.all(peers.filter(({ peerKey }) => !asked.has(peerKey)).map(ask))
+  if (!copy.isEdge(self)) throw new Fault('access/denied', 'this edge is not a member of the network')
+  if (term !== undefined && compareTerms(copy.promise, term) !== 0) throw contested()
+  if (isFault(exchange.unstored)) throw exchange.unstored
+  const { sequencer } = copy.term
+  if (!exchange.catchUp.hasHeard(sequencer)) restarted.push(copy.addressOf(self))
+  const isRival = (key: string): boolean => rivals(parts).some(({ peerKey }) => peerKey === key)
+  const away = [...skipped, ...failed].filter(({ peerKey }) => copy.isEdge(peerKey))
+  const needed = away.filter(
+    ({ peerKey }) => peerKey !== sequencer || restarted.length > 0 || isRival(peerKey),
+  )
+  const missing = needed.filter(({ address }) => !without.includes(address))
+  if (missing.length === 0 || isSettled(parts)) return failed.filter(({ peerKey }) => copy.isEdge(peerKey))
+  const accept = `--without ${addressList(needed, ',')}`
+  const split = missing.filter(({ peerKey }) => isRival(peerKey))
+  if (split.length > 0)
+    throw new Fault('chain/unreachable', `the chain of ${addressList(split)} has split from this one`, {
+      meaning: 'Each side has changes that the other lacks, and only one side can stay.',
+      hint: `Keep this side with ${accept}. Or take over there, and run \`inxt network repair\` here.`,
+    })
+  const what = `the take-over needs ${addressList(missing)}, and got no answer from there`
+  throw new Fault('chain/unreachable', what, {
+    meaning: missing.some(({ peerKey }) => peerKey === sequencer)
+      ? `No contact with the sequencer followed the last start of ${restarted.join(', ')}. ` +
+        `If that disk was restored or rolled back, only the sequencer has the last changes.`
+      : 'An edge that does not answer may have confirmed changes that no other edge has.',
+    hint: `Start it. If it is gone for good, accept that risk with ${accept}`,
+  })
+}
+
+export function contested(): Fault {
+  return new Fault('state/locked', 'another edge is taking over at the same time', {
+    meaning: 'Only one edge can be the sequencer.',
+    hint: '`inxt network members` shows which edge is the sequencer now.',
+  })
+}

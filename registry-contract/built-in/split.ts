@@ -1,0 +1,52 @@
+// A split: two edges have different blocks at one height, and neither may discard its own without its operator.
+
+import { type ChainPeer, compareTerms, type Term, type TermEnd } from './blocks.ts'
+
+/** What keeps changes from being made, and the way out. */
+export interface Obstacle {
+  readonly what: string
+  readonly hint: string
+}
+
+export interface OtherChain {
+  readonly peer: ChainPeer
+  /** The list is not empty. */
+  readonly terms: readonly TermEnd[]
+  /** It is false if this edge is not registered on that chain. */
+  readonly knowsThisEdge: boolean
+}
+
+/**
+ * The later term wins. Within one term the sequencer wins, unless it comes from a backup that is older than this edge.
+ * Otherwise only a take-over decides.
+ */
+export function sideAgainst(own: Term, other: OtherChain): 'winning' | 'losing' | 'undecided' {
+  const order = compareTerms(own, other.terms.at(-1)!)
+  if (order !== 0) return order > 0 ? 'winning' : 'losing'
+  return other.peer.peerKey === own.sequencer && other.knowsThisEdge ? 'losing' : 'undecided'
+}
+
+export const addressList = (peers: readonly ChainPeer[], separator = ', '): string =>
+  peers.map(({ address }) => address).join(separator)
+
+/** `others` must not be empty. */
+export function describeSplit(own: Term, others: readonly OtherChain[]): Obstacle {
+  const peers = others.map(({ peer }) => peer)
+  const keepOwn = `\`inxt network take-over --without ${addressList(peers, ',')}\``
+  if (others.some(other => sideAgainst(own, other) === 'losing'))
+    return {
+      what: `the chain has split, and this edge has changes that the network has dropped (${addressList(peers)})`,
+      hint:
+        `Run \`inxt network repair\` on this server: it shows these changes, and asks. ` +
+        `To keep them and drop those of the other side, run ${keepOwn} here.`,
+    }
+  const what = `the chain has split, and other edges have changes that this one lacks (${addressList(peers)})`
+  if (others.some(({ knowsThisEdge }) => knowsThisEdge))
+    return { what, hint: 'Run `inxt network repair` there: it shows these changes, and asks.' }
+  return {
+    what,
+    hint:
+      `That side does not know this edge. Stop it, run ${keepOwn} and \`inxt network remove ADDRESS\` ` +
+      `here, and let it join anew.`,
+  }
+}
