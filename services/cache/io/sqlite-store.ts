@@ -46,6 +46,10 @@ const schema = `
 const cleaningInterval = 100
 /** At most this many expired values are removed at once, so that nothing waits long. */
 const removedMax = 1000
+const diskRefuses = {
+  meaning: "The edge's disk is full or broken.",
+  hint: 'Make room on it, and run the command again.',
+}
 const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(octet_length(metadata), 0)'
 
 /** Faults: config/unreadable, state/locked. */
@@ -105,7 +109,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
     throw new Fault(
       isLimit ? 'store/full' : 'net/unreachable',
       `the value cannot be written: ${(cause as Error).message}`,
-      { cause },
+      { cause, ...(!isLimit && diskRefuses) },
     )
   }
   const file: SqliteStore = {

@@ -199,7 +199,10 @@ export class SiteStores {
   /** A function learns only a status, so the log has the cause. */
   #failure(space: string, what: string): Fault {
     this.#context.log.warn({ site: space, what }, 'a store did not answer')
-    return new Fault('net/unreachable', what)
+    return new Fault('net/unreachable', what, {
+      meaning: 'The store of the site cannot be used now. It resumes by itself when the cause is gone.',
+      hint: '`inxt status` shows which edges are down or full.',
+    })
   }
 
   async #survey(space: string, isWide: boolean): Promise<Survey> {
