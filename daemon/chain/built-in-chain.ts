@@ -23,6 +23,7 @@ import type { Transport } from '../../registry-contract/built-in/io/exchange.ts'
 import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
+import { needsClock } from '../../registry-contract/built-in/needs-clock.ts'
 import {
   openEnvelope,
   peerKeyOf,
@@ -76,6 +77,7 @@ export class BuiltIn implements Rpc {
   readonly #waiting = new FairShare(waitingMax)
   readonly #workMs = new RateLimiter(workMs)
   readonly #turns = createKeyedMutex()
+  #problems: Problems | undefined
 
   private constructor(parts: Parts) {
     this.#parts = parts
@@ -172,6 +174,7 @@ export class BuiltIn implements Rpc {
   /** Reports a split at once, and an obstacle to changes after some seconds, because each start has a short one. */
   watch(problems: Problems): void {
     const { context, copy, replica } = this.#parts
+    this.#problems = problems
     let clearAt = realClock.now()
     let rightAt = realClock.now()
     const check = async (): Promise<void> => {
@@ -207,6 +210,12 @@ export class BuiltIn implements Rpc {
     // Commands try the next edge after this Fault.
     if (outdated !== undefined)
       throw new Fault('net/unreachable', `${copy.addressOf(this.#self)} lacks the last changes: ${outdated}`)
+    if (this.#problems?.has('clock') && needsClock({ method, params })) {
+      const what = `Nothing was changed: the clock of ${copy.addressOf(this.#self)} is wrong, and invitations need it.`
+      const hint = 'Start a time service there, and run the command again.'
+      const meaning = 'An invitation ends by the clock of the sequencer.'
+      throw new Fault(copy.isSequencer ? 'chain/unreachable' : 'net/unreachable', what, { meaning, hint })
+    }
     if (method !== 'eth_sendRawTransaction') return this.#inTurn(client, () => this.request(method, params))
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)

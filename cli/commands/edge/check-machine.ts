@@ -110,7 +110,9 @@ export class MachineCheck {
     const hint = 'Start a time service.'
     const errorMs = await compareClocks(others, isFault(chain) ? [] : chain.endpoints)
     if (errorMs) return failed(name, clockErrorText(errorMs), hint)
-    const behindMs = isFault(chain) ? 0 : (await chain.reader.now()) * 1000 - Date.now()
+    // The blocks of a private network have the time of its sequencer, which may have been wrong.
+    const behindMs =
+      isFault(chain) || chain.addresses.builtIn ? 0 : (await chain.reader.now()) * 1000 - Date.now()
     if (behindMs > behindChainMsMax)
       return failed(name, `the clock is ${Math.round(behindMs / 1000)} s behind the chain`, hint)
     return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))

@@ -13,6 +13,7 @@ import { NameTransactions } from '../../io/wallet/name-transactions.ts'
 import type { Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
 import { requestHeader } from '../../sync/header-sources.ts'
+import { needsClock } from '../needs-clock.ts'
 import { signText } from '../signatures.ts'
 import { Ledger } from './ledger.ts'
 import { newInvitation } from './members.ts'
@@ -161,6 +162,31 @@ describe('the built-in chain', () => {
     await members.assign(founder, 'mysite', founder.address)
     const { owner, contenthash } = await names(founder).record('mysite')
     assert.deepEqual([owner, contenthash], [founder.address, content('b')])
+  })
+
+  test('a clock that was 100 days ahead blocks no name and no invitation afterwards', async t => {
+    const members = network.members(founder)
+    const invitation = newInvitation('publisher', 1, 1)
+    const first = edge.copy.tip.number
+    await members.invite(founder, invitation)
+    const aheadAt = Date.now() + 100 * 86_400_000
+    const clock = t.mock.method(Date, 'now', () => aheadAt)
+    await names(founder).register('early', { contenthash: content('a') })
+    const progress = (step: string): void => assert.equal(step, 'committing')
+    await assert.rejects(names(founder).register('interrupted', { progress }), /registering/)
+    clock.mock.restore()
+    await edge.replica.renewTime()
+    assert.ok(1000 * (await founder.now()) <= Date.now())
+    await names(founder).register('interrupted')
+    await names(founder).setContenthash('early', content('b'))
+    assert.equal((await names(founder).record('early')).contenthash, content('b'))
+    const guest = await stranger()
+    await members.join(guest, invitation, 'publisher', 'guest')
+    const sent = (await edge.ledger.blocksAfter(first)).flatMap(({ transactions }) => transactions)
+    const timed = [...sent, '0x02', null].filter(raw =>
+      needsClock({ method: 'eth_sendRawTransaction', params: [raw] }),
+    )
+    assert.deepEqual(timed, [sent[0], sent.at(-1)])
   })
 
   test('a copy stores only blocks that the sequencer signed and that execute to their hash', async () => {

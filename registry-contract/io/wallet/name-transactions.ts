@@ -206,13 +206,16 @@ export class NameTransactions {
   async #registrationOf(
     label: string,
     options: RegisterOptions,
+    earlier = '',
   ): Promise<{ words: unknown[]; commitment: string }> {
     const years = requireYears(options.years ?? 1)
     const contenthash = requireHash(options.contenthash ?? '0x', 'a content hash')
     const { sequence } = await this.record(label)
     const contract = `chain: ${this.#wallet.chainId}\nregistrar: ${this.#registrar.address}`
     const name = `name: ${label}\nyears: ${years}\ncontent: ${contenthash}\nchange: ${sequence + 1}`
-    const secret = keccak_256(utf8(await this.#wallet.sign(`INXT registration\n${contract}\n${name}`)))
+    const secret = keccak_256(
+      utf8(await this.#wallet.sign(`INXT registration\n${contract}\n${name}${earlier}`)),
+    )
     const words = [label, this.#wallet.address, years, `0x${toHex(secret)}`, contenthash]
     const isFirst = this.#addresses.format === 1
     const types = ['string', 'address', 'uint256', 'bytes32', 'bytes']
@@ -220,7 +223,11 @@ export class NameTransactions {
       isFirst ? types : ['uint256', 'address', ...types],
       isFirst ? words : [this.#wallet.chainId, this.#registrar.address, ...words],
     )
-    return { words, commitment: `0x${toHex(keccak_256(fromHex(encoded)!))}` }
+    const commitment = `0x${toHex(keccak_256(fromHex(encoded)!))}`
+    // A commitment from a time when the sequencer's clock was ahead cannot be used or renewed until that time comes.
+    const madeAtS = this.#addresses.builtIn ? Number(await this.#view('commitments', commitment)) : 0
+    if (1000 * madeAtS <= Date.now() + retries.patienceMs) return { words, commitment }
+    return this.#registrationOf(label, options, `\nafter: ${commitment}`)
   }
 
   /** Commits, unless the commitment exists. Returns the time until it can be used. */
