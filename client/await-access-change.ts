@@ -20,6 +20,7 @@ export async function awaitAccessChange(
     for (let failures = 0; failures < failuresMax && performance.now() < endsAt; await delay(pollMs)) {
       const chain = (await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault))?.chain
       failures = chain === undefined ? failures + 1 : 0
+      if (chain?.isOld) return false
       // Edges of release 42b76520 have no rules.
       if (chain !== undefined && Math.min(chain.height, chain.rulesHeight ?? block) >= block) return true
     }

@@ -15,7 +15,7 @@ const dataHint =
 
 /** Returns nothing if one of the edge's problems explains why DNS does not name it. */
 function checkNamed(
-  { closedPorts = [], isExcluded, serving, address, problems = [] }: EdgeStatus,
+  { closedPorts = [], isExcluded, serving, address, chain, problems = [] }: EdgeStatus,
   isPrivate: boolean,
 ): CheckResult[] {
   const name = 'reachability'
@@ -27,7 +27,7 @@ function checkNamed(
     ]
   if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
   if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
-  if (problems.some(({ kind }) => kind === 'split')) return []
+  if (chain.isOld) return []
   const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
   return [failed(name, 'DNS does not name this edge', hint)]
 }

@@ -29,8 +29,8 @@ export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readon
 }
 
 /**
- * Returns the edges that answered, without those that have a wrong clock. Those with a full disk come last. Throws
- * Fault net/unreachable if none answered.
+ * Returns the edges that answered, without those that have a wrong clock or an old chain. Those with a full disk come
+ * last. Throws Fault net/unreachable if none answered.
  */
 export function requireLive(
   reports: readonly EdgeReport[],
@@ -38,7 +38,7 @@ export function requireLive(
   const live = reports.flatMap(({ edge, status }) => (status === undefined ? [] : [{ edge, status }]))
   const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean =>
     status.problems?.some(problem => problem.kind === kind) ?? false
-  const fit = live.filter(report => !has('clock', report))
+  const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
   if (fit.length > 0) return fit.sort((a, b) => Number(has('disk', a)) - Number(has('disk', b)))
   if (live.length > 0) return live
   throw noEdgeAnswers(reports.length)

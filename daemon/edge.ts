@@ -263,6 +263,7 @@ function reportStatus(
   const reachability = observePorts(context, network, reputation.reports)
   const status = createStatus(context, network, content, {
     rulesHeight: () => access.height,
+    hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,

@@ -117,9 +117,7 @@ export function createNetwork(
       const members = network.members()
       const reachable = members.filter(
         ({ peer }) =>
-          !exclusions.has(peer) &&
-          !withdrawals.of(peer)?.hasWrongClock &&
-          !withdrawals.of(peer)?.hasLostSplit,
+          !exclusions.has(peer) && !withdrawals.of(peer)?.hasWrongClock && !withdrawals.of(peer)?.hasOldChain,
       )
       return (serving = reachable.length === 0 ? members : reachable)
     },

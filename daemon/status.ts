@@ -17,6 +17,7 @@ import type { Network } from './live-network.ts'
 
 export interface PartStatus {
   readonly rulesHeight: () => number
+  readonly hasOldChain: () => boolean | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
@@ -54,6 +55,7 @@ export function createStatus(
       chain: {
         height,
         rulesHeight: parts.rulesHeight(),
+        isOld: parts.hasOldChain(),
         healthy,
         behindMs: Number.isFinite(behindMs) ? Math.round(behindMs) : null,
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),

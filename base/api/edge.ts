@@ -91,6 +91,10 @@ const edgeStatus = v.object({
       v.optional(v.number()),
       'Changes of scopes and Redis passwords up to this block are in force.',
     ),
+    isOld: about(
+      v.optional(v.boolean()),
+      'The edge cannot take the last blocks of the built-in chain, so DNS does not name it.',
+    ),
     healthy: v.boolean(),
     behindMs: about(
       v.nullable(v.number()),
@@ -238,7 +242,7 @@ export const edgeApi = defineRoutes({
       now: about(nonNegative, 'The system time in ms since the epoch.'),
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
-        hasLostSplit: v.optional(v.boolean()),
+        hasOldChain: v.optional(v.boolean()),
         hasFullDisk: v.boolean(),
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),

@@ -1,7 +1,8 @@
 // Watches the edges during a publication, so that an edge that fails neither stops nor delays it.
 //
-// An edge counts as failed when its port refuses connections twice in a row, or when it has not answered for ten
-// seconds. A failed edge stays out until the publication ends.
+// An edge counts as failed when its port refuses connections twice in a row, when it has not answered for ten
+// seconds, or when it cannot follow the chain.
+// A failed edge stays out until the publication ends.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
@@ -52,7 +53,8 @@ async function untilFailure(
     await delay(intervalMs, ended)
     try {
       const request = { timeoutMs: silenceMaxMs / 2, signal: ended }
-      const { content } = await callEdge(edge, edgeApi.status, request)
+      const { content, chain } = await callEdge(edge, edgeApi.status, request)
+      if (chain.isOld) return
       onStored(content.bytes)
       answeredAt = performance.now()
       refusals = 0

@@ -167,8 +167,9 @@ export class BuiltIn implements Rpc {
     }
   }
 
-  hasLostSplit(): boolean {
-    return this.#parts.replica.hasLostSplit()
+  /** Returns whether another edge has blocks that this one cannot take, because of a split or of its disk. */
+  hasOldChain(): boolean {
+    return this.#parts.replica.outdated() !== undefined
   }
 
   /** Reports a split at once, and an obstacle to changes after some seconds, because each start has a short one. */

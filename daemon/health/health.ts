@@ -165,7 +165,7 @@ export class Health {
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {
       hasWrongClock: this.problems.has('clock'),
-      hasLostSplit: this.#parts.chain.builtIn?.hasLostSplit(),
+      hasOldChain: this.#parts.chain.builtIn?.hasOldChain(),
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),

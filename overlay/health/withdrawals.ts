@@ -8,8 +8,8 @@ import type { PeerId } from '../peer-id.ts'
 export interface Withdrawal {
   /** With a wrong clock, the edge does nothing for the network. */
   readonly hasWrongClock: boolean
-  /** On the losing side of a split chain, the edge has wrong names, so DNS does not name it. */
-  readonly hasLostSplit?: boolean | undefined
+  /** The edge cannot take the last blocks of the built-in chain and has wrong names, so DNS does not name it. */
+  readonly hasOldChain?: boolean | undefined
   /** With a full disk, the edge serves readers and is given nothing to store. */
   readonly hasFullDisk: boolean
   /** The labels of sites that its operator denies. */
@@ -22,7 +22,7 @@ export interface Withdrawal {
   readonly hasHttp3?: boolean | undefined
 }
 
-const flags = ['hasWrongClock', 'hasLostSplit', 'hasFullDisk', 'hasHttp3'] as const
+const flags = ['hasWrongClock', 'hasOldChain', 'hasFullDisk', 'hasHttp3'] as const
 const lists = ['deniedSites', 'incompleteSites', 'deniedRoots'] as const
 type List = (typeof lists)[number]
 type Edge = { readonly peer: PeerId }

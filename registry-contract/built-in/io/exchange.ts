@@ -109,7 +109,7 @@ export class Exchange {
   readonly #self: string
   /** It holds the time of the last exchange with the sequencer, or on the sequencer with each witness. */
   readonly #contactAt = new Map<string, number>()
-  readonly #lastMessages = new Map<string, { at: number; obstacle: Obstacle | undefined }>()
+  readonly #lastMessages = new Map<string, Pick<SyncRequest, 'terms' | 'obstacle'> & { at: number }>()
   readonly #splits = new Map<string, OtherChain>()
   readonly #conflicts = new Map<string, string>()
 
@@ -136,6 +136,14 @@ export class Exchange {
   /** Returns whether a message of the edge has arrived in the last seconds. */
   isAnswering(key: string): boolean {
     return this.#isRecent(this.#lastMessages.get(key)?.at)
+  }
+
+  /** Returns whether an edge that answers has later blocks. */
+  isAnyAhead(): boolean {
+    const { terms } = this.#copy.tip
+    return [...this.#lastMessages.values()].some(
+      last => this.#isRecent(last.at) && isAhead(last.terms, terms),
+    )
   }
 
   obstacleAt(key: string): Obstacle | undefined {
@@ -359,9 +367,9 @@ export class Exchange {
     }
   }
 
-  #noteMessage(key: string, { at, obstacle }: Pick<SyncRequest, 'at' | 'obstacle'>): void {
+  #noteMessage(key: string, { at, terms, obstacle }: Pick<SyncRequest, 'at' | 'terms' | 'obstacle'>): void {
     const now = realClock.now()
-    this.#lastMessages.set(key, { at: now, obstacle })
+    this.#lastMessages.set(key, { at: now, terms, obstacle })
     if (at !== undefined && this.catchUp.noteClock(key, at - now))
       this.#options.log.warn('time has passed without this edge: it compares its chain with the others again')
   }

@@ -119,7 +119,7 @@ export class Replica {
   outdated(): string | undefined {
     if (this.hasLostSplit()) return 'its chain has split from that of the network'
     const { unstored } = this.#exchange
-    return this.#exchange.isAnswering(this.#copy.term.sequencer) ? unstored?.message : undefined
+    return unstored !== undefined && this.#exchange.isAnyAhead() ? unstored.message : undefined
   }
 
   /** As `Exchange.answer`. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { delay } from '../../../base/io/clock.ts'
+import { unwritten } from '../../../base/io/file.ts'
 import { NameTransactions } from '../../io/wallet/name-transactions.ts'
 import { describeChanges } from './describe-changes.ts'
 import { newPrivateKey, type TestEdge, TestNetwork } from './testing-network.ts'
@@ -134,6 +135,20 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     const wallet = await a.wallet()
     await network.members(wallet).remove(wallet, (await a.wallet(b.privateKey)).address)
     await change(c)
+  })
+
+  test('a witness with a full disk names it, sends clients away, and goes on by itself', async t => {
+    await b.stop()
+    const full = t.mock.method(c.ledger, 'adopt', () =>
+      Promise.reject(unwritten('blocks', { code: 'ENOSPC' })),
+    )
+    a.times.answerMs = 0
+    await assert.rejects(change(a), /not confirmed/)
+    for (const edge of [a, c]) await waits(edge, /192.0.2.3 cannot store changes.*no space/)
+    assert.match(`${c.replica.outdated()}`, /no space/)
+    full.mock.restore()
+    await change(a)
+    assert.equal(c.replica.outdated(), undefined)
   })
 
   async function forceSplit(): Promise<void> {
