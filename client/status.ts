@@ -45,7 +45,8 @@ export function requireLive(
 }
 
 export function noEdgeAnswers(count: number): Fault {
-  return new Fault('net/unreachable', `none of the ${count} edges answers`, {
-    hint: 'Is the devnet running? Start it with `inxt devnet`.',
+  const what = count === 1 ? 'the only edge does not answer' : `none of the ${count} edges answers`
+  return new Fault('net/unreachable', what, {
+    hint: 'Check that they run, and that their HTTP port is open. `inxt devnet` starts the edges of a devnet.',
   })
 }
