@@ -32,6 +32,7 @@ const packages = {
   kubectl: 'kubernetes-client',
   kzonecheck: 'knot-dnssecutils',
   'ldns-verify-zone': 'ldnsutils',
+  'mkfs.ext4': 'e2fsprogs',
   named: 'bind9',
   nft: 'nftables',
   nginx: 'nginx',

@@ -20,10 +20,17 @@ export interface OutsideWorld {
   readonly issuer: string
   /** Resolves when NSD serves example.org with these lines of a zone file. */
   setRecords(records: Iterable<string>): Promise<void>
+  /** Pebble answers nothing until the returned function is called. */
+  suspendAuthority(): () => void
 }
 
-/** unbound runs on the given machine, and the others at the hub. All end with the test bed. */
-export async function openOutsideWorld(bed: Testbed, machine: number, folder: string): Promise<OutsideWorld> {
+/** unbound runs on the given machine with the further settings, and the others at the hub. All end with the bed. */
+export async function openOutsideWorld(
+  bed: Testbed,
+  machine: number,
+  folder: string,
+  unboundSettings: readonly string[] = [],
+): Promise<OutsideWorld> {
   const { hub } = bed
   const resolver = bed.address(machine)
   const file = async (name: string, text: string): Promise<string> => {
@@ -54,7 +61,9 @@ export async function openOutsideWorld(bed: Testbed, machine: number, folder: st
   const hints = await file('root.hints', `. 3600 NS ns.example.org.\n${glue}`)
   const unbound = [
     `server:\ninterface: ${resolver}\naccess-control: 0.0.0.0/0 allow\nroot-hints: ${hints}\ndo-ip6: no`,
-    'module-config: iterator\nusername: ""\nchroot: ""\npidfile: ""\nuse-syslog: no\n',
+    'module-config: iterator\nusername: ""\nchroot: ""\npidfile: ""\nuse-syslog: no',
+    ...unboundSettings,
+    '',
   ]
   await start(
     ...(bed.inside(machine) as [string]),
@@ -73,7 +82,7 @@ export async function openOutsideWorld(bed: Testbed, machine: number, folder: st
   )
   const addresses = { listenAddress: `${hub}:14000`, managementListenAddress: `${hub}:15000` }
   const pebble = { ...addresses, certificate, privateKey, httpPort: 80, tlsPort: 443 }
-  await start(
+  const authority = await start(
     'pebble',
     '-config',
     await file('pebble.json', JSON.stringify({ pebble })),
@@ -101,6 +110,10 @@ export async function openOutsideWorld(bed: Testbed, machine: number, folder: st
       await file('example.zone', `${soa()}${glue}${[...records].join('\n')}\n`)
       nsd.kill('SIGHUP')
       await isServed()
+    },
+    suspendAuthority() {
+      authority.kill('SIGSTOP')
+      return () => void authority.kill('SIGCONT')
     },
   }
 }

@@ -16,26 +16,27 @@ const systemctl = `#!/bin/sh
 unit=/etc/systemd/system/inxt-edge.service
 value() { sed -n "s/^$1=//p" $unit; }
 case $1 in
-enable) touch $unit.enabled ;;
+enable) touch $unit.enabled; sync $unit.enabled ;;
 is-enabled) test -e $unit.enabled ;;
 is-active) kill -0 "$(cat /run/edge.pid)" ;;
-restart)
+start | restart)
   ! test -e /run/edge.pid || { echo 'the edge was started before' >&2; exit 1; }
   umask "$(value UMask)"
   setpriv --reuid "$(value User)" --regid "$(value Group)" --clear-groups --no-new-privs \\
-    --inh-caps +net_bind_service --ambient-caps +net_bind_service $(value ExecStart) >/var/log/edge 2>&1 &
+    --inh-caps +net_bind_service --ambient-caps +net_bind_service $(value ExecStart) >>/var/log/edge 2>&1 &
   echo $! >/run/edge.pid ;;
 esac
 `
 
-/** $0 is the folder of the installation. */
+/** The arguments are the folder of the installation, the resolver, the host name, the disk and the folder for logs. */
 const boot = `set -e
 mount -n --bind "$0" /usr/local
 for folder in /run /var/lib /var/log; do mount -n -t tmpfs -o mode=755 tmpfs $folder; done
-mkdir -p /run/systemd/system /run/etc /run/work /var/lib/home
-mount -n -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work overlay /etc
-rm -f /etc/resolv.conf
-echo "nameserver $1" >/etc/resolv.conf
+test -z "$3" || mount -n -o loop "$3" /var/lib
+test -z "$4" || mount -n --bind "$4" /var/log
+mkdir -p /run/systemd/system /var/lib/.etc /var/lib/.work /var/lib/home
+mount -n -t overlay -o lowerdir=/etc,upperdir=/var/lib/.etc,workdir=/var/lib/.work overlay /etc
+grep -qsx "nameserver $1" /etc/resolv.conf || { rm -f /etc/resolv.conf; echo "nameserver $1" >/etc/resolv.conf; }
 hostname "$2"
 echo
 exec sleep infinity`
@@ -79,8 +80,19 @@ export async function installPackage(folder: string): Promise<string> {
 
 export interface Server {
   readonly address: string
+  /** Other processes find the files of the server below this path. */
+  readonly root: string
   /** Runs a line of the shell as root, in the home folder. */
   run(line: string): Promise<Ran>
+}
+
+export interface ServerOptions {
+  /** The image of a file system for /var/lib and /etc. Without one, they are in memory. */
+  readonly disk?: string
+  /** This folder becomes /var/log. */
+  readonly logs?: string
+  /** Assignments such as `NAME=value`, for all commands and the service. */
+  readonly variables?: readonly string[]
 }
 
 /** The server ends with the test bed. `resolver` is the address of its name server. */
@@ -89,9 +101,11 @@ export async function bootServer(
   machine: number,
   prefix: string,
   resolver: string,
+  { disk = '', logs = '', variables = [] }: ServerOptions = {},
 ): Promise<Server> {
   const [program, ...inside] = bed.inside(machine)
-  const words = [...inside, 'unshare', '--uts', 'sh', '-c', boot, prefix, resolver, `host${machine}`]
+  const values = [prefix, resolver, `host${machine}`, disk, logs]
+  const words = [...inside, 'unshare', '--uts', 'sh', '-c', boot, ...values]
   const first = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })
   const [outcome] = await Promise.race([once(first.stdout, 'data'), once(first, 'exit')])
   assert.ok(Buffer.isBuffer(outcome), `machine ${machine} did not start`)
@@ -101,9 +115,11 @@ export async function bootServer(
     'HOME=/var/lib/home',
     'USER=ada',
     'NODE_COMPILE_CACHE=/usr/local/cache',
+    ...variables,
   ]
   return {
     address: bed.address(machine),
+    root: `/proc/${first.pid}/root`,
     run: line =>
       ran('nsenter', [...enter, ...environment, 'sh', '-c', `cd; ${line}`], { timeoutMs: 300_000 }),
   }

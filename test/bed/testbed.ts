@@ -5,7 +5,7 @@
 // removes the namespaces with all their processes. The process must be in a network namespace without a route out
 // (test/private-network.ts), which can contain one bed.
 
-import { spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -28,6 +28,10 @@ export interface Testbed {
    */
   partition(groups: readonly (readonly number[])[]): Promise<void>
   heal(): Promise<void>
+  /** Pulls the machine's cable, or puts it back. Without it, not even the hub reaches the machine. */
+  setLink(machine: number, state: 'up' | 'down'): void
+  /** Returns the ids of the processes on the machine. */
+  processes(machine: number): number[]
   /** Drops this share of the packets between machines, in steps of a thousandth. */
   lose(share: number): Promise<void>
   /** Registers a process outside the machines that must end with the bed. */
@@ -75,6 +79,14 @@ export async function openTestbed(rtts: Rtts): Promise<Testbed> {
     inside: machine => ['ip', 'netns', 'exec', namespaces![machine - 1]!],
     partition: groups => send({ groups }),
     heal: () => send({ groups: [] }),
+    setLink(machine, state) {
+      const name = namespaces![machine - 1]!
+      execFileSync('ip', ['-n', name, 'link', 'set', name, state])
+    },
+    processes(machine) {
+      const listed = execFileSync('ip', ['netns', 'pids', namespaces![machine - 1]!], { encoding: 'utf8' })
+      return listed.split('\n').filter(Boolean).map(Number)
+    },
     lose: lossShare => send({ lossShare }),
     own: pid => send({ own: pid }),
     async close() {

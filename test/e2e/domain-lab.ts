@@ -159,7 +159,7 @@ export class DomainLab {
     const node = [
       process.execPath,
       '--import',
-      join(projectRoot, 'test', 'chaos', 'table', 'shift-clock.mjs'),
+      join(projectRoot, 'test', 'bed', 'shift-clock.mjs'),
     ]
     const edge = [inxtPath, 'edge', '--preset', 'devnet', '--data', own, '--config', join(own, 'edge.json')]
     const words = [

@@ -111,7 +111,7 @@ export class Lab {
     }
     await writeFile(member.configFile, JSON.stringify(settings))
     const inside = [...this.bed.inside(machine), 'env', `INXT_TEST_CLOCK=${this.file(`${machine}.clock`)}`]
-    const nodeFlags = ['--import', join(import.meta.dirname, 'shift-clock.mjs')]
+    const nodeFlags = ['--import', join(import.meta.dirname, '../../bed/shift-clock.mjs')]
     this.#running.set(machine, await startEdge(member, { preset: this.#preset, inside, nodeFlags }))
   }
 
