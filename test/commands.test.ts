@@ -37,6 +37,7 @@ const runners: Readonly<Record<string, (words: readonly string[]) => Promise<str
     const unknown = targets.find(name => name !== 'flood' && !Object.hasOwn(dnsTargets, name))
     return unknown ? `no target ${unknown}` : unknownOption(words, read('test/fuzz/main.ts'))
   },
+  soak: async words => unknownOption(words, read('test/soak/main.ts')),
   chaos: async words => unknownOption(words, read('test/chaos/main.ts')),
 }
 

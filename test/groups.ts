@@ -29,6 +29,7 @@ const sharing = [
 const longest = [
   'main-path',
   'hosting',
+  'soak',
   'ansible',
   'sick-edge',
   'private-network',
@@ -64,7 +65,7 @@ const unitGroups = [
 ]
 
 /** Takes minutes and little CPU time, so it runs beside the others from the beginning. */
-export const soakFile = e2eFile('neighbours')
+export const slowFile = e2eFile('neighbours')
 
 function e2eFile(name: string): string {
   return `test/e2e/${name}.test.ts`

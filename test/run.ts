@@ -20,7 +20,7 @@ import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
 import { commitOf } from '../base/io/version.ts'
 import { isBuildCurrent } from '../cli/current-build.mjs'
-import { failedFile, type Kind, kindOf, processesOf, root, soakFile, testFiles } from './groups.ts'
+import { failedFile, type Kind, kindOf, processesOf, root, slowFile, testFiles } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { searchPath } from './tools.ts'
 
@@ -100,7 +100,7 @@ async function runProcesses(
     text => process.stdout.write(text),
     file => relative(root, file),
   )
-  const waiting = processes.filter(([file]) => file !== soakFile)
+  const waiting = processes.filter(([file]) => file !== slowFile)
   const runOne = (files: readonly string[]): Promise<void> => runProcess(files, report, signal)
   const runNext = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await runOne(next)
@@ -111,9 +111,9 @@ async function runProcesses(
       if (next !== undefined) await runOne(next)
     }
   }
-  const soak = processes.filter(([file]) => file === soakFile).map(runOne)
+  const slow = processes.filter(([file]) => file === slowFile).map(runOne)
   const steady = Array.from({ length: Math.max(1, processesPerCore * cores) }, runNext)
-  await Promise.all([...soak, ...steady, ...Array.from({ length: cores }, runWhenIdle)])
+  await Promise.all([...slow, ...steady, ...Array.from({ length: cores }, runWhenIdle)])
   return report.end(process.env['CI'] === 'true')
 }
 

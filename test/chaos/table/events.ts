@@ -1,5 +1,5 @@
-// The faults that an operator of three edges meets. Each event causes one, asserts what the edges must do about it, and
-// ends it.
+// The faults that an operator of three edges meets in an open network. Each event causes one, asserts what the edges
+// must do about it, and ends it. Plain kills and partitions are left to the soak test.
 
 import assert from 'node:assert/strict'
 import { statSync } from 'node:fs'
@@ -82,17 +82,6 @@ async function restartAfter(trial: Trial, change: (path: string) => Promise<void
 }
 
 export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
-  async 'kill -9 of each edge, and restart'(trial) {
-    const value = await trial.write(1)
-    for (const machine of edgeMachines) {
-      await trial.lab.kill(machine)
-      await trial.last(15)
-      await trial.lab.start(machine)
-      await trial.lab.untilHealthy()
-    }
-    await trial.untilRead(edgeMachines, value)
-  },
-
   async 'the leader of the store is cut off, and the next one is killed'(trial) {
     const { lab } = trial
     await trial.write(1)
@@ -142,10 +131,9 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     await trial.last(10)
   },
 
-  'partition 2/1': trial => whilePartitioned(trial, () => untilNames(trial, 2, host, [2, 3])),
-
   'partition, publication on the side of two': trial =>
     whilePartitioned(trial, async () => {
+      await untilNames(trial, 2, host, [2, 3])
       succeeds(await trial.publish([], 2))
       await trial.untilNamed(1, 'stale', /no edge delivers the present version of steady/)
       const answer = await untilAnswers(trial, 1, `http://${host}/`, 200)

@@ -1,0 +1,17 @@
+// Two minutes of `npm run soak`, always with the same seed.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { soakMissing } from '../soak/network.ts'
+import { runSoak } from '../soak/run.ts'
+
+test('a network of three servers loses nothing that it has confirmed', { skip: soakMissing() }, async t => {
+  const steps: string[] = []
+  const summary = await runSoak({
+    servers: 3,
+    seed: 1,
+    spanMs: 120_000,
+    writeLog: line => steps.push(line),
+  }).catch(({ message }: Error) => assert.fail([...steps, message].join('\n')))
+  t.diagnostic(summary)
+})

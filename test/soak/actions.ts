@@ -1,0 +1,278 @@
+// What people do. An action runs commands, and tells the model what they change. It may meet any fault.
+
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Outcome } from './commands.ts'
+import type { Host } from './host.ts'
+import { absent, Violation } from './model.ts'
+import { type NameServer, parentZone, suffix } from './network.ts'
+import { impossible, type Soak, type Steps } from './soak.ts'
+import { type Domain, hostOf, type Member, readVersion, type Site, writeVersion } from './team.ts'
+
+/** The default of two minutes would leave little time for anything else. */
+const patience = '--timeout 25'
+const [largeSitesMax, domainsMax, membersMax] = [8, 3, 4]
+const pagesAtOnce = 10
+
+export const actions: Steps = {
+  'publish a new site': {
+    weight: 3,
+    async run(soak) {
+      const { team } = soak
+      if (team.sitesOf('files', 'app').length >= largeSitesMax) return impossible
+      const isApp = team.sitesOf('app').length === 0 || soak.chance(0.3)
+      return publish(soak, team.addSite(isApp ? 'app' : 'files', soak.pick(team.active)!))
+    },
+  },
+  publish: forSite(8, ['files', 'app'], publish),
+  'publish many pages': {
+    weight: 2,
+    run: async soak => (soak.isBetweenFaults ? publishPages(soak, pagesAtOnce, 0) : impossible),
+  },
+  preview: forSite(3, ['files'], async (soak, site) => {
+    const [version, folder] = newVersion(soak, site)
+    const words = `publish ${folder} ${site.name} --preview ${patience}`
+    const { result, json } = await soak.as<{ cid: string; urls: string[] }>(site.owner, words)
+    if (result !== 'confirmed') return
+    const host = new URL(json.urls[0]!).hostname
+    const name = `the preview of ${site.name}`
+    soak.team.facts.delete(name)
+    const load = (address: string) => readVersion('files', path => soak.browser.load(address, host, path))
+    await soak.team.fact(name, load).change(version, async () => ({ result }))
+    if (soak.chance(0.3)) await goLive(soak, site, version, `promote ${site.name} ${json.cid}`)
+  }),
+  'roll back': forSite(3, ['files', 'app'], async (soak, site) => {
+    const earlier = soak.pick(site.versions.slice(-4, -1))
+    if (earlier === undefined) return impossible
+    return goLive(soak, site, earlier.version, `rollback ${site.name} ${earlier.root}`)
+  }),
+  'change a secret': forSite(6, ['app'], (soak, site) => {
+    const name = soak.pick(['A', 'B'])!
+    const [set, remove] = [`secret set ${name} ${site.name} --yes`, `secret remove ${name} ${site.name}`]
+    return changeState(soak, site, 'secret', name, set, remove)
+  }),
+  'change a value': forSite(6, ['app'], (soak, site) => {
+    const key = soak.pick(['a', 'b', 'c'])!
+    return changeState(
+      soak,
+      site,
+      'value',
+      key,
+      `kv put ${key} ${site.name}`,
+      `kv delete ${key} ${site.name}`,
+    )
+  }),
+  'connect a domain': forSite(2, ['files', 'app'], async (soak, site) => {
+    if (soak.team.domains.length >= domainsMax) return impossible
+    const domain = { name: `${soak.unique('domain')}.${parentZone}`, site }
+    const isDone = (await delegateDomain(soak, domain)).result === 'confirmed'
+    const remember = (): void => {
+      soak.team.domains.push(domain)
+      // A host shows the versions of its site, so the fact is only whether it shows one.
+      const fact = soak.team.fact(domain.name, async address => {
+        const found = await soak.team.readHost(address, domain.name, site.kind)
+        return site.live.possible.has(found) ? 'its site' : found
+      })
+      Object.assign(fact, { possible: new Set(['its site']), isTouched: true })
+    }
+    if (isDone) return remember()
+    return soak.later(() => soak.insist(() => delegateDomain(soak, domain)).then(remember))
+  }),
+  'change a record': {
+    weight: 6,
+    async run(soak) {
+      const domain = soak.pick(soak.team.domains.filter(({ site }) => site.owner.state === 'active'))
+      if (domain === undefined) return impossible
+      const label = soak.pick(['a', 'b', 'c'])!
+      const fact = soak.team.record(domain, label)
+      const value = isSet(fact.value) && soak.chance(0.3) ? absent : soak.unique('text')
+      const words = `${domain.name} ${label} TXT`
+      const line = value === absent ? `dns remove ${words}` : `dns set ${words} ${value}`
+      return fact.change(value, () => soak.as(domain.site.owner, line))
+    },
+  },
+  'put an origin behind the edges': {
+    weight: 2,
+    async run(soak) {
+      if (soak.team.sitesOf('proxy').length > 0) return impossible
+      const site = soak.team.addSite('proxy', soak.pick(soak.team.active)!)
+      const version = soak.unique('v')
+      soak.origin.set(hostOf(site), version)
+      return goLive(soak, site, version, `proxy ${site.name} http://${soak.network.bed.hub}`)
+    },
+  },
+  purge: forSite(3, ['proxy'], (soak, site) => {
+    const version = soak.unique('v')
+    return site.live.change(version, async () => {
+      soak.origin.set(hostOf(site), version)
+      const { result } = await soak.as(site.owner, `purge ${site.name} --all`)
+      // The origin has changed in any case.
+      return { result: result === 'confirmed' ? result : ('unknown' as const) }
+    })
+  }),
+  invite: {
+    weight: 2,
+    async run(soak) {
+      if (soak.team.active.length >= membersMax || !soak.network.sequencer.isOn) return impossible
+      return invite(soak)
+    },
+  },
+  remove: {
+    weight: 1,
+    async run(soak) {
+      const { team, network } = soak
+      const gone = soak.pick(team.active)!
+      const heir = soak.pick(team.active.filter(member => member !== gone))
+      const isOneLeaving = team.members.some(({ state }) => state === 'leaving')
+      if (heir === undefined || isOneLeaving || !network.sequencer.isOn) return impossible
+      gone.state = 'leaving'
+      const words = `network remove ${gone.name} --names-to ${heir.name} --yes`
+      const finish = (): void => {
+        gone.state = 'removed'
+        for (const site of team.sites) if (site.owner === gone) site.owner = heir
+      }
+      if ((await soak.on(network.sequencer, words)).result === 'confirmed') return finish()
+      return soak.later(() => soak.insist(() => soak.on(network.sequencer, words)).then(finish))
+    },
+  },
+  'a removed member tries a change': forSite(2, ['app'], async (soak, site) => {
+    const gone = soak.pick(soak.team.members.filter(({ state }) => state === 'removed'))
+    if (gone === undefined || !soak.isBetweenFaults) return impossible
+    const records = soak.team.domains.map(({ name }) => `dns set ${name} a TXT refused`)
+    const words = soak.pick([`secret set A ${site.name} --yes`, `kv put a ${site.name}`, ...records])!
+    const { result } = await soak.as(gone, words, {
+      input: 'refused',
+      expected: /own|member|claim|wallet|key/,
+    })
+    if (result === 'confirmed') throw new Violation(1, `${gone.name} was removed, but could run \`${words}\``)
+    return undefined
+  }),
+  'publish from the dashboard': {
+    weight: 1,
+    async run(soak) {
+      if (!soak.isBetweenFaults) return impossible
+      const [member, server] = [soak.pick(soak.team.active)!, soak.pick(soak.network.edges)!]
+      const folder = join(soak.network.laptop.mountPoint, 'home', member.name, 'inxt', 'members')
+      const { privateKey } = JSON.parse(readFileSync(join(folder, readdirSync(folder)[0]!), 'utf8'))
+      for (const [imported, version] of [
+        ['../own.json', 'published'],
+        ['/var/lib/inxt/operator.json', absent],
+      ] as const) {
+        const name = soak.unique('upload')
+        const fact = soak.team.fact(name, async address => {
+          const found = await soak.team.readHost(address, hostOf({ name }), 'page')
+          return found === name ? 'published' : found
+        })
+        const line = `node /usr/local/soak/visit-dashboard.mjs ${privateKey} ${name} ${imported}`
+        await fact.change(version, () => soak.shell(server, line))
+      }
+      return undefined
+    },
+  },
+  'back up': {
+    weight: 1,
+    async run(soak) {
+      const server = soak.pick(soak.spared)
+      return server === undefined ? impossible : backUp(soak, server)
+    },
+  },
+}
+
+function forSite(
+  weight: number,
+  kinds: readonly Site['kind'][],
+  run: (soak: Soak, site: Site) => Promise<unknown>,
+): Steps[string] {
+  return {
+    weight,
+    async run(soak) {
+      const site = soak.pick(soak.team.sitesOf(...kinds))
+      return site === undefined ? impossible : run(soak, site)
+    },
+  }
+}
+
+const isSet = (value: string | undefined): boolean => value !== undefined && value !== absent
+
+/** Returns a new version of the site, and its folder on the laptop. */
+function newVersion(soak: Soak, site: Site): [version: string, folder: string] {
+  const version = soak.unique('v')
+  writeVersion(join(soak.network.laptop.mountPoint, 'home', site.name), site.kind, version)
+  site.uploads++
+  return [version, `./${site.name}`]
+}
+
+function publish(soak: Soak, site: Site): Promise<void> {
+  const [version, folder] = newVersion(soak, site)
+  return goLive(soak, site, version, `publish ${folder} ${site.name}`)
+}
+
+async function goLive(soak: Soak, site: Site, version: string, words: string): Promise<void> {
+  const command = () => soak.as<{ root: string }>(site.owner, `${words} ${patience}`)
+  const { result, json } = await site.live.change(version, command)
+  if (result === 'confirmed') site.versions.push({ version, root: json.root })
+}
+
+function changeState(
+  soak: Soak,
+  site: Site,
+  kind: 'secret' | 'value',
+  name: string,
+  set: string,
+  remove: string,
+): Promise<Outcome> {
+  const fact = soak.team.state(site, kind, name)
+  if (isSet(fact.value) && soak.chance(0.25)) return fact.change(absent, () => soak.as(site.owner, remove))
+  const input = soak.unique(kind)
+  return fact.change(input, () => soak.as(site.owner, set, { input }))
+}
+
+/** Publishes new sites of one page, and new versions of earlier ones. Call it while nothing is wrong. */
+export async function publishPages(soak: Soak, added: number, changed: number): Promise<void> {
+  const { team, network } = soak
+  const owner = soak.pick(team.active)!
+  for (let i = 0; i < added; i++) team.addSite('page', owner)
+  const own = team.sites.filter(site => site.kind === 'page' && site.owner === owner)
+  const earlier = Array.from({ length: changed }, () => soak.pick(own)!)
+  const batch = [...own.slice(own.length - added), ...earlier].map(site => ({
+    site,
+    version: soak.unique('v'),
+  }))
+  const pages = batch.map(({ site, version }) => `${site.name}=${version}`).join(' ')
+  const line = `XDG_CONFIG_HOME=~/${owner.name} node /usr/local/soak/publish-many.mjs ${suffix} ${pages}`
+  for (const { site, version } of batch) await site.live.change(version, async () => ({ result: 'unknown' }))
+  await soak.resources.measure(network.edges, batch.length, async () => {
+    const { roots } = await soak.insist(() => soak.shell<{ roots: string[] }>(network.laptop, line))
+    for (const [i, { site, version }] of batch.entries()) {
+      await site.live.change(version, async () => ({ result: 'confirmed' }))
+      site.versions.push({ version, root: roots[i]! })
+    }
+  })
+}
+
+/** Claiming again changes nothing, and prints the present name servers. */
+export async function delegateDomain(soak: Soak, { name, site }: Domain): Promise<Outcome> {
+  const outcome = await soak.as<{ servers: NameServer[] }>(
+    site.owner,
+    `domain claim ${name} ${site.name} --yes`,
+  )
+  if (outcome.result === 'confirmed') await soak.network.delegate(name, outcome.json.servers)
+  return outcome
+}
+
+export async function invite(soak: Soak): Promise<void> {
+  const invited = await soak.on<{ invitation: string }>(
+    soak.network.sequencer,
+    'network invite publisher --uses 1',
+  )
+  if (invited.result !== 'confirmed') return
+  const member: Member = { name: soak.unique('member'), state: 'active' }
+  const { result } = await soak.as(member, `network join ${invited.json.invitation} --as ${member.name}`)
+  if (result === 'confirmed') soak.team.members.push(member)
+}
+
+/** The archive is on another disk than the edge. */
+export async function backUp(soak: Soak, server: Host): Promise<void> {
+  const file = `/usr/local/soak/${server}.tar.gz`
+  if ((await soak.on(server, `edge backup ${file}`)).result === 'confirmed') soak.backups.set(server, file)
+}

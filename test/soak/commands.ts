@@ -1,0 +1,49 @@
+// Rule 3: every command ends. It succeeds, or names a fault that there was.
+
+import type { Ran } from '../e2e/devnet.ts'
+import { type Result, Violation } from './model.ts'
+import type { Trouble } from './troubles.ts'
+
+export interface Outcome<T = unknown> {
+  readonly result: Result
+  /** This is what a successful command printed. */
+  readonly json: T
+  /** It is empty after a success. */
+  readonly error: string
+}
+
+interface Printed {
+  readonly error?: { code: string; message: string; meaning: string; hint: string }
+}
+
+/** The manual says of these codes that nothing was changed. After any other, the change may have been made. */
+const refusals =
+  /^(publish\/(too-few-copies|refused)|chain\/reverted|access\/denied|input\/|name\/|store\/full)/
+
+/** `causes` are the faults that may explain a failure. `ran` is undefined if the command's machine lost power. */
+export function judgeCommand<T>(
+  line: string,
+  ran: Ran | undefined,
+  causes: readonly Pick<Trouble, 'cause'>[],
+  report: (violation: Violation) => void,
+): Outcome<T> {
+  if (ran === undefined) return { result: 'unknown', json: {} as T, error: 'its machine lost power' }
+  const json = parsed(ran.stdout) as T & Printed
+  if (ran.code === 0) return { result: 'confirmed', json, error: '' }
+  const { code = '', message, meaning, hint } = json.error ?? {}
+  const error = json.error ? `${code}: ${message} | ${meaning} | ${hint}` : ran.stdout + ran.stderr
+  const said = json.error ? `${message} ${meaning}` : error
+  if (code === 'bug' || !causes.some(({ cause }) => cause.test(said))) {
+    const why = causes.length === 0 ? 'although nothing is wrong' : 'and names no true cause'
+    report(new Violation(3, `\`${line}\` failed ${why}: ${error}`))
+  }
+  return { result: refusals.test(code) ? 'refused' : 'unknown', json, error }
+}
+
+function parsed(text: string): object {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,250 @@
+// What happens to a network. A fault begins, lets people work, and ends. A second one may strike other servers meanwhile.
+//
+// A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
+
+import { backUp } from './actions.ts'
+import { fillDisk } from './disk.ts'
+import type { Host } from './host.ts'
+import { absence, addServer, forget, takeOver } from './servers.ts'
+import { impossible, type Soak, type Steps } from './soak.ts'
+import type { Trouble } from './troubles.ts'
+
+const dayMs = 86_400_000
+const wrongClock = new RegExp(`clock|${absence.source}`)
+const fullDisk = /disk|space/
+
+export const faults: Steps = {
+  kill: forServer(3, (soak, server) =>
+    suffer(soak, `the edge of ${server} is killed`, away(server), async () => {
+      await server.stopEdge('SIGKILL')
+      return () => server.startEdge()
+    }),
+  ),
+  restart: forServer(1, (soak, server) =>
+    suffer(soak, `the edge of ${server} stops`, away(server), async () => {
+      await server.stopEdge('SIGTERM')
+      return () => server.startEdge()
+    }),
+  ),
+  'power cut': forServer(3, (soak, server) =>
+    suffer(soak, `${server} loses power`, away(server), () => cutPower([server])),
+  ),
+  'power cut of all': alone(4, async soak => {
+    const { edges } = soak.network
+    let end = (): void => {}
+    await soak.amid(
+      () => soak.act(),
+      async () => {
+        soak.log('all servers lose power, and boot')
+        end = soak.troubles.begin(away(...edges))
+        await (await cutPower(edges))()
+      },
+    )
+    end()
+  }),
+  'full disk': forServer(3, (soak, server) =>
+    suffer(
+      soak,
+      `the disk of ${server} is full`,
+      { cause: fullDisk, hosts: [server], isServing: true },
+      async () => {
+        const free = await fillDisk(() => server.mountPoint)
+        return async () => {
+          if (soak.chance(0.6))
+            await suffer(soak, `the edge of ${server} restarts on its full disk`, away(server), async () => {
+              await server.stopEdge('SIGKILL')
+              await server.startEdge()
+              return async () => {}
+            })
+          await free()
+        }
+      },
+    ),
+  ),
+  partition: forServer(3, async (soak, server) => {
+    if (soak.isSecondFault) return impossible
+    const others = soak.spared.filter(other => other !== server && soak.chance(0.25))
+    const hosts = [server, ...others]
+    return suffer(soak, `${hosts.join(', ')} cut off`, away(...hosts), async () => {
+      await soak.network.bed.partition([hosts.map(({ machine }) => machine)])
+      return () => soak.network.bed.heal()
+    })
+  }),
+  'wrong clock': forServer(2, (soak, server) => {
+    const days = soak.pick([100, -100, 1 / 24])!
+    const what = `the clock of ${server} is wrong by ${24 * days} hours`
+    return suffer(soak, what, { cause: wrongClock, hosts: [server] }, () => shiftClocks([server], days))
+  }),
+  'all clocks wrong': alone(2, soak => {
+    const { edges, laptop } = soak.network
+    return suffer(soak, 'all clocks are 100 days ahead', { cause: wrongClock, hosts: edges }, async () => {
+      const end = await shiftClocks([...edges, laptop], 100)
+      return async () => {
+        await soak.act('change a secret', 'change a value', 'change a record')
+        // A preview lasts a week.
+        for (const name of soak.team.facts.keys())
+          if (name.startsWith('the preview')) soak.team.facts.delete(name)
+        await end()
+      }
+    })
+  }),
+  'authority away': {
+    weight: 1,
+    async run(soak) {
+      if (soak.isSecondFault) return impossible
+      return suffer(
+        soak,
+        'the authority is away',
+        { cause: /authority|certificate/, hosts: [] },
+        async () => {
+          const resume = soak.network.world.suspendAuthority()
+          return async () => resume()
+        },
+      )
+    },
+  },
+  'rollback of a disk': alone(3, async soak => {
+    const server = soak.chance(0.5) ? soak.network.sequencer : soak.pick(soak.network.edges)!
+    soak.log(`a snapshot of ${server} is taken`)
+    const rollBack = await server.snapshot()
+    await loseDisk(soak, server, 'is rolled back to its snapshot', async () => {
+      await server.cutPower()
+      rollBack()
+      await server.boot()
+    })
+  }),
+  'restore from a backup': alone(3, async soak => {
+    const { edges, sequencer } = soak.network
+    const server = soak.chance(0.5) ? sequencer : soak.pick(edges)!
+    if (edges.length === 1 || !soak.backups.has(server)) await backUp(soak, server)
+    await loseDisk(soak, server, 'is restored from its backup', async () => {
+      await server.install()
+      await soak.insist(() => soak.on(server, `edge restore ${soak.backups.get(server)}`))
+    })
+  }),
+  'take-over': alone(1, async soak => {
+    const server = soak.pick(soak.network.edges.filter(edge => edge !== soak.network.sequencer))
+    if (server === undefined) return impossible
+    const end = soak.troubles.begin({ cause: absence, hosts: [], isServing: true })
+    await soak.amid(
+      () => soak.act('publish', 'roll back'),
+      () => takeOver(soak, server),
+    )
+    return end()
+  }),
+  'a server is replaced': alone(2, async soak => {
+    const { network } = soak
+    const old = soak.pick(network.edges)!
+    const added = await addServer(soak, soak.chance(0.3))
+    await soak.settle()
+    soak.log(`${old} leaves`)
+    if (old === network.sequencer) await takeOver(soak, added)
+    const end = soak.troubles.begin(away(old))
+    await soak.insist(() => soak.on(old, 'edge leave --yes'))
+    await forget(soak, old)
+    end()
+  }),
+  'a server burns': alone(2, async soak => {
+    const { network } = soak
+    if (network.edges.length === 1) return impossible
+    const server = soak.pick(network.edges)!
+    let end = (): void => {}
+    await soak.amid(
+      () => soak.act(),
+      async () => {
+        soak.log(`${server} burns`)
+        end = soak.troubles.begin(away(server))
+        await server.cutPower()
+      },
+    )
+    if (server === network.sequencer) await takeOver(soak, soak.pick(soak.spared)!)
+    await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
+    await forget(soak, server)
+    end()
+    await soak.settle()
+    await soak.work()
+    return addServer(soak)
+  }),
+}
+
+const away = (...hosts: Host[]): Trouble => ({ cause: absence, hosts })
+
+function forServer(weight: number, run: (soak: Soak, server: Host) => Promise<unknown>): Steps[string] {
+  return {
+    weight,
+    async run(soak) {
+      const server = soak.pick(soak.spared)
+      return server === undefined ? impossible : run(soak, server)
+    },
+  }
+}
+
+/** Makes a fault that does not strike during another one. */
+function alone(weight: number, run: (soak: Soak) => Promise<unknown>): Steps[string] {
+  return { weight, run: async soak => (soak.isSecondFault ? impossible : run(soak)) }
+}
+
+/** The fault begins during an action, and people work on. `begin` returns the function that ends it. */
+async function suffer(
+  soak: Soak,
+  what: string,
+  trouble: Trouble,
+  begin: () => Promise<() => Promise<unknown>>,
+): Promise<void> {
+  const ends: (() => unknown)[] = []
+  await soak.amid(
+    () => soak.act(),
+    async () => {
+      soak.log(what)
+      ends.push(soak.troubles.begin(trouble))
+      ends.unshift(await begin())
+    },
+  )
+  await soak.work()
+  for (const end of ends) await end()
+  soak.log(`over: ${what}`)
+}
+
+async function cutPower(servers: readonly Host[]): Promise<() => Promise<unknown>> {
+  await Promise.all(servers.map(server => server.cutPower()))
+  return () => Promise.all(servers.map(server => server.boot()))
+}
+
+async function shiftClocks(hosts: readonly Host[], days: number): Promise<() => Promise<void>> {
+  for (const host of hosts) host.shiftClock(Math.round(days * dayMs))
+  return async () => {
+    for (const host of hosts) host.shiftClock(0)
+  }
+}
+
+/**
+ * People work, and then the server gets an earlier state of its disk. With three edges or more, that may happen at the
+ * worst time: only one other edge has the latest changes, and it is away. An only edge must lose nothing of that state.
+ */
+async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => Promise<void>): Promise<void> {
+  const others = soak.network.edges.filter(edge => edge !== server)
+  const witness = others.length > 1 && soak.chance(0.6) ? soak.pick(others) : undefined
+  const stop = async (hosts: readonly Host[]): Promise<() => Promise<void>> => {
+    if (hosts.length > 0) soak.log(`${hosts.join(', ')} killed`)
+    const end = soak.troubles.begin(away(...hosts))
+    await Promise.all(hosts.map(host => host.stopEdge('SIGKILL')))
+    return async () => {
+      if (hosts.length > 0) soak.log(`${hosts.join(', ')} started`)
+      await Promise.all(hosts.map(host => host.startEdge()))
+      end()
+    }
+  }
+  const changes = ['publish', 'change a secret', 'change a value', 'change a record']
+  const startLagging = await stop(witness === undefined ? [] : others.filter(other => other !== witness))
+  if (others.length > 0) for (const change of changes) await soak.act(change)
+  const startWitness = await stop(witness === undefined ? [] : [witness])
+  soak.log(`${server} ${what}`)
+  const end = soak.troubles.begin(away(server))
+  await putBack()
+  await startLagging()
+  end()
+  if (witness !== undefined)
+    await soak.untilAnswering(others.filter(other => other !== witness).concat(server))
+  for (const change of changes) if (soak.chance(0.6)) await soak.act(change)
+  await startWitness()
+}

@@ -1,0 +1,163 @@
+// A machine of the soak test, with a disk, a clock and a power switch. On a server, it also runs the service of the edge.
+
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { bootServer, type Server } from '../bed/servers.ts'
+import type { Testbed } from '../bed/testbed.ts'
+import { type Ran, until } from '../e2e/devnet.ts'
+import { dropCache, formatDisk, snapshotDisk, untilUnmounted } from './disk.ts'
+
+export interface Premises {
+  readonly bed: Testbed
+  /** The folder of the installed package. Machines have it as /usr/local. */
+  readonly prefix: string
+  readonly resolver: string
+  readonly disks: string
+  readonly logs: string
+}
+
+export class Host {
+  readonly machine: number
+  readonly address: string
+  boots = 0
+  readonly #premises: Premises
+  readonly #image: string
+  #server: Server | undefined
+
+  constructor(premises: Premises, machine: number) {
+    this.machine = machine
+    this.address = premises.bed.address(machine)
+    this.#premises = premises
+    this.#image = join(premises.disks, `${machine}.img`)
+    mkdirSync(this.#logs)
+    this.shiftClock(0)
+  }
+
+  toString(): string {
+    return `host${this.machine}`
+  }
+
+  get isOn(): boolean {
+    return this.#server !== undefined
+  }
+
+  get mountPoint(): string {
+    return `${this.#on.root}/var/lib`
+  }
+
+  /** It is undefined unless the service was started since the last boot. */
+  get edgePid(): number | undefined {
+    try {
+      return Number(readFileSync(`${this.#on.root}/run/edge.pid`, 'utf8'))
+    } catch {
+      return undefined
+    }
+  }
+
+  get logFile(): string {
+    return join(this.#logs, 'edge')
+  }
+
+  run(line: string): Promise<Ran> {
+    return this.#on.run(line)
+  }
+
+  status(): Promise<EdgeStatus> {
+    return callEdge({ address: this.address, httpPort: 80 }, edgeApi.status, { timeoutMs: 10_000 })
+  }
+
+  /** Boots from an empty disk. */
+  async install(): Promise<void> {
+    await this.cutPower()
+    await formatDisk(this.#image)
+    await this.boot()
+  }
+
+  async boot(): Promise<void> {
+    const { bed, prefix, resolver } = this.#premises
+    const variables = [
+      'NODE_OPTIONS=--import=/usr/local/soak/shift-clock.mjs',
+      `INXT_TEST_CLOCK=/usr/local/soak/${this}.clock`,
+    ]
+    const options = { disk: this.#image, logs: this.#logs, variables }
+    this.boots++
+    bed.setLink(this.machine, 'up')
+    this.#server = await bootServer(bed, this.machine, prefix, resolver, options)
+    await this.startEdge()
+  }
+
+  /** The others notice nothing but silence. */
+  async cutPower(): Promise<void> {
+    if (!this.isOn) return
+    const { mountPoint } = this
+    const { bed } = this.#premises
+    this.#server = undefined
+    bed.setLink(this.machine, 'down')
+    for (const pid of bed.processes(this.machine)) signal(pid, 'SIGSTOP')
+    await dropCache(mountPoint)
+    await until(`the processes of ${this} end`, 60_000, async () => {
+      const pids = bed.processes(this.machine)
+      for (const pid of pids) signal(pid, 'SIGKILL')
+      return pids.length === 0 || undefined
+    })
+    await untilUnmounted(this.#image)
+  }
+
+  /** Does nothing on a machine without the service. */
+  async startEdge(): Promise<void> {
+    await this.run(
+      `! systemctl is-enabled || { date '+--- started at %T' >>/var/log/edge; systemctl start; }`,
+    )
+  }
+
+  async stopEdge(how: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    const pid = this.edgePid
+    if (pid === undefined) return
+    await this.run('rm /run/edge.pid')
+    signal(pid, how)
+    // This is TimeoutStopSec of the unit.
+    await until(`the edge of ${this} ends on ${how}`, 150_000, async () => !isRunning(pid) || undefined)
+  }
+
+  /** Returns a function that puts the disk back to its present state. Call that while the power is off. */
+  async snapshot(): Promise<() => void> {
+    const copy = `${this.#image}.snapshot`
+    await snapshotDisk(this.mountPoint, this.#image, copy)
+    return () => renameSync(copy, this.#image)
+  }
+
+  /** It applies to the edge and to commands, within 200 ms. */
+  shiftClock(shiftMs: number): void {
+    const file = join(this.#premises.prefix, 'soak', `${this}.clock`)
+    writeFileSync(`${file}.new`, `${shiftMs}`, { mode: 0o644 })
+    renameSync(`${file}.new`, file)
+  }
+
+  get #logs(): string {
+    return join(this.#premises.logs, `${this}`)
+  }
+
+  get #on(): Server {
+    if (this.#server === undefined) throw new Error(`${this} is off`)
+    return this.#server
+  }
+}
+
+/** A process that has ended stays in /proc until its parent asks for it. */
+export function isRunning(pid: number): boolean {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
+}
+
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name)
+  } catch {
+    // The process has ended already.
+  }
+}

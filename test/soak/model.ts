@@ -1,0 +1,65 @@
+// What the network has confirmed. Each fact is one value that a reader can ask every edge for.
+//
+// A command that succeeds makes its value the only possible one. A refused command changes nothing. If a command ends
+// without a clear answer, its value and the earlier ones are possible, until the edges agree or a later one succeeds.
+
+export type Result = 'confirmed' | 'refused' | 'unknown'
+
+/** The value of a fact that was never set, or was removed. */
+export const absent = 'absent'
+
+export class Fact {
+  readonly name: string
+  /** Asks the edge at this address. */
+  readonly read: (address: string) => Promise<string>
+  /** Edges may differ for ever after a command without a clear answer, as their caches do. */
+  readonly mayDiffer: boolean
+  possible: ReadonlySet<string> = new Set([absent])
+  /** It also has the replaced values, which an edge that is cut off may still serve. */
+  readonly everPossible = new Set([absent])
+  /** A command has tried to change the fact since its last check. */
+  isTouched = false
+
+  constructor(name: string, read: Fact['read'], mayDiffer = false) {
+    this.name = name
+    this.read = read
+    this.mayDiffer = mayDiffer
+  }
+
+  /** It is undefined while several values are possible. */
+  get value(): string | undefined {
+    return this.possible.size === 1 ? [...this.possible][0] : undefined
+  }
+
+  /** Runs the command that sets the value, and records its result. */
+  async change<T extends { readonly result: Result }>(value: string, command: () => Promise<T>): Promise<T> {
+    const [before, isNew] = [this.possible, !this.everPossible.has(value)]
+    this.isTouched = true
+    this.possible = new Set([...before, value])
+    this.everPossible.add(value)
+    const outcome = await command()
+    if (outcome.result === 'confirmed') this.possible = new Set([value])
+    if (outcome.result === 'refused') this.possible = before
+    if (outcome.result === 'refused' && isNew) this.everPossible.delete(value)
+    return outcome
+  }
+
+  /** Takes the value of each edge, by its name. Returns what is wrong with them, or undefined. */
+  judge(served: ReadonlyMap<string, string>): string | undefined {
+    const values = new Set(served.values())
+    if (values.isSubsetOf(this.possible) && (values.size === 1 || this.mayDiffer)) {
+      if (!this.mayDiffer) this.possible = values
+      this.isTouched = false
+      return undefined
+    }
+    const found = [...served].map(([edge, value]) => `${edge} serves ${value}`)
+    return `${this.name} must be ${[...this.possible].join(' or ')} at every edge, but ${found.join(', ')}`
+  }
+}
+
+/** A rule of the soak test is broken. */
+export class Violation extends Error {
+  constructor(rule: 1 | 2 | 3 | 4, what: string) {
+    super(`rule ${rule}: ${what}`)
+  }
+}

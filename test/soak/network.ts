@@ -1,0 +1,130 @@
+// A private network on a test bed, set up as its guide says: servers with the installed package, a laptop, a spare
+// server, the parent zone, unbound and Pebble. Settings differ from the defaults only to make time pass faster.
+
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { chmod, copyFile, mkdir, mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { thisPlatform } from '../../base/io/platform.ts'
+import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
+import { installPackage } from '../bed/servers.ts'
+import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { projectRoot } from '../e2e/devnet.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { toolsMissing } from '../tools.ts'
+import { Host } from './host.ts'
+
+export const parentZone = 'example.org'
+export const suffix = `cdn.${parentZone}`
+export const ttlS = 5
+const rttMs = 10
+
+const quickSettings = [
+  `dns.addressTtlS=${ttlS}s`,
+  `edge.shutdownDelayMs=${ttlS}s`,
+  'content.unreferencedTtlMs=15s',
+  'content.uploadTtlMs=3m',
+  'domains.retryMs=2s',
+  'certificates.checkIntervalMs=5s',
+  'certificates.ordersPerHour=300',
+]
+/** By default, unbound keeps name servers for a day, and avoids a silent one for 15 minutes. */
+const unboundSettings = ['cache-max-ttl', 'cache-max-negative-ttl', 'infra-host-ttl'].map(
+  name => `${name}: ${ttlS}`,
+)
+/** Commands install these at their first use, but the machines have no registry. */
+const optionalPackages = ['esbuild', thisPlatform.esbuildPackage, thisPlatform.workerdPackage]
+const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'visit-dashboard.mjs']
+
+/** Returns the reason why this machine cannot run the soak test, or false. */
+export function soakMissing(): false | string {
+  if (!existsSync('/dev/loop-control')) return 'needs loop devices'
+  return (
+    testbedMissing() ||
+    toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig', 'bwrap', 'mkfs.ext4')
+  )
+}
+
+export class Network {
+  readonly bed: Testbed
+  readonly world: OutsideWorld
+  /** Machines have this folder as /usr/local. */
+  readonly prefix: string
+  readonly laptop: Host
+  /** These servers are edges of the network. */
+  edges: Host[] = []
+  /** These servers are off. */
+  readonly spares: Host[]
+  sequencer: Host
+  readonly #delegations = new Map<string, readonly string[]>()
+
+  private constructor(bed: Testbed, world: OutsideWorld, prefix: string, hosts: readonly Host[]) {
+    this.bed = bed
+    this.world = world
+    this.prefix = prefix
+    this.laptop = hosts.at(-1)!
+    this.spares = hosts.slice(0, -1)
+    this.sequencer = hosts[0]!
+  }
+
+  /** No server is on yet. Everything but the `logs` ends with the stack. */
+  static async open(servers: number, logs: string, stack: AsyncDisposableStack): Promise<Network> {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-soak-'))
+    stack.defer(() => removeFolder(folder))
+    const disks = join(folder, 'disks')
+    await mkdir(disks)
+    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', disks])
+    stack.defer(() => void execFileSync('umount', ['--lazy', disks]))
+    const machines = Array.from({ length: servers + 2 }, (_, i) => i + 1)
+    const bed = await openTestbed(machines.map(a => machines.map(b => (a === b ? 0 : rttMs))))
+    stack.defer(() => bed.close())
+    const [prefix, world] = await Promise.all([
+      installPackage(folder),
+      openOutsideWorld(bed, machines.length, folder, unboundSettings),
+    ])
+    await equip(prefix, world)
+    const premises = { bed, prefix, resolver: world.resolver, disks, logs }
+    const hosts = machines.map(machine => new Host(premises, machine))
+    const network = new Network(bed, world, prefix, hosts)
+    await network.laptop.install()
+    return network
+  }
+
+  /** Options for `network create` and `edge join`. */
+  get setUpOptions(): string {
+    const surroundings = [
+      `domains.roots=${this.world.root}`,
+      'certificates.trustFile=/usr/local/pebble.crt',
+      `origin.privateNetworks=${this.bed.hub}/32`,
+    ]
+    return [...surroundings, ...quickSettings].map(setting => `--set ${setting}`).join(' ')
+  }
+
+  /** Enters the name servers of the suffix or of a domain in the parent zone. */
+  async delegate(zone: string, servers: readonly NameServer[]): Promise<void> {
+    const records = servers.flatMap(({ host, addresses }) => [
+      `${zone}. ${ttlS} NS ${host}.`,
+      ...addresses.map(address => `${host}. ${ttlS} A ${address}`),
+    ])
+    this.#delegations.set(zone, records)
+    await this.world.setRecords([...this.#delegations.values()].flat())
+  }
+}
+
+export interface NameServer {
+  readonly host: string
+  readonly addresses: readonly string[]
+}
+
+async function equip(prefix: string, world: OutsideWorld): Promise<void> {
+  await copyFile(world.authorityFile, join(prefix, 'pebble.crt'))
+  await chmod(join(prefix, 'pebble.crt'), 0o644)
+  await mkdir(join(prefix, 'soak'))
+  for (const path of programs) execFileSync('cp', [join(import.meta.dirname, path), join(prefix, 'soak')])
+  for (const name of optionalPackages) {
+    const target = join(prefix, 'node_modules', name)
+    await mkdir(dirname(target), { recursive: true })
+    execFileSync('cp', ['-R', join(projectRoot, 'node_modules', name), target])
+  }
+}

@@ -1,0 +1,107 @@
+// One run of the soak test: found a network, and repeat work, a fault and a check until the time is over.
+
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { seededRandom } from '../../base/random.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { actions, invite, publishPages } from './actions.ts'
+import { faults } from './faults.ts'
+import { Network } from './network.ts'
+import { openOrigin } from './origin.ts'
+import { useText } from './resources.ts'
+import { addServer, found } from './servers.ts'
+import { Soak } from './soak.ts'
+
+export interface SoakOptions {
+  readonly servers: number
+  readonly seed: number
+  /** The time does not include the set-up. The last fault and the last check come after it. */
+  readonly spanMs: number
+  /** Only the faults with a matching name are drawn. */
+  readonly only?: RegExp
+  /** Before any fault, so many sites of one page are published, and as many changes of them. */
+  readonly names?: number
+  /** The run goes on after a failed reader or a wrong error, and fails at its end. */
+  readonly goesOn?: boolean
+  writeLog(line: string): void
+}
+
+const namesAtOnce = 20
+const firstActions = [
+  'publish a new site',
+  'publish a new site',
+  'connect a domain',
+  'put an origin behind the edges',
+]
+
+/** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
+export async function runSoak(options: SoakOptions): Promise<string> {
+  const { servers, seed, only = /./ } = options
+  const logs = await mkdtemp(join(tmpdir(), 'inxt-soak-logs-'))
+  const writeLog = (line: string): void =>
+    options.writeLog(`${new Date().toISOString().slice(11, 21)} ${line}`)
+  await using stack = new AsyncDisposableStack()
+  const network = await Network.open(servers, logs, stack)
+  const violations: string[] = []
+  const soak = new Soak({
+    network,
+    origin: await openOrigin(network.bed.hub, stack),
+    random: seededRandom(seed),
+    actions,
+    faults: Object.fromEntries(Object.entries(faults).filter(([name]) => only.test(name))),
+    writeLog,
+    report(violation) {
+      if (!options.goesOn) throw violation
+      violations.push(violation.message)
+      writeLog(`VIOLATION of ${violation.message}`)
+    },
+  })
+  const over = new AbortController()
+  stack.defer(() => over.abort())
+  await Promise.race([soak.reader.run(seededRandom(seed), over.signal), live(soak, options)])
+    .then(() => {
+      if (violations.length > 0) throw new Error(violations.join('\n'))
+    })
+    .catch(cause => {
+      const message = `${cause.message}\nServers: ${servers}. Seed: ${seed}. The logs of the edges are in ${logs}.`
+      throw new Error(message, { cause })
+    })
+  await removeFolder(logs)
+  return summary(soak)
+}
+
+async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Promise<void> {
+  await found(soak)
+  while (soak.network.edges.length < servers) await addServer(soak)
+  await soak.check('all')
+  await invite(soak)
+  for (const name of firstActions) await soak.act(name)
+  await soak.check('all')
+  for (let left = names; left > 0; left -= namesAtOnce) {
+    await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))
+    await soak.check('some')
+    soak.log(`${soak.team.sites.length} sites; at most ${useText(soak.resources.peak)}`)
+  }
+  for (const endsAt = performance.now() + spanMs; performance.now() < endsAt; ) {
+    await soak.work()
+    await soak.strike()
+    await soak.check('some')
+  }
+  await soak.check('all')
+}
+
+function summary({ counts, reader, team, resources }: Soak): string {
+  const steps = [...counts].sort().map(([name, count]) => `${name}: ${count}`)
+  const publications = team.sites.reduce((sum, { versions }) => sum + versions.length, 0)
+  const [firstMs, lastMs] = resources.costsMs?.map(Math.round) ?? []
+  return [
+    `No violation. ${steps.join(', ')}.`,
+    `${team.sites.length} sites, ${publications} publications, ${team.facts.size} facts.`,
+    `The reader loaded ${reader.counts.pages} pages; ${reader.counts.excused} failed while no edge could serve them.`,
+    `An edge had at most ${useText(resources.peak)}.`,
+    ...(firstMs
+      ? [`A publication cost an edge ${firstMs} ms of CPU time at first, and ${lastMs} ms at last.`]
+      : []),
+  ].join('\n')
+}

@@ -1,0 +1,50 @@
+// Rule 1: once the faults end, the edges become healthy by themselves, and each serves all that was confirmed.
+
+import { until } from '../e2e/devnet.ts'
+import { type Host, isRunning } from './host.ts'
+import { type Fact, Violation } from './model.ts'
+
+const healingMs = 240_000
+const servingMs = 60_000
+const factsAtOnce = 4
+
+/** Waits until each edge names all edges, has the same chain, and reports no problem. */
+export async function requireHealth(edges: readonly Host[]): Promise<void> {
+  const wanted = edges.map(({ address }) => address).sort()
+  const ended = await until('the edges are healthy', healingMs, async () => {
+    const dead = edges.find(({ edgePid }) => edgePid === undefined || !isRunning(edgePid))
+    if (dead !== undefined) return { dead }
+    const heights = new Set<number>()
+    for (const edge of edges) {
+      const { serving, problems = [], chain } = await edge.status()
+      if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
+      if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
+      if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)
+      heights.add(chain.height)
+    }
+    if (heights.size > 1) throw new Error(`the edges are at the blocks ${[...heights].join(', ')}`)
+    return {}
+  }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
+  if (ended.dead !== undefined) throw new Violation(1, `the edge of ${ended.dead} has ended by itself`)
+}
+
+export async function requireServed(edges: readonly Host[], facts: readonly Fact[]): Promise<void> {
+  const waiting = [...facts]
+  const checkNext = async (): Promise<void> => {
+    for (let fact = waiting.shift(); fact !== undefined; fact = waiting.shift())
+      await requireFact(edges, fact)
+  }
+  await Promise.all(Array.from({ length: factsAtOnce }, checkNext))
+}
+
+async function requireFact(edges: readonly Host[], fact: Fact): Promise<void> {
+  const readAt = async (edge: Host): Promise<[string, string]> => [
+    `${edge}`,
+    await fact.read(edge.address).catch(({ message }: Error) => `nothing (${message})`),
+  ]
+  await until(`${fact.name} is served`, servingMs, async () => {
+    const wrong = fact.judge(new Map(await Promise.all(edges.map(readAt))))
+    if (wrong !== undefined) throw new Error(wrong)
+    return true
+  }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
+}

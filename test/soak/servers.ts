@@ -1,0 +1,71 @@
+// What an operator does with servers, by the guide: found the network, add a server, and retire one.
+
+import { delegateDomain } from './actions.ts'
+import type { Host } from './host.ts'
+import { type NameServer, suffix } from './network.ts'
+import type { Soak } from './soak.ts'
+
+/** A command that fails because an edge is away, or has not caught up, says one of these. */
+export const absence =
+  /(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|only \d+ of \d+ edges|changes wait/
+
+export async function found(soak: Soak): Promise<void> {
+  const { network } = soak
+  const server = network.spares.shift()!
+  await server.install()
+  const words = `network create --domain ${suffix} --authority ${network.world.directoryUrl}`
+  await soak.insist(() => soak.on(server, `${words} ${network.setUpOptions}`))
+  network.edges = [server]
+  await updateDelegations(soak)
+}
+
+/** With `losesPower`, the new server does so during its first attempt. */
+export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
+  const { network } = soak
+  const server = network.spares.shift()!
+  soak.log(`${server} joins`)
+  const end = soak.troubles.begin({ cause: absence, hosts: [server] })
+  await server.install()
+  const { invitation } = await soak.insist(() =>
+    soak.on<{ invitation: string }>(network.sequencer, 'network invite edge --uses 1'),
+  )
+  const join = () => soak.on(server, `edge join ${invitation} ${network.setUpOptions}`)
+  if (losesPower) {
+    await soak.amid(join, () => server.cutPower())
+    soak.log(`${server} has lost power, and boots`)
+    await server.boot()
+  }
+  await soak.insist(join)
+  network.edges = [...network.edges, server]
+  soak.backups.clear()
+  end()
+  await updateDelegations(soak)
+  // A laptop learns of new edges when it is used.
+  for (const member of soak.team.active) await soak.as(member, 'sites')
+  return server
+}
+
+export async function takeOver(soak: Soak, server: Host): Promise<void> {
+  await soak.insist(() => soak.on(server, 'network take-over'))
+  soak.network.sequencer = server
+}
+
+/** Call it when the server is no member any more. */
+export async function forget(soak: Soak, server: Host): Promise<void> {
+  const { network } = soak
+  network.edges = network.edges.filter(edge => edge !== server)
+  soak.backups.clear()
+  await updateDelegations(soak)
+  await server.stopEdge('SIGTERM')
+  await server.cutPower()
+  network.spares.push(server)
+}
+
+async function updateDelegations(soak: Soak): Promise<void> {
+  const { network, team } = soak
+  const { servers } = await soak.insist(() =>
+    soak.on<{ servers: NameServer[] }>(network.sequencer, 'network delegation'),
+  )
+  await network.delegate(suffix, servers)
+  for (const domain of team.domains) await soak.insist(() => delegateDomain(soak, domain))
+}

@@ -1,0 +1,148 @@
+// The people of the soak test, their sites and domains, and how a reader finds out what an edge serves of each.
+
+import { createHash } from 'node:crypto'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { absent, Fact } from './model.ts'
+import { suffix } from './network.ts'
+import { type Browser, lookUp, type Page, pageText } from './requests.ts'
+
+export interface Member {
+  readonly name: string
+  state: 'active' | 'leaving' | 'removed'
+}
+
+/** An `app` has a function that shows its secrets and values. A `page` is one file. */
+export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
+
+export interface Site {
+  readonly name: string
+  readonly kind: SiteKind
+  owner: Member
+  /** The value is the version. For a proxy, it is that of the origin. */
+  readonly live: Fact
+  uploads: number
+  /** These versions were confirmed, the newest last. */
+  readonly versions: { readonly version: string; readonly root: string }[]
+}
+
+export interface Domain {
+  readonly name: string
+  readonly site: Site
+}
+
+const program = `export default {
+  async fetch(request, env) {
+    const [kind, name] = [...new URL(request.url).searchParams][0]
+    return new Response((kind === 'secret' ? env[name] : await env.KV.get(name)) ?? '${absent}')
+  },
+}
+`
+
+/** The data of a version is two blocks, which no other version has. */
+const dataBytes = 300_000
+/** Edges keep ten earlier versions of a site and twenty previews. Others wait for their removal. */
+const versionsMax = 40
+
+const dataOf = (version: string): Buffer =>
+  createHash('shake128', { outputLength: dataBytes }).update(version).digest()
+
+export function writeVersion(folder: string, kind: SiteKind, version: string): void {
+  const files = {
+    'index.html': version,
+    'data.bin': dataOf(version),
+    ...(kind === 'app' && { '_functions.json': '{}', 'functions/state.js': program }),
+  }
+  rmSync(folder, { recursive: true, force: true })
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), content)
+  }
+}
+
+export const hostOf = ({ name }: Pick<Site, 'name'>): string => `${name}.${suffix}`
+
+/** Loads all files of a version, and returns its name or what was wrong. */
+export async function readVersion(kind: SiteKind, load: (path: string) => Promise<Page>): Promise<string> {
+  const index = await load('/')
+  if (index.status !== 200) return pageText(index)
+  const version = `${index.body}`
+  if (kind === 'page' || kind === 'proxy') return version
+  const data = await load('/data.bin')
+  if (data.status !== 200) return `${version} with ${pageText(data)} for its data`
+  if (data.body.equals(dataOf(version))) return version
+  // The site may have changed between the two requests.
+  const now = `${(await load('/')).body}`
+  return data.body.equals(dataOf(now)) ? now : `${version} with wrong data`
+}
+
+export class Team {
+  readonly members: Member[] = []
+  readonly sites: Site[] = []
+  readonly domains: Domain[] = []
+  readonly facts = new Map<string, Fact>()
+  readonly #browser: Browser
+
+  constructor(browser: Browser) {
+    this.#browser = browser
+  }
+
+  get active(): Member[] {
+    return this.members.filter(({ state }) => state === 'active')
+  }
+
+  /** Edges store at most this much of the large files. */
+  get contentBytes(): number {
+    const large = this.sites.filter(({ kind }) => kind === 'files' || kind === 'app')
+    return large.reduce((sum, { uploads }) => sum + Math.min(uploads, versionsMax) * dataBytes, 0)
+  }
+
+  /** Returns the sites of these kinds that are known to exist, and that their owner can change. */
+  sitesOf(...kinds: SiteKind[]): Site[] {
+    return this.sites.filter(
+      ({ kind, owner, versions }) => kinds.includes(kind) && owner.state === 'active' && versions.length > 0,
+    )
+  }
+
+  addSite(kind: SiteKind, owner: Member): Site {
+    const name = `${kind}${this.sites.length + 1}`
+    const read = (address: string) => this.readHost(address, hostOf({ name }), kind)
+    const site = {
+      name,
+      kind,
+      owner,
+      live: this.fact(name, read, kind === 'proxy'),
+      uploads: 0,
+      versions: [],
+    }
+    this.sites.push(site)
+    return site
+  }
+
+  /** Returns the fact of this name, which begins as absent. */
+  fact(name: string, read: Fact['read'], mayDiffer = false): Fact {
+    if (!this.facts.has(name)) this.facts.set(name, new Fact(name, read, mayDiffer))
+    return this.facts.get(name)!
+  }
+
+  /** Returns a secret or a stored value, as the site's function sees it. */
+  state(site: Site, kind: 'secret' | 'value', name: string): Fact {
+    return this.fact(`the ${kind} ${name} of ${site.name}`, async address => {
+      const page = await this.#browser.load(address, hostOf(site), `/state?${kind}=${name}`)
+      return page.status === 200 ? `${page.body}` : pageText(page)
+    })
+  }
+
+  record(domain: Domain, label: string): Fact {
+    const name = `${label}.${domain.name}`
+    return this.fact(
+      `the record ${name}`,
+      async address => (await lookUp(address, name, 'TXT')).join() || absent,
+    )
+  }
+
+  async readHost(address: string, host: string, kind: SiteKind): Promise<string> {
+    if ((await lookUp(address, host, 'A')).length === 0) return absent
+    return readVersion(kind, path => this.#browser.load(address, host, path))
+  }
+}

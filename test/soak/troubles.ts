@@ -1,0 +1,52 @@
+// The faults that are in force, and those that have ended since the network was last healthy. They are the only
+// excuses for a failed command or reader.
+
+import type { Host } from './host.ts'
+
+export interface Trouble {
+  /** A command that fails because of the fault says this. */
+  readonly cause: RegExp
+  /** No other fault strikes these servers meanwhile. */
+  readonly hosts: readonly Host[]
+  /** These servers must still serve readers. */
+  readonly isServing?: boolean
+}
+
+export class Troubles {
+  readonly #active = new Set<Trouble>()
+  readonly #recent = new Set<Trouble>()
+  readonly #endedAt = new Map<Host, number>()
+
+  get isCalm(): boolean {
+    return this.#recent.size === 0
+  }
+
+  get recent(): Trouble[] {
+    return [...this.#recent]
+  }
+
+  /** Returns the function that ends the trouble. */
+  begin(trouble: Trouble): () => void {
+    this.#active.add(trouble)
+    this.#recent.add(trouble)
+    return () => {
+      this.#active.delete(trouble)
+      if (!trouble.isServing) for (const host of trouble.hosts) this.#endedAt.set(host, performance.now())
+    }
+  }
+
+  /** Call it when the network is healthy again. */
+  forget(): void {
+    this.#recent.clear()
+  }
+
+  strikes(host: Host): boolean {
+    return [...this.#active].some(({ hosts }) => hosts.includes(host))
+  }
+
+  /** Whether nothing has kept the server from serving since this value of `performance.now`. */
+  hasSpared(host: Host, sinceAt: number): boolean {
+    const isDown = [...this.#active].some(({ hosts, isServing }) => !isServing && hosts.includes(host))
+    return !isDown && (this.#endedAt.get(host) ?? 0) < sinceAt
+  }
+}
