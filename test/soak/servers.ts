@@ -6,8 +6,12 @@ import { type NameServer, suffix } from './network.ts'
 import type { Soak } from './soak.ts'
 
 /** A command that fails because an edge is away, or has not caught up, says one of these. */
-export const absence =
-  /(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|only \d+ of \d+ edges|changes wait/
+export const absence = new RegExp(
+  [
+    '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
+    'only \\d+ of \\d+ edges|changes wait|has restarted',
+  ].join('|'),
+)
 
 export async function found(soak: Soak): Promise<void> {
   const { network } = soak
