@@ -156,11 +156,7 @@ export class DomainLab {
       await until('the end of the edge', 60_000, isGone)
     }
     const own = join(this.namespace.folder, '.inxt', `edge-${number}`)
-    const node = [
-      process.execPath,
-      '--import',
-      join(projectRoot, 'test', 'bed', 'shift-clock.mjs'),
-    ]
+    const node = [process.execPath, '--import', join(projectRoot, 'test', 'bed', 'shift-clock.mjs')]
     const edge = [inxtPath, 'edge', '--preset', 'devnet', '--data', own, '--config', join(own, 'edge.json')]
     const words = [
       'INXT_TEST_CLOCK=clock',
