@@ -48,4 +48,16 @@ test('an edge stays until it has passed its values on', async t => {
   await assert.rejects(awaitSharedValues(edge, 0), /no other edge has the secrets or values of shop/)
   await awaitSharedValues(edge)
   assert.deepEqual(answers, [])
+  await once(server.close(), 'close')
+  await assert.rejects(awaitSharedValues(edge), { code: 'net/unreachable' })
+})
+
+test('an edge of release 0.3.0 is not asked for its values again', async t => {
+  const server = createServer((_, response) => {
+    response.writeHead(404, { connection: 'close' }).end()
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close())
+  const httpPort = (server.address() as AddressInfo).port
+  await assert.doesNotReject(awaitSharedValues({ peerKey: '', address: '127.0.0.1', httpPort }))
 })

@@ -2,7 +2,7 @@
 
 import { edgeApi } from '../base/api/edge.ts'
 import { type Copy, listedMax, peerApi } from '../base/api/peers.ts'
-import { Fault, withoutFault } from '../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { delay, realClock } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
@@ -71,13 +71,15 @@ export async function handOverCopies(options: HandOverOptions): Promise<void> {
 }
 
 /**
- * Waits until the leaving edge has passed its secrets and stored values on, which edges do by themselves. One that does
- * not answer, or is of release 0.3.0, is not waited for. Fault content/missing.
+ * Waits until the leaving edge has passed its secrets and stored values on, which edges do by themselves. One of
+ * release 0.3.0 is not waited for. Faults: content/missing, and those of a request.
  */
 export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
   for (const endsAt = realClock.now() + patienceMs; ; await delay(roundMs)) {
-    const { sites = [] } =
-      (await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(withoutFault)) ?? {}
+    const { sites } = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(async error => {
+      if (await isReleased(leaving)) return { sites: [] }
+      throw error
+    })
     if (sites.length === 0) return
     if (realClock.now() < endsAt) continue
     throw new Fault(
@@ -89,6 +91,14 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
       },
     )
   }
+}
+
+/** Whether the edge answers, but lacks the routes for copies, as those of release 0.3.0 do. */
+function isReleased(edge: StoringEdge): Promise<boolean> {
+  return callEdge(edge, peerApi.copies, { timeoutMs }).then(
+    () => false,
+    error => !isFault(error, 'net/unreachable') && !isFault(error, 'net/limited'),
+  )
 }
 
 function onlyCopies(copies: readonly Copy[]): Fault {

@@ -49,14 +49,14 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (addresses.builtIn !== undefined) {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
-    await requireOtherCopies(chain, { peerKey, data }, options)
+    await requireOtherCopies(chain, { peerKey, mustAnswer: true }, options)
     const { leaveNetwork } = await import('../network/members.ts')
     return await leaveNetwork({ settings, chain, wallet }, options)
   }
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
-  if (step === 'unbond') await requireOtherCopies(chain, { peerKey, data }, options)
+  if (step === 'unbond') await requireOtherCopies(chain, { peerKey }, options)
   let transaction: string | undefined
   if (step === 'unbond' || step === 'withdraw' || step === 'rebond') {
     const call = operator.calls[step](peerKey)
