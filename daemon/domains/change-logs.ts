@@ -102,9 +102,11 @@ export class ChangeLogs {
   /** Whether a key of the domain has ended, because the member who made it was removed. */
   isOrphaned(log: ChangeLog, keyId: string): boolean {
     const { team, claim } = this.#teamOf(log.id)
-    if (!holdersOf(claim).some(account => team.isRemoved(account))) return false
+    if (!holdersOf(claim).some(account => team.wasEverRemoved(account))) return false
     const maker = log.makerOf(keyId, signerOfText)
-    return maker !== undefined && !mayAct(team, maker, { owner: maker })
+    if (maker === undefined || !team.wasEverRemoved(maker)) return false
+    // Joining again gives no rights to the domain of an heir.
+    return !mayAct(team, maker, { owner: holderOf(claim) })
   }
 
   /** Fault name/invalid. */

@@ -32,6 +32,7 @@ export interface Succession {
 
 export class Team {
   readonly #removed = new Set<string>()
+  readonly #everRemoved = new Set<string>()
   readonly #sites = new Map<string, Succession>()
   readonly #claims = new Map<string, ClaimEntry>()
   /** The list outlasts a claim, because its log of changes does. */
@@ -44,6 +45,11 @@ export class Team {
 
   isRemoved(account: string): boolean {
     return this.#removed.has(account)
+  }
+
+  /** It stays true if the account joins again. */
+  wasEverRemoved(account: string): boolean {
+    return this.#everRemoved.has(account)
   }
 
   successionOf(site: string): Succession | undefined {
@@ -63,6 +69,7 @@ export class Team {
         break
       case 'removed':
         this.#removed.add(event.account)
+        this.#everRemoved.add(event.account)
         for (const claim of this.claims())
           if (holderOf(claim) === event.account) this.#pass(claim, this.#ownerOf(claim.site))
         break
