@@ -33,6 +33,7 @@ const firstActions = [
   'publish a new site',
   'connect a domain',
   'put an origin behind the edges',
+  'publish from the dashboard',
 ]
 
 /** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
