@@ -9,7 +9,7 @@ import type { Soak } from './soak.ts'
 export const absence = new RegExp(
   [
     '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
-    'only \\d+ of \\d+ edges|changes wait|has restarted',
+    'only \\d+ of \\d+ edges|changes wait|has restarted|reaches no majority',
   ].join('|'),
 )
 
