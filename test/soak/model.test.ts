@@ -33,8 +33,9 @@ for (const [what, commands, values, isRight] of [
     assert.equal((await factAfter(commands)).judge(served(...values)) === undefined, isRight)
   })
 
-test('once the edges agree after a command without an answer, the other value may not return', async () => {
+test('a command without an answer may take effect late, but cannot be undone', async () => {
   const fact = await factAfter([first, unknown])
+  assert.equal(fact.judge(served('a')), undefined)
   assert.equal(fact.judge(served('b')), undefined)
   assert.equal(fact.judge(served('a')), 'the page must be b at every edge, but e0 serves a')
 })

@@ -1,7 +1,7 @@
 // What the network has confirmed. Each fact is one value that a reader can ask every edge for.
 //
 // A command that succeeds makes its value the only possible one. A refused command changes nothing. If a command ends
-// without a clear answer, its value and the earlier ones are possible, until the edges agree or a later one succeeds.
+// without a clear answer, it may take effect at any time until a later one succeeds, and cannot be undone afterwards.
 
 export type Result = 'confirmed' | 'refused' | 'unknown'
 
@@ -19,6 +19,8 @@ export class Fact {
   readonly everPossible = new Set([absent])
   /** A command has tried to change the fact since its last check. */
   isTouched = false
+  /** The commands for these values ended without a clear answer, and no reader has seen them yet. */
+  readonly #open = new Set<string>()
 
   constructor(name: string, read: Fact['read'], mayDiffer = false) {
     this.name = name
@@ -39,6 +41,8 @@ export class Fact {
     this.everPossible.add(value)
     const outcome = await command()
     if (outcome.result === 'confirmed') this.possible = new Set([value])
+    if (outcome.result === 'confirmed') this.#open.clear()
+    if (outcome.result === 'unknown') this.#open.add(value)
     if (outcome.result === 'refused') this.possible = before
     if (outcome.result === 'refused' && isNew) this.everPossible.delete(value)
     return outcome
@@ -48,7 +52,8 @@ export class Fact {
   judge(served: ReadonlyMap<string, string>): string | undefined {
     const values = new Set(served.values())
     if (values.isSubsetOf(this.possible) && (values.size === 1 || this.mayDiffer)) {
-      if (!this.mayDiffer) this.possible = values
+      for (const value of values) this.#open.delete(value)
+      if (!this.mayDiffer) this.possible = values.union(this.#open)
       this.isTouched = false
       return undefined
     }
