@@ -43,7 +43,8 @@ export async function status(options: StatusOptions): Promise<void> {
   printEdges(terminal, reports)
   if (network.addresses?.builtIn === undefined)
     terminal.line(`\n  Ethereum endpoint: ${withoutKeys(network.rpc)}`)
-  if (chosen === undefined) terminal.line('  No edge answers. `inxt devnet` starts the devnet.')
+  if (chosen === undefined)
+    terminal.line('  No edge answers. Check that they run. `inxt devnet` starts those of a devnet.')
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
   printProblems(terminal, reports, 'names', expiryWarnings)
   printProblems(terminal, reports, 'add-ons', ({ missingAddOns = [] }) =>

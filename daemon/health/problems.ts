@@ -11,7 +11,7 @@ const texts: Record<ProblemKind, { readonly effect: string; readonly hint: strin
     end: 'the clock is right again',
   },
   disk: {
-    effect: 'this edge serves readers, and other edges store sites and values in its place',
+    effect: 'this edge serves readers, but only other edges can store new sites and values',
     hint: 'Free some space. The edge returns by itself.',
     end: 'the disk has free space again',
   },
