@@ -227,6 +227,15 @@ function changeState(
   return fact.change(input, () => soak.as(site.owner, set, { input }))
 }
 
+/** Sets the same secret and the same value at each call. */
+export async function setStates(soak: Soak, site: Site): Promise<void> {
+  const [input, { owner, name }] = [soak.unique('state'), site]
+  if (owner.state !== 'active') return
+  const set = (words: string) => () => soak.as(owner, words, { input })
+  await soak.team.state(site, 'secret', 'A').change(input, set(`secret set A ${name} --yes`))
+  await soak.team.state(site, 'value', 'a').change(input, set(`kv put a ${name}`))
+}
+
 /** Publishes new sites of one page, and new versions of earlier ones. Call it while nothing is wrong. */
 export async function publishPages(soak: Soak, added: number, changed: number): Promise<void> {
   const { team, network } = soak

@@ -2,7 +2,7 @@
 //
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 
-import { backUp } from './actions.ts'
+import { backUp, setStates } from './actions.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
 import { absence, addServer, forget, takeOver } from './servers.ts'
@@ -75,18 +75,23 @@ export const faults: Steps = {
     const what = `the clock of ${server} is wrong by ${24 * days} hours`
     return suffer(soak, what, { cause: wrongClock, hosts: [server] }, () => shiftClocks([server], days))
   }),
-  'all clocks wrong': alone(2, soak => {
+  'all clocks wrong': alone(2, async soak => {
     const { edges, laptop } = soak.network
-    return suffer(soak, 'all clocks are 100 days ahead', { cause: wrongClock, hosts: edges }, async () => {
+    const site = soak.pick(soak.team.sitesOf('app'))
+    if (site === undefined) return impossible
+    await suffer(soak, 'all clocks are 100 days ahead', { cause: wrongClock, hosts: edges }, async () => {
       const end = await shiftClocks([...edges, laptop], 100)
       return async () => {
-        await soak.act('change a secret', 'change a value', 'change a record')
+        await setStates(soak, site)
         // A preview lasts a week.
         for (const name of soak.team.facts.keys())
           if (name.startsWith('the preview')) soak.team.facts.delete(name)
         await end()
       }
     })
+    // After the check, the clocks are no excuse any more.
+    await soak.check('some')
+    return setStates(soak, site)
   }),
   'authority away': {
     weight: 1,
@@ -245,6 +250,7 @@ async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => P
   end()
   if (witness !== undefined)
     await soak.untilAnswering(others.filter(other => other !== witness).concat(server))
-  for (const change of changes) if (soak.chance(0.6)) await soak.act(change)
+  // The publication comes last, when the edges have had time to find each other.
+  for (const change of changes.toReversed()) await soak.act(change)
   await startWitness()
 }
