@@ -1,4 +1,4 @@
-// What happens to a network. A fault begins, lets people work, and ends. A second one may strike other servers meanwhile.
+// What happens to a network. A fault begins, lets people work, and ends. A second one may strike meanwhile.
 //
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 

@@ -1,4 +1,4 @@
-// A machine of the soak test, with a disk, a clock and a power switch. On a server, it also runs the service of the edge.
+// A machine of the soak test, with a disk, a clock and a power switch. A server also runs the edge's service.
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--continue]`: a team uses a private
-// network while faults strike it (docs/internals/soak.md). It prints each step. The exit code is 1 after a violation.
+// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--continue]`: a team uses a
+// private network while faults strike it (docs/internals/soak.md). The exit code is 1 after a violation.
 
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'

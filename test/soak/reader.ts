@@ -1,7 +1,7 @@
 // Rule 2: a reader, through unbound and HTTPS, fails only while no edge that has the site can serve.
 //
 // Like a browser, the reader tries the next address if one accepts no connection, or dies during the request. An error
-// page or a failed handshake is a failure. An edge that is cut off may serve a replaced version, but never a refused one.
+// page or a failed handshake is a failure. During a fault, a replaced version may appear, but never a refused one.
 
 import { delay } from '../../base/io/clock.ts'
 import { type Random, sample } from '../../base/random.ts'
