@@ -52,3 +52,16 @@ test('a client passes a silent and a removed edge, and keeps the present ones', 
   assert.equal(await rpc.call('eth_chainId', []), 'first')
   assert.equal(rpc.url, `${first!.url},${second!.url}`)
 })
+
+test('a request above the rate limit of an edge is repeated until the edge reads it', async t => {
+  const codes = ['net/limited', 'net/limited', 'access/denied']
+  const server = createServer((_, response) => {
+    response.writeHead(429, { connection: 'close' }).end(JSON.stringify({ code: codes.shift(), what: 'no' }))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close())
+  const httpPort = (server.address() as AddressInfo).port
+  const rpc = new EdgeRpc(edgeUrls([{ peerKey: `0x${'11'.repeat(32)}`, address: '127.0.0.1', httpPort }]))
+  await assert.rejects(rpc.call('eth_blockNumber', []), { code: 'access/denied' })
+  assert.deepEqual(codes, [])
+})

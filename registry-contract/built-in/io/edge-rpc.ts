@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { chainApi } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Rpc, RpcAnswer } from '../../io/rpc-endpoint.ts'
@@ -18,6 +19,8 @@ const hedgeMs = 1000
 const readMs = 10_000
 /** An edge answers a transaction when a second one has it, or has waited for that in vain (replica.ts). */
 const sendMs = 50_000
+/** A program that publishes one site after the other reaches the rate limit of an edge, and then waits for its turn. */
+const [limitedPauseMs, limitedTriesMax] = [250, 12]
 
 export interface EdgeAnswer {
   readonly answer: RpcAnswer
@@ -37,6 +40,19 @@ export async function askEdge(
   if (isTextSigned(edge.peerKey, 'rpc', rpcText(body, answer, edges), signature))
     return { answer, edges: parseEdgeUrls(edges) }
   throw new Fault('edge/failed', `${edge.address} does not have the key that is known for it`)
+}
+
+/** An edge refuses a request above its limit before it reads it, so a transaction can be repeated too. */
+async function askPatiently(...request: Parameters<typeof askEdge>): Promise<EdgeAnswer> {
+  const { signal } = request[3]
+  for (let tries = 1; ; tries++) {
+    try {
+      return await askEdge(...request)
+    } catch (error) {
+      if (!isFault(error, 'net/limited') || tries === limitedTriesMax || signal.aborted) throw error
+      await delay(limitedPauseMs, signal)
+    }
+  }
 }
 
 /** Returns the result of an answer. Throws Fault chain/unreachable for a refusal. */
@@ -78,7 +94,7 @@ export class EdgeRpc implements Rpc {
       running++
       const hedge = isSend ? undefined : setTimeout(askNext, hedgeMs)
       try {
-        const { answer, edges } = await askEdge(edge, method, params, limits)
+        const { answer, edges } = await askPatiently(edge, method, params, limits)
         if (edges.some(({ peerKey }) => peerKey === edge.peerKey)) {
           if (!done.signal.aborted) this.#edges = distinctPeers([edge, ...edges])
           return resolve(answer)
