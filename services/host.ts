@@ -157,6 +157,15 @@ export interface HostedContent {
 
 /** The rules by which owners limit their deploy keys and revoke passwords. The methods throw chain/unreachable. */
 export interface Access {
+  /** Await it before a client's credential is judged: an absent edge first catches up. Fault net/unreachable. */
+  caughtUp(): Promise<void>
+  /**
+   * Await it before a client's statement is judged that other edges will take on trust. Fault net/unreachable while
+   * silent edges may know of a revocation.
+   */
+  confirmRights(): Promise<void>
+  /** Notes that a key has acted for a site or a domain of `owner`. */
+  noteUse(owner: string, key: string): void
   /** Returns a function that says whether `account` has the scope at the time of each call. */
   watchScope(label: string, account: string, scope: Scope): Promise<() => boolean>
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */

@@ -186,6 +186,17 @@ export const publisherApi = defineRoutes({
     grant: 'secrets',
     response: v.object({ secrets: v.array(v.object({ key: v.string(), at: nonNegative })) }),
   },
+  keyUses: {
+    method: 'GET',
+    path: '/inxt/keys/uses',
+    summary: "Returns when this edge last accepted each key for the sites and domains of the caller's teams.",
+    caller: 'member',
+    // The check of a signature takes about 2 ms.
+    rate: { perS: 2, burst: 40 },
+    response: v.object({
+      uses: v.array(v.object({ key: about(v.string(), 'The address of the key.'), at: wholeNumber })),
+    }),
+  },
   setSecret: {
     method: 'POST',
     path: '/inxt/secrets/<name>',

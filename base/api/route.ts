@@ -12,6 +12,7 @@ export const callers = {
   page: 'Anybody, including the scripts of any web page.',
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
   publisher: 'The owner of the name or its deploy key, with a signed grant.',
+  member: 'A member of a team, or an owner of names, with a signed grant for one encrypted channel.',
   purger: 'Whoever has a purge key of the site, as `Authorization: Bearer KEY`.',
   pinner: 'Whoever has the pinning key of the site, as `Authorization: Bearer KEY`.',
   account: 'An account that signs for one encrypted channel.',

@@ -18,6 +18,7 @@ import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
+import type { Comparison } from '../../registry-contract/built-in/io/compare-copies.ts'
 import { askEdge, resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import type { Transport } from '../../registry-contract/built-in/io/exchange.ts'
 import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
@@ -170,6 +171,12 @@ export class BuiltIn implements Rpc {
   /** Returns whether another edge has blocks that this one cannot take, because of a split or of its disk. */
   hasOldChain(): boolean {
     return this.#parts.replica.outdated() !== undefined
+  }
+
+  /** As `Replica.compare`. Readers see the chain up to `height` afterwards. */
+  async compare(patienceMs: number): Promise<Comparison & { readonly height: number }> {
+    const { replica, copy } = this.#parts
+    return { ...(await replica.compare(patienceMs)), height: copy.confirmed.number }
   }
 
   /** Reports a split at once, and an obstacle to changes after some seconds, because each start has a short one. */

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -25,6 +25,8 @@ import type { Network } from '../live-network.ts'
 import { agreedViews } from './agreed-calls.ts'
 import type { ChainPart } from './chain.ts'
 import { ContractOwners } from './contract-owners.ts'
+import { CurrentRights, isAbsent } from './current-rights.ts'
+import { KeyUses, savedUse } from './key-uses.ts'
 
 export interface SiteAccessOptions {
   readonly network: string
@@ -34,6 +36,9 @@ export interface SiteAccessOptions {
   /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
   readonly contractOwners?: ContractOwners
+  /** Without it, the edge counts as current. */
+  readonly current?: Pick<CurrentRights, 'caughtUp' | 'confirm' | 'renewSoon'>
+  readonly uses?: KeyUses
   /** An earlier run knew these rules. They apply only while the chain is unreachable. */
   readonly restored?: readonly KnownRule[]
   /** Called when `known` has changed. */
@@ -42,7 +47,11 @@ export interface SiteAccessOptions {
 
 type KnownRule = readonly [id: string, text: string]
 
-const rulesFile = v.object({ version: v.literal(1), rules: v.array(v.tuple([v.string(), v.string()])) })
+const rulesFile = v.object({
+  version: v.literal(1),
+  rules: v.array(v.tuple([v.string(), v.string()])),
+  uses: v.optional(v.array(savedUse)),
+})
 
 interface Rule {
   readonly label: string
@@ -52,7 +61,9 @@ interface Rule {
 }
 
 const rulesMax = 5000
-const refreshMs = 5000
+/** A request to the endpoint of an open network costs money. */
+const refreshMs = { builtIn: 1000, open: 5000 }
+const saveUsesMs = 60_000
 
 export class SiteAccess {
   readonly network: string
@@ -87,6 +98,21 @@ export class SiteAccess {
   get height(): number {
     const knowsNone = this.#rules.size === 0 && this.#reads.size() === 0
     return knowsNone ? (this.#options.height?.() ?? -1) : this.#refreshedHeight
+  }
+
+  /** Await it before a client's credential is judged. Fault net/unreachable. */
+  async caughtUp(): Promise<void> {
+    await this.#options.current?.caughtUp()
+  }
+
+  /** Await it before a client's statement is judged that other edges will take on trust. Fault net/unreachable. */
+  async confirmRights(): Promise<void> {
+    await this.#options.current?.confirm()
+  }
+
+  /** Notes that a key has acted for a site or a domain of `owner`. */
+  noteUse(owner: string, key: string): void {
+    this.#options.uses?.note(owner, key)
   }
 
   /** Returns a function that says whether `account` has the scope at the time of each call. Fault chain/unreachable. */
@@ -161,30 +187,56 @@ export class SiteAccess {
 /** Reads the rules from the majority of the edge's endpoints. */
 export async function openSiteAccess(
   { log, stack, folder }: EdgeContext,
-  { endpoints, records, addresses, follower }: ChainPart,
+  chain: ChainPart,
   network: Pick<Network, 'publishersOf'>,
 ): Promise<SiteAccess> {
-  const height = (): number => follower.status().height
-  const file = await openStateFile<KnownRule>(
+  const { endpoints, records, addresses, follower, builtIn } = chain
+  const file = await openStateFile(
     join(folder, 'access-rules.json'),
     {
-      parse: json => (v.is(rulesFile, json) ? json.rules : undefined),
-      text: () => JSON.stringify({ version: 1, rules: access.known() }),
+      parse: json => (v.is(rulesFile, json) ? [json] : undefined),
+      text: () => JSON.stringify({ version: 1, rules: access.known(), uses: uses.save() }),
     },
     log,
   )
+  const onBug = (err: unknown): void => {
+    if (!isFault(err)) log.error({ err }, 'reading the rules of access failed because of a bug')
+  }
+  const uses: KeyUses = new KeyUses(Date.now, file.restored[0]?.uses)
   const access: SiteAccess = new SiteAccess({
     network: networkIdOf(addresses),
     records,
     publishersOf: network.publishersOf,
-    height,
+    height: () => follower.status().height,
     contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
-    restored: file.restored,
+    current: new CurrentRights({
+      compare: patienceMs => compareChain(chain, access, patienceMs),
+      isStrict: () => builtIn !== undefined,
+      clock: realClock,
+      date: Date.now,
+      onBug,
+    }),
+    uses,
+    restored: file.restored[0]?.rules ?? [],
     onChange: file.write,
   })
-  const onError = (err: unknown): void => {
-    if (!isFault(err)) log.error({ err }, 'reading the rules of access failed because of a bug')
+  const saveUses = async (): Promise<void> => {
+    if (uses.isChanged) file.write()
   }
-  stack.defer(startInterval(refreshMs, () => access.refresh(), onError))
+  stack.defer(() => (uses.isChanged ? file.close() : undefined))
+  stack.defer(startInterval(saveUsesMs, saveUses, onBug))
+  stack.defer(startInterval(builtIn ? refreshMs.builtIn : refreshMs.open, () => access.refresh(), onBug))
   return access
+}
+
+const pollMs = 10
+
+/** Resolves when the registry and the rules have what the other edges, or the endpoints of an open network, know. */
+async function compareChain({ builtIn, follower }: ChainPart, access: SiteAccess, patienceMs: number) {
+  const { isBehind = false, unheard = [], height = -1 } = (await builtIn?.compare(patienceMs)) ?? {}
+  const isRead = (): boolean => (builtIn ? follower.status().height >= height : !isAbsent(follower.status()))
+  const endsAt = realClock.now() + patienceMs
+  while (!isBehind && !isRead() && realClock.now() < endsAt) await delay(pollMs)
+  if (access.height < height) await access.refresh().catch(withoutFault)
+  return { isBehind: isBehind || !isRead(), unheard }
 }

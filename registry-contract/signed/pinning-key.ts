@@ -3,6 +3,8 @@
 // It is an Ed25519 key. The site follows a name that contains the public key, and the owner or the deploy key signs a
 // permit for it (EIP-191). The bearer token holds the private key and the permit. The edge that receives a pin signs a
 // note with it, and every other edge verifies the note. See docs/decisions/0045.
+//
+// With the token of a team's key, the edge signs the note itself with that key, for the source that the site follows.
 
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import { base32 } from 'multiformats/bases/base32'
@@ -56,7 +58,7 @@ export class PinningKey {
   }
 
   signNote(site: PinnedSite, note: Pick<PinNote, 'permit' | 'at' | 'pin'>): PinNote {
-    const signature = sign(null, noteBytes(site, note), this.#privateKey).toString('base64url')
+    const signature = sign(null, utf8(noteText(site, note)), this.#privateKey).toString('base64url')
     return { ...note, key: this.key, signature }
   }
 }
@@ -69,21 +71,42 @@ export function readToken(header: string): { readonly key: PinningKey; readonly 
   return { key: new PinningKey(bytes.subarray(0, 32)), permit: `0x${bytes.toString('hex', 32)}` }
 }
 
+/** `source` is the one that the site follows, and `signText` signs for an account (EIP-191). */
+export function noteOfAccount(
+  site: PinnedSite,
+  source: string,
+  change: Pick<PinNote, 'at' | 'pin'>,
+  signText: (text: string) => string,
+): PinNote {
+  const key = source.slice(0, -pinsDomain.length)
+  const permit = signText(accountText(site, { ...change, key }))
+  return { ...change, key, permit, signature: markOf(permit) }
+}
+
+/** Returns the account that answers for a note, or undefined for an invalid one. The caller checks its rights. */
+export function signerOfPin(site: PinnedSite, note: PinNote): string | undefined {
+  if (note.signature === markOf(note.permit)) return signerOfText(accountText(site, note), note.permit)
+  return isSignedNote(site, note) ? signerOfPermit(site, note) : undefined
+}
+
+/** The note of an account repeats the first 64 bytes of the permit in place of a second signature. */
+const markOf = (permit: string): string => Buffer.from(permit.slice(2, 130), 'hex').toString('base64url')
+
+const accountText = (site: PinnedSite, note: Pick<PinNote, 'key' | 'at' | 'pin'>): string =>
+  `${noteText(site, note)}\nkey: ${note.key}`
+
 /** Whether the key of the note has signed it. The caller checks the permit. */
 export function isSignedNote(site: PinnedSite, note: PinNote): boolean {
   try {
     const x = Buffer.from(base32.baseDecode(note.key)).toString('base64url')
     const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
-    return verify(null, noteBytes(site, note), key, Buffer.from(note.signature, 'base64url'))
+    return verify(null, utf8(noteText(site, note)), key, Buffer.from(note.signature, 'base64url'))
   } catch {
     return false
   }
 }
 
-function noteBytes(
-  { network, name }: PinnedSite,
-  { at, pin }: { at: number; pin?: Pin | undefined },
-): Uint8Array {
+function noteText({ network, name }: PinnedSite, { at, pin }: { at: number; pin?: Pin | undefined }): string {
   const fields = JSON.stringify([pin?.cid, pin?.name, pin?.origins, pin?.meta])
-  return utf8(`INXT pin\nnetwork: ${network}\nname: ${name}\nat: ${at}\npin: ${fields}`)
+  return `INXT pin\nnetwork: ${network}\nname: ${name}\nat: ${at}\npin: ${fields}`
 }

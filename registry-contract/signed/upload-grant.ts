@@ -35,6 +35,8 @@ export const logsRoot = 'functionlogs'
 export const secretsRoot = 'secretnames'
 /** The signer may read and change the stored values of the name. */
 export const valuesRoot = 'storedvalues'
+/** The signer may read when the keys of its teams and sites were last used. The name is `allSites`. */
+export const keyUseRoot = 'lastkeyuses'
 /** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
 export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
@@ -57,13 +59,16 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   if (grant.root === logsRoot) return `INXT logs\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === secretsRoot) return `INXT secret names\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === valuesRoot) return `INXT stored values\nname: ${grant.name}\nuntil: ${until}`
+  if (grant.root === keyUseRoot) return `INXT use of keys\nname: ${grant.name}\nuntil: ${until}`
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
 }
 
 export function isGrantText(text: string): boolean {
-  return /^INXT (upload|statistics|logs|secret names|stored values|command|statements of use)\n/.test(text)
+  return /^INXT (upload|statistics|logs|secret names|stored values|use of keys|command|statements of use)\n/.test(
+    text,
+  )
 }
 
 /** Returns the value of an Authorization header. */
@@ -86,7 +91,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('is malformed')
   }
   const { name, root, untilAt, holder, signature } = grant
-  const isForAll = name === allSites && root === statisticsRoot
+  const isForAll = name === allSites && (root === statisticsRoot || root === keyUseRoot)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

@@ -141,8 +141,8 @@ export class Exchange {
   /** Returns whether an edge that answers has later blocks. */
   isAnyAhead(): boolean {
     const { terms } = this.#copy.tip
-    return [...this.#lastMessages.values()].some(
-      last => this.#isRecent(last.at) && isAhead(last.terms, terms),
+    return [...this.#lastMessages].some(
+      ([key, last]) => this.#isRecent(last.at) && isAhead(last.terms, terms) && !this.#splits.has(key),
     )
   }
 

@@ -12,6 +12,7 @@ import { type ChainPeer, compareTerms } from '../blocks.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
 import type { ChainCopy } from './chain-copy.ts'
+import { type Comparison, compareCopies } from './compare-copies.ts'
 import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
 import type { Trial } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
@@ -120,6 +121,14 @@ export class Replica {
     if (this.hasLostSplit()) return 'its chain has split from that of the network'
     const { unstored } = this.#exchange
     return unstored !== undefined && this.#exchange.isAnyAhead() ? unstored.message : undefined
+  }
+
+  /** As `compareCopies`. */
+  async compare(patienceMs: number): Promise<Comparison> {
+    const hasAllBlocks = (): boolean => this.#doubt() === undefined
+    const parts = { copy: this.#copy, exchange: this.#exchange, hasAllBlocks, stopped: this.#stopped.signal }
+    const { isBehind, unheard } = await compareCopies(parts, patienceMs)
+    return { isBehind: isBehind || this.hasLostSplit(), unheard }
   }
 
   /** As `Exchange.answer`. */

@@ -45,7 +45,10 @@ export async function openRedis(host: Host, attach: ConnectionOptions['attach'])
 
 /** Returns a function that says whether the password is still valid. Fault chain/unreachable. */
 export async function authenticate(
-  host: Pick<Host, 'access' | 'date' | 'networkId'> & { readonly peers: Pick<Host['peers'], 'self'> },
+  host: Pick<Host, 'date' | 'networkId'> & {
+    readonly access: Pick<Host['access'], 'watchScope' | 'watchGeneration'>
+    readonly peers: Pick<Host['peers'], 'self'>
+  },
   site: string,
   password: string,
 ): Promise<(() => boolean) | undefined> {

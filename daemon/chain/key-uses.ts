@@ -1,0 +1,44 @@
+// When this edge last accepted each key, for `inxt key list`.
+
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import { wholeNumber } from '../../base/schema.ts'
+
+export const savedUse = v.object({ owner: v.string(), key: v.string(), at: wholeNumber })
+
+type Use = v.InferOutput<typeof savedUse>
+
+const usesMax = 5000
+
+export class KeyUses {
+  readonly #uses = new LRUCache<string, Use>({ max: usesMax })
+  readonly #date: () => number
+  /** A key was used since the last `save`. */
+  isChanged = false
+
+  constructor(date: () => number, restored: readonly Use[] = []) {
+    this.#date = date
+    for (const use of restored) this.#uses.set(use.owner + use.key, use)
+  }
+
+  /** `owner` is that of the site or the domain, which decides who may learn of the use. */
+  note(owner: string, key: string): void {
+    this.#uses.set(owner + key, { owner, key, at: Math.floor(this.#date()) })
+    this.isChanged = true
+  }
+
+  /** Returns the last use of each key for the wanted owners. */
+  last(isWanted: (owner: string) => boolean): { key: string; at: number }[] {
+    const wanted = this.#oldestFirst().filter(({ owner }) => isWanted(owner))
+    return [...new Map(wanted.map(({ key, at }) => [key, { key, at }])).values()]
+  }
+
+  save(): Use[] {
+    this.isChanged = false
+    return this.#oldestFirst()
+  }
+
+  #oldestFirst(): Use[] {
+    return [...this.#uses.rvalues()] as Use[]
+  }
+}

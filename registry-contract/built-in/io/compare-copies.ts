@@ -1,0 +1,61 @@
+// Finds out now whether other edges have blocks that this copy of the built-in chain lacks, and fetches them.
+//
+// A confirmed block is on the sequencer and on one more edge (chain-copy.ts). So this copy has all of them if it equals
+// that of the sequencer, or if at most one edge is silent.
+
+import { within } from '../../../base/concurrency/within.ts'
+import { withoutFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import type { ChainPeer } from '../blocks.ts'
+import type { ChainCopy } from './chain-copy.ts'
+import type { Exchange } from './exchange.ts'
+
+export interface Comparison {
+  /** An edge that answers has blocks that this one still lacks. */
+  readonly isBehind: boolean
+  /** These silent edges may have confirmed blocks among themselves. It is empty if that is impossible. */
+  readonly unheard: readonly ChainPeer[]
+}
+
+export interface ComparisonParts {
+  readonly copy: ChainCopy
+  readonly exchange: Exchange
+  /** Whether this edge, as the sequencer, is sure to have all confirmed blocks. */
+  readonly hasAllBlocks: () => boolean
+  readonly stopped: AbortSignal
+}
+
+/** The other edges are asked if the first one has not answered in this time. */
+const firstAnswerMs = 300
+
+/** An edge that does not answer within `patienceMs` counts as silent. */
+export async function compareCopies(parts: ComparisonParts, patienceMs: number): Promise<Comparison> {
+  const { copy, exchange, hasAllBlocks, stopped } = parts
+  const endsAt = realClock.now() + patienceMs
+  const peers = copy.peers()
+  const heard = new Set<string>()
+  const sure = Promise.withResolvers<void>()
+  let isSure = false
+  const ask = async (peer: ChainPeer): Promise<void> => {
+    const response = await exchange.fetch(peer).catch(withoutFault)
+    if (response === undefined) return
+    heard.add(peer.peerKey)
+    // A sequencer that comes from a backup, or is being replaced, reports an obstacle.
+    isSure ||= copy.isSequencer
+      ? hasAllBlocks()
+      : peer.peerKey === copy.promise.sequencer && response.obstacle === undefined
+    if (isSure) sure.resolve()
+  }
+  const first = peers.find(({ peerKey }) =>
+    copy.isSequencer ? exchange.isInContact(peerKey) : peerKey === copy.promise.sequencer,
+  )
+  const askedFirst = first && ask(first)
+  if (askedFirst !== undefined) await within(realClock, firstAnswerMs, askedFirst)
+  if (!isSure) {
+    const all = Promise.all([askedFirst, ...peers.filter(peer => peer !== first).map(ask)])
+    await within(realClock, Math.max(0, endsAt - realClock.now()), Promise.race([all, sure.promise]))
+  }
+  const isLevel = await copy.until(() => !exchange.isAnyAhead(), endsAt - realClock.now(), stopped)
+  const silent = copy.peers().filter(({ peerKey }) => !heard.has(peerKey))
+  return { isBehind: !isLevel, unheard: isSure || silent.length < 2 ? [] : silent }
+}
