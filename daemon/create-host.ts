@@ -93,6 +93,8 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
   return {
     ownerOf: label => network.name(label)?.owner,
     ownersOf: network.ownersOf,
+    may: network.may,
+    hasEverActed: network.hasEverActed,
     publishersOf: network.publishersOf,
     rootOf(label) {
       const name = network.name(label)

@@ -14,7 +14,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
-import { publishersOf } from '../registry-contract/names/rights.ts'
+import { type Action, hasEverActed, may, publishersOf } from '../registry-contract/names/rights.ts'
 import type { Team } from '../registry-contract/names/team.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
@@ -41,6 +41,10 @@ export interface Network {
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
   team(): Team
+  /** Whether a key may do this for a registered name now. It knows no scopes of deploy keys: SiteAccess does. */
+  may(key: string | undefined, action: Action, label: string): boolean
+  /** Whether a statement of this key counts if another edge has stored it. */
+  hasEverActed(key: string | undefined, label: string): boolean
   /** Returns the accounts that may act for a registered name now (registry-contract/names/rights.ts). */
   publishersOf(label: string): readonly [owner: string, delegate: string] | undefined
   /** Returns the owner of a registered name, after those from whom it inherited the name. */
@@ -135,6 +139,14 @@ export function createNetwork(
     self: () => network.liveEdges().find(({ peer }) => peer === overlay.peer),
     name: label => registry.lookup(label, Date.now()),
     team,
+    may(key, action, label) {
+      const name = network.name(label)
+      return name !== undefined && may(team(), key, action, name, Date.now())
+    },
+    hasEverActed(key, label) {
+      const name = network.name(label)
+      return name !== undefined && hasEverActed(team(), key, name)
+    },
     publishersOf(label) {
       const name = network.name(label)
       return name && publishersOf(team(), name)

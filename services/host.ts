@@ -24,6 +24,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
+import type { Action } from '../registry-contract/names/rights.ts'
 import type { Scope } from '../registry-contract/signed/access-rules.ts'
 import type { Grant } from '../registry-contract/signed/upload-grant.ts'
 import type { Respond } from '../resolver/authoritative/responder.ts'
@@ -110,6 +111,10 @@ export interface HostedSites {
   ownerOf(label: string): string | undefined
   /** Returns the owner, after those from whom it inherited the name. What they signed as owners still counts. */
   ownersOf(label: string): readonly string[] | undefined
+  /** Whether a key may do this for a name now. A deploy key has no scopes here. */
+  may(key: string | undefined, action: Action, label: string): boolean
+  /** Whether a statement of this key counts if another edge has stored it. */
+  hasEverActed(key: string | undefined, label: string): boolean
   /** Returns the accounts that may act for a name now (registry-contract/names/rights.ts). */
   publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
   /** Returns the CID of the published version. */

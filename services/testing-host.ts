@@ -95,6 +95,8 @@ export class TestNetwork {
       sites: only<HostedSites>({
         ownerOf: label => owners.get(label),
         ownersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
+        may: (key, _action, label) => key !== undefined && owners.get(label) === key,
+        hasEverActed: (key, label) => key !== undefined && owners.get(label) === key,
         publishersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
         isUnpaid: label => this.unpaid.has(label),
         edgesOf: members,

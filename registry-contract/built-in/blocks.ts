@@ -19,6 +19,8 @@ export const blockSchema = v.object({
   /** The unit is seconds since the epoch, by the clock of the sequencer. It may be less than that of the parent. */
   time: wholeNumber,
   transactions: v.pipe(v.array(v.pipe(v.string(), v.regex(/^0x[0-9a-f]+$/))), v.maxLength(32)),
+  /** The one transaction is executed as if this account had sent it (admit-call.ts). */
+  actor: v.optional(hex(20)),
   /** The hash covers the resulting state, so a copy must execute the block to check it. */
   hash: hex(32),
   signature: hex(64),

@@ -11,19 +11,21 @@ import { RLP } from '@ethereumjs/rlp'
 import { Caches, getMerkleStateProof, MerkleStateManager } from '@ethereumjs/statemanager'
 import { createFeeMarket1559TxFromRLP, type FeeMarket1559Tx } from '@ethereumjs/tx'
 import {
+  Account,
   createAddressFromString,
   type DB,
   KECCAK256_RLP_ARRAY_S,
   KECCAK256_RLP_S,
   ValueEncoding,
 } from '@ethereumjs/util'
-import { createVM, encodeReceipt, type RunTxResult, runTx, type VM } from '@ethereumjs/vm'
+import { createVM, encodeReceipt, type RunTxOpts, type RunTxResult, runTx, type VM } from '@ethereumjs/vm'
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
+import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { encodeHeader } from '../proofs/block-header.ts'
 import type { ChainEdge, SealedBlock } from './blocks.ts'
+import { selector } from './call-data.ts'
 
 /** A transaction or a call that the chain rejects, as a JSON-RPC error. */
 export class Refusal extends Error {
@@ -59,7 +61,7 @@ export interface ExecutedBlock {
 }
 
 export type ParentBlock = Pick<ExecutedBlock, 'header' | 'edges'>
-export type Draft = Pick<SealedBlock, 'number' | 'term' | 'time' | 'transactions'>
+export type Draft = Pick<SealedBlock, 'number' | 'term' | 'time' | 'transactions' | 'actor'>
 
 export interface MessageCall {
   readonly from: string
@@ -75,7 +77,6 @@ const blockGas = 30_000_000
 const hex = (bytes: Uint8Array): string => `0x${toHex(bytes)}`
 const quantity = (value: number | bigint): string => `0x${value.toString(16)}`
 const word = (digits: string): string => digits.padStart(64, '0')
-const selector = (signature: string): string => hex(keccak_256(utf8(signature)).subarray(0, 4))
 
 /** The nodes of the state tries. New ones stay in memory until the caller saves them. */
 export class Nodes implements DB<string, Uint8Array> {
@@ -142,6 +143,12 @@ export class Evm {
     return getMerkleStateProof(this.state(nodes, root), createAddressFromString(contract), keys)
   }
 
+  /** Throws a Refusal. */
+  callIn(raw: string): MessageCall {
+    const tx = this.#decode(raw)
+    return { from: tx.getSenderAddress().toString(), to: tx.to?.toString() ?? '', data: hex(tx.data) }
+  }
+
   /** Changes nothing. Throws a Refusal if the call fails. */
   async call(
     nodes: Nodes,
@@ -176,17 +183,22 @@ export class Evm {
         ? transactions[0]?.getSenderAddress().toString()
         : parent.edges.find(({ peerKey }) => peerKey === draft.term.sequencer)?.account
     if (miner === undefined) throw new Refusal('its sequencer is not an edge of the network')
+    const { actor } = draft
+    if (actor !== undefined && transactions.length !== 1) throw new Refusal('an actor needs one transaction')
     const context = { miner, number: quantity(draft.number), timestamp: quantity(draft.time) }
     let stateRoot = parent?.header.stateRoot ?? KECCAK256_RLP_S
     const results: RunTxResult[] = []
     for (const tx of transactions) {
-      if (parent !== undefined) await this.#requireAllowed(nodes, { ...context, stateRoot }, tx)
+      if (parent !== undefined) requireCall(tx)
+      if (parent !== undefined && actor === undefined)
+        await this.#requireAllowed(nodes, { ...context, stateRoot }, tx)
       const stateManager = this.state(nodes, stateRoot)
       const vm = await this.#newVm(stateManager)
       const { nonce = 0n } = (await stateManager.getAccount(tx.getSenderAddress())) ?? {}
       if (tx.nonce !== nonce) throw new Refusal(`the nonce is ${tx.nonce}, and must be ${nonce}`)
       const blockGasUsed = results.at(-1)?.receipt.cumulativeBlockGasUsed ?? 0n
-      const result = await runTx(vm, { tx, block: this.#blockOf(context), blockGasUsed })
+      const options = { tx, block: this.#blockOf(context), blockGasUsed }
+      const result = await (actor === undefined ? runTx(vm, options) : runAs(vm, options, actor))
       requireSuccess(result.execResult)
       results.push(result)
       stateRoot = hex(await stateManager.getStateRoot())
@@ -199,7 +211,7 @@ export class Evm {
       sha3Uncles: KECCAK256_RLP_ARRAY_S,
       difficulty: '0x0',
       gasLimit: quantity(blockGas),
-      extraData: `${draft.term.sequencer}${word(draft.term.number.toString(16))}`,
+      extraData: `${draft.term.sequencer}${word(draft.term.number.toString(16))}${actor?.slice(2) ?? ''}`,
       mixHash: `0x${word('')}`,
       nonce: '0x0000000000000000',
       baseFeePerGas: '0x0',
@@ -232,10 +244,8 @@ export class Evm {
   }
 
   async #requireAllowed(nodes: Nodes, header: Omit<Header, 'hash'>, tx: FeeMarket1559Tx): Promise<void> {
-    if (tx.to === undefined) throw new Refusal('nobody can create contracts on this chain')
-    if (tx.data.length > dataBytesMax) throw new Refusal(`the data has more than ${dataBytesMax} bytes`)
     const from = tx.getSenderAddress().toString()
-    const head = [from.slice(2), toHex(tx.to.bytes), '60', tx.data.length.toString(16)].map(word).join('')
+    const head = [from.slice(2), toHex(tx.to!.bytes), '60', tx.data.length.toString(16)].map(word).join('')
     const tail = toHex(tx.data).padEnd(64 * Math.ceil(tx.data.length / 32), '0')
     const data = selector('mayTransact(address,address,bytes)') + head + tail
     if (BigInt((await this.call(nodes, header, { from, to: this.#members, data })).data) === 1n) return
@@ -270,6 +280,27 @@ export class Evm {
     }
     return createBlock({ header }, { common: this.#common, skipConsensusFormatValidation: true })
   }
+}
+
+function requireCall({ to, data }: FeeMarket1559Tx): void {
+  if (to === undefined) throw new Refusal('nobody can create contracts on this chain')
+  if (data.length > dataBytesMax) throw new Refusal(`the data has more than ${dataBytesMax} bytes`)
+}
+
+/** Contracts see the actor as the sender. The nonce that is used up stays that of the signer. */
+async function runAs(vm: VM, options: RunTxOpts, actor: string): Promise<RunTxResult> {
+  const [signer, caller] = [options.tx.getSenderAddress(), createAddressFromString(actor)]
+  const tx = Object.create(options.tx, { getSenderAddress: { value: () => caller } })
+  const result = await runTx(vm, { ...options, tx, skipNonce: true })
+  for (const [address, step] of [
+    [caller, -1n],
+    [signer, 1n],
+  ] as const) {
+    const account = (await vm.stateManager.getAccount(address)) ?? new Account()
+    account.nonce += step
+    await vm.stateManager.putAccount(address, account)
+  }
+  return result
 }
 
 function requireSuccess({ exceptionError, returnValue }: RunTxResult['execResult']): void {

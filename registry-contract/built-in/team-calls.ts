@@ -1,26 +1,31 @@
-// The transactions that a team reads (names/team.ts). The deployed contracts have no events or functions for them, so
-// a mark follows the arguments of a call to Members, which ignores it.
+// The transactions that a team reads (names/team.ts). The contract Members has no events, so its calls are read. For an
+// inheritance, a mark follows the arguments, where the contract ignores it.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import { toHex, utf8 } from '../../base/bytes.ts'
+import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { decodeEvent, type Log } from '../names/decode-events.ts'
 import type { ClaimEntry } from '../names/domain-claims.ts'
 import { eventsOf } from '../names/event-signatures.ts'
 import type { TeamEvent } from '../names/team.ts'
+import { signerOfHash } from '../signed/signed-text.ts'
+import { addressAt, argumentsOf, bytesAt, numberAt, selector, textAt } from './call-data.ts'
+import { roles } from './invitation.ts'
+import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface MembersCall {
   /** The number of its block. */
   readonly number: number
   readonly hash: string
   readonly from: string
+  readonly to: string | null
   readonly input: string
 }
 
 const hashOf = (text: string): string => toHex(keccak_256(utf8(text)))
-const selector = (signature: string): string => `0x${hashOf(signature).slice(0, 8)}`
 const noSite = '0'.repeat(64)
 
 const join = selector('join(uint8,string,bytes)')
+const invite = selector('invite((address,uint8,uint40,uint32))')
 const remove = selector('remove(address)')
 /** It follows the arguments of `assign`. Without it, an assignment counts as a sale, as in release 0.3.0. */
 export const inheritanceMark = hashOf('INXT inheritance')
@@ -33,7 +38,21 @@ export function claimChangeData({ owner, domain }: ClaimEntry, site?: string): s
   return claimChange + owner.slice(2) + domain.slice(2) + (site?.slice(2) ?? noSite)
 }
 
-const logNames = ['NameRegistered', 'NameTransferred', 'DomainClaimed', 'DomainReleased']
+/** Returns whether a call moves or releases an inherited claim. */
+export const isClaimChange = (data: string): boolean => data.startsWith(claimChange)
+
+/** Returns the address of the invitation that has signed a call of `join`. */
+export function invitationIn(chainId: number, from: string, data: string): string | undefined {
+  const values = argumentsOf(data)
+  const name = bytesAt(values, 1)
+  const head = [chainId, BigInt(from), numberAt(values, 0), 128, name.length / 2]
+  const signed = head.map(value => value.toString(16).padStart(64, '0')).join('') + name
+  const padded = signed.padEnd(64 * Math.ceil(signed.length / 64), '0')
+  return signerOfHash(keccak_256(fromHex(padded)!), `0x${bytesAt(values, 2)}`)
+}
+
+const delegateLogs = ['ContentDelegateChanged', 'ZoneDelegateChanged']
+const logNames = ['NameRegistered', 'NameTransferred', 'DomainClaimed', 'DomainReleased', ...delegateLogs]
 /** Nobody can create a contract on this chain, so the first topic of a log tells its source. */
 export const teamTopics = [...eventsOf.NameRegistry, ...eventsOf.DomainClaims].flatMap(([topic, { name }]) =>
   logNames.includes(name) ? topic : [],
@@ -41,20 +60,46 @@ export const teamTopics = [...eventsOf.NameRegistry, ...eventsOf.DomainClaims].f
 
 /** The sequencer seals one transaction in each block after the first, so blocks give the order. */
 export function teamEventsOf(
+  chainId: number,
   calls: readonly MembersCall[],
   logs: readonly (Log & { readonly blockNumber: string; readonly transactionHash: string })[],
+  senderOf: (transactionHash: string) => string,
 ): TeamEvent[] {
   const inheritances = new Set(calls.flatMap(({ hash, input }) => (inheritance.test(input) ? hash : [])))
   const logged = logs.flatMap(
-    log => eventOfLog(Number(log.blockNumber), log, inheritances.has(log.transactionHash)) ?? [],
+    log =>
+      eventOfLog(Number(log.blockNumber), log, inheritances.has(log.transactionHash), () =>
+        senderOf(log.transactionHash),
+      ) ?? [],
   )
-  return [...calls.flatMap(call => eventOfCall(call) ?? []), ...logged].sort((a, b) => a.block - b.block)
+  return [...calls.flatMap(call => eventOfCall(chainId, call) ?? []), ...logged].sort(
+    (a, b) => a.block - b.block,
+  )
 }
 
 /** A transaction that fails is in no block, so the contract has checked the sender of `join` and `remove`. */
-function eventOfCall({ number: block, from, input }: MembersCall): TeamEvent | undefined {
-  if (input.startsWith(join)) return { block, kind: 'joined', account: from }
-  if (input.startsWith(remove)) return { block, kind: 'removed', account: `0x${input.slice(34, 74)}` }
+function eventOfCall(
+  chainId: number,
+  { number: block, from, to, input }: MembersCall,
+): TeamEvent | undefined {
+  if (to === teamAddress) {
+    const change = changeIn(input)
+    return change && { block, kind: 'changed', change, by: from }
+  }
+  const values = argumentsOf(input)
+  if (input.startsWith(join)) {
+    const [name, isEdge] = [textAt(values, 1), numberAt(values, 0) === roles.indexOf('edge')]
+    return {
+      block,
+      kind: 'joined',
+      account: from,
+      name,
+      isEdge,
+      invitation: invitationIn(chainId, from, input),
+    }
+  }
+  if (input.startsWith(invite)) return { block, kind: 'opened', key: addressAt(values, 0), by: from }
+  if (input.startsWith(remove)) return { block, kind: 'removed', account: addressAt(values, 0), by: from }
   const fields =
     input.startsWith(claimChange) && /^(.{40})(.{64})(.{64})$/.exec(input.slice(claimChange.length))
   if (!fields) return undefined
@@ -65,11 +110,20 @@ function eventOfCall({ number: block, from, input }: MembersCall): TeamEvent | u
     : { block, kind: 'moved', site: `0x${site}`, claim }
 }
 
-function eventOfLog(block: number, log: Log, isInheritance: boolean): TeamEvent | undefined {
+function eventOfLog(
+  block: number,
+  log: Log,
+  isInheritance: boolean,
+  sender: () => string,
+): TeamEvent | undefined {
   const event = decodeEvent('NameRegistry', log) ?? decodeEvent('DomainClaims', log)
   switch (event?.event) {
     case 'NameRegistered':
-      return { block, kind: 'acquired', site: event.node, account: event.owner }
+      return { block, kind: 'acquired', site: event.node, account: event.owner, label: event.label }
+    case 'ContentDelegateChanged':
+    case 'ZoneDelegateChanged':
+      if (BigInt(event.delegate) === 0n) return undefined
+      return { block, kind: 'delegated', site: event.node, account: event.delegate, by: sender() }
     case 'NameTransferred':
       return { block, kind: isInheritance ? 'inherited' : 'acquired', site: event.node, account: event.to }
     case 'DomainClaimed':

@@ -1,21 +1,175 @@
-// Answers whether a key may act for a site or a domain now. Whatever accepts a signature asks here at each use.
+// Answers "may this key do this now?". The chain, the edges and the commands all ask here, at each use.
 
+import { printableText } from '../../base/text/printable-text.ts'
+import type { Scope } from '../signed/access-rules.ts'
+import type { Reach, Roster, TeamKey } from './roster.ts'
 import type { Team } from './team.ts'
+import type { KeyScope } from './team-change.ts'
 
-/** The owner of a name with its deploy key, or the holder of a claim. Addresses are in lower case. */
-export interface Property {
+export const actionTexts = {
+  publish: 'publish',
+  previews: 'see the previews of',
+  logs: 'read the logs of',
+  statistics: 'read the statistics of',
+  secretNames: 'list the secrets of',
+  secrets: 'change the secrets of',
+  values: 'use the stored values of',
+  command: 'run commands in',
+  purge: 'purge',
+  pin: 'pin content for',
+  services: 'register services of',
+  dns: 'change the DNS records of',
+  manage: 'change the keys and settings of',
+  administer: 'administer',
+} as const satisfies Record<KeyScope | 'secretNames' | 'manage' | 'administer', string>
+export type Action = keyof typeof actionTexts
+export const actions = Object.keys(actionTexts) as readonly Action[]
+
+/** A site, or a domain with its site. Addresses are in lower case. */
+export interface Target {
+  /** This is the owner of the name, or the holder of the claim. In a team it only tells which team. */
   readonly owner: string
-  readonly delegate?: string
+  readonly label?: string | undefined
+  readonly domain?: string | undefined
+  /** This is the deploy key of the name. */
+  readonly delegate?: string | undefined
+  /** Without them, the deploy key has no scopes (signed/access-rules.ts). */
+  readonly delegateScopes?: readonly Scope[] | undefined
 }
+
+export type Rights = Pick<Team, 'isRemoved' | 'rosterOf'>
 
 /** No signature has this signer. */
 const nobody = `0x${'00'.repeat(20)}`
+const viewerActions: readonly Action[] = ['previews', 'logs', 'statistics']
+const deployKeyActions: readonly Action[] = ['publish', 'previews', 'pin', 'services']
+
+/** `now` is the time in ms since the epoch. Only the expiry of a key depends on it. */
+export function may(
+  team: Rights,
+  key: string | undefined,
+  action: Action,
+  target: Target,
+  now: number,
+): boolean {
+  return refusalOf(team, key, action, target, now) === undefined
+}
+
+/** Returns the cause in words, or undefined if the key may. */
+export function refusalOf(
+  team: Rights,
+  key: string | undefined,
+  action: Action,
+  target: Target,
+  now: number,
+): string | undefined {
+  if (key === undefined || key === nobody) return 'the signature is not valid'
+  const roster = team.rosterOf(target.owner)
+  if (roster === undefined) return personalRefusal(team, key, action, target)
+  const refusal = rosterRefusal(roster, key, action, target, now)
+  if (refusal === undefined || key !== target.delegate || roster.member(key)?.isRemoved) return refusal
+  const made = roster.deployKey(target.label ?? '', key)
+  if (made === undefined) return refusal
+  if (made.isRevoked) return `the deploy key of ${target.label} was revoked, or its maker was removed`
+  return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
+}
+
+/**
+ * Whether a key has had rights at some time. It decides only about statements that another edge has stored, and
+ * therefore checked when they were made: nobody takes a secret or a record along by leaving.
+ */
+export function hasEverActed(
+  team: Pick<Team, 'rosterOf' | 'ownersOf'>,
+  key: string | undefined,
+  { owner, delegate, label = '' }: Target,
+): boolean {
+  if (key === undefined || key === nobody) return false
+  if (key === owner || key === delegate || team.ownersOf(label).includes(key)) return true
+  const roster = team.rosterOf(owner)
+  return (roster?.member(key) ?? roster?.key(key) ?? roster?.deployKey(label, key)) !== undefined
+}
+
+/** Returns "ada" for a member, "the key ci" for a key, and else the address. */
+export function nameOf(roster: Roster | undefined, account: string): string {
+  const [member, key] = [roster?.member(account), roster?.key(account)]
+  if (member?.name) return printableText(member.name)
+  if (key !== undefined) return `the key ${key.name}`
+  const deployKey = roster?.deployKeys().findLast(one => one.account === account)
+  return deployKey === undefined ? account : `the deploy key of ${deployKey.label}`
+}
+
+export function stateOf({ isRevoked, untilAt }: TeamKey, now: number): 'valid' | 'expired' | 'revoked' {
+  if (isRevoked) return 'revoked'
+  return untilAt !== undefined && now >= untilAt ? 'expired' : 'valid'
+}
+
+/** As on chain, a deploy key ends with the membership of the owner. */
+function personalRefusal(team: Rights, key: string, action: Action, target: Target): string | undefined {
+  const { owner, delegate } = target
+  if (team.isRemoved(key)) return `${key} was removed from the network`
+  if (action === 'administer') return 'there is no team'
+  if (key === owner) return undefined
+  if (key !== delegate) return `${subjectOf(target)} belongs to ${owner}, and not to ${key}`
+  return team.isRemoved(owner) ? `the owner of ${target.label} was removed` : scopeRefusal(action, target)
+}
+
+function scopeRefusal(action: Action, { label, delegateScopes = [] }: Target): string | undefined {
+  const scope = action === 'secretNames' ? 'secrets' : action
+  const isScope = action !== 'secrets' && delegateScopes.some(one => one === scope)
+  if (isScope || deployKeyActions.includes(action)) return undefined
+  if (['secrets', 'dns', 'manage', 'administer'].includes(action))
+    return `a deploy key cannot ${actionTexts[action]} ${label}`
+  return `the deploy key of ${label} lacks the scope "${scope}"`
+}
+
+function rosterRefusal(roster: Roster, account: string, action: Action, target: Target, now: number) {
+  const key = roster.key(account)
+  if (key === undefined || roster.member(account) !== undefined)
+    return memberRefusal(roster, account, action, target)
+  const who = `the key ${key.name}`
+  const state = stateOf(key, now)
+  if (state === 'expired') return `${who} expired on ${new Date(key.untilAt!).toISOString().slice(0, 10)}`
+  if (state === 'revoked')
+    return roster.member(key.sponsor)?.isRemoved
+      ? `${who} has ended, and ${nameOf(roster, key.sponsor)} was removed`
+      : `${who} was revoked`
+  if (action === 'manage' || action === 'administer') return `${who} is for programs, and this needs a member`
+  const scope = action === 'secretNames' ? 'secrets' : action
+  const hasScope = key.scopes.includes(scope) || (scope === 'previews' && key.scopes.includes('publish'))
+  if (!hasScope) return `${who} lacks the scope "${scope}"`
+  if (!covers(key, action, target)) return `${who} is not for ${subjectOf(target)}`
+  return sponsorRefusal(roster, key.sponsor, action, target)
+}
+
+function sponsorRefusal(roster: Roster, sponsor: string, action: Action, target: Target): string | undefined {
+  const refusal = memberRefusal(roster, sponsor, action, target)
+  return refusal && `a key has at most the rights of its maker, and ${refusal}`
+}
+
+function memberRefusal(roster: Roster, account: string, action: Action, target: Target): string | undefined {
+  const member = roster.member(account)
+  if (member === undefined) return `${account} is neither a member nor a key of the team`
+  if (!member.isRemoved && member.role === 'administrator') return undefined
+  const who = (): string => nameOf(roster, account)
+  if (member.isRemoved) return `${who()} was removed from the team`
+  if (action === 'administer') return `${who()} is not an administrator`
+  if (member.role === 'viewer' && !viewerActions.includes(action))
+    return `${who()} is a viewer, and may not ${actionTexts[action]} ${subjectOf(target)}`
+  return covers(member, action, target) ? undefined : `${who()} has no right to ${subjectOf(target)}`
+}
+
+function covers({ sites, domains }: Reach, action: Action, { label, domain }: Target): boolean {
+  if (sites === 'all' || (label !== undefined && sites.includes(label))) return true
+  return action === 'dns' && domain !== undefined && domains.includes(domain)
+}
+
+const subjectOf = ({ domain, label }: Target): string => domain ?? label ?? 'the network'
 
 /** As on chain, a deploy key ends with the membership of the owner. Its scopes are in signed/access-rules.ts. */
 export function mayAct(
   team: Pick<Team, 'isRemoved'>,
   key: string | undefined,
-  { owner, delegate }: Property,
+  { owner, delegate }: Pick<Target, 'owner' | 'delegate'>,
 ): boolean {
   if (key === undefined || key === nobody || team.isRemoved(key) || team.isRemoved(owner)) return false
   return key === owner || key === delegate
@@ -24,7 +178,7 @@ export function mayAct(
 /** Returns the owner and the deploy key. The zero address takes the place of one that may not act. */
 export function publishersOf(
   team: Pick<Team, 'isRemoved'>,
-  name: Required<Property>,
+  name: { readonly owner: string; readonly delegate: string },
 ): readonly [owner: string, delegate: string] {
   const acting = (key: string): string => (mayAct(team, key, name) ? key : nobody)
   return [acting(name.owner), acting(name.delegate)]

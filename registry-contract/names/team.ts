@@ -1,15 +1,23 @@
-// Who was removed from a private network, and who inherited its names and domains. docs/decisions/0048 has the reasons.
+// Who belongs to a private network, and who holds its names and domains. docs/decisions/0048 has the reasons.
 //
 // All of it follows from events of the chain in their order, so an edge that joins later gets the same result. An open
 // network has no such events.
 
 import { Claim, type ClaimEntry, claimKey } from './domain-claims.ts'
+import { Roster, type RosterEvent } from './roster.ts'
 
 /** Accounts, nodes and hashes of domains are 0x and lower-case hexadecimal digits. */
-export type TeamEvent = { readonly block: number } & (
-  | { readonly kind: 'joined' | 'removed'; readonly account: string }
+export type TeamEvent = Exclude<RosterEvent, { kind: 'delegated' }> | PropertyEvent
+
+type PropertyEvent = { readonly block: number; readonly at?: number } & (
+  | { readonly kind: 'delegated'; readonly site: string; readonly account: string; readonly by: string }
   /** A name is `acquired` by a registration, a transfer or an assignment of release 0.3.0. */
-  | { readonly kind: 'acquired' | 'inherited'; readonly site: string; readonly account: string }
+  | {
+      readonly kind: 'acquired' | 'inherited'
+      readonly site: string
+      readonly account: string
+      readonly label?: string
+    }
   | { readonly kind: 'claimed'; readonly name: string; readonly site: string; readonly claim: ClaimChange }
   | { readonly kind: 'moved'; readonly site: string; readonly claim: ClaimChange }
   | { readonly kind: 'released'; readonly claim: ClaimChange }
@@ -31,6 +39,9 @@ export interface Succession {
 }
 
 export class Team {
+  readonly #roster = new Roster()
+  readonly #labels = new Map<string, string>()
+  readonly #nodes = new Map<string, string>()
   readonly #removed = new Set<string>()
   readonly #everRemoved = new Set<string>()
   readonly #sites = new Map<string, Succession>()
@@ -41,6 +52,25 @@ export class Team {
 
   constructor(events: readonly TeamEvent[] = []) {
     for (const event of events) this.apply(event)
+  }
+
+  /** Returns the team of the names that an account owns. A private network is one team, unless it has yet to convert. */
+  rosterOf(_owner?: string): Roster | undefined {
+    return this.#roster.founding && this.#roster
+  }
+
+  /** It has the names of the members, also before a conversion. */
+  get people(): Roster {
+    return this.#roster
+  }
+
+  labelOf(site: string): string | undefined {
+    return this.#labels.get(site)
+  }
+
+  /** Returns the owner of a name, after those from whom it inherited the name. */
+  ownersOf(label: string): readonly string[] {
+    return this.#sites.get(this.#nodes.get(label) ?? '')?.owners ?? []
   }
 
   isRemoved(account: string): boolean {
@@ -65,15 +95,30 @@ export class Team {
   apply(event: TeamEvent): void {
     switch (event.kind) {
       case 'joined':
+        this.#roster.apply(event)
         this.#removed.delete(event.account)
         break
+      case 'opened':
+        this.#roster.apply(event)
+        break
+      case 'changed':
+        this.#roster.apply(event)
+        if (event.change.kind === 'founded') this.#keepRights()
+        break
+      case 'delegated': {
+        const { site, ...fields } = event
+        this.#roster.apply({ ...fields, label: this.labelOf(site) ?? site })
+        break
+      }
       case 'removed':
+        this.#roster.apply(event)
         this.#removed.add(event.account)
         this.#everRemoved.add(event.account)
-        for (const claim of this.claims())
+        for (const claim of this.rosterOf() ? [] : this.claims())
           if (holderOf(claim) === event.account) this.#pass(claim, this.#ownerOf(claim.site))
         break
       case 'acquired':
+        if (event.label !== undefined) this.#register(event.site, event.label, event.account)
         this.#acquire(event.site, event.account)
         break
       case 'inherited':
@@ -81,6 +126,23 @@ export class Team {
         break
       default:
         this.#changeClaim(event)
+    }
+  }
+
+  #register(site: string, label: string, owner: string): void {
+    this.#labels.set(site, label)
+    this.#nodes.set(label, site)
+    if (this.rosterOf()) this.#roster.extend(owner, { sites: [label], domains: [] })
+  }
+
+  /** After a conversion, each publisher can change what it could change before. */
+  #keepRights(): void {
+    const labelsOf = Map.groupBy(this.#labels, ([site]) => this.#ownerOf(site))
+    const claimsOf = Map.groupBy(this.claims(), holderOf)
+    for (const { account } of this.#roster.members()) {
+      const sites = (labelsOf.get(account) ?? []).map(([, label]) => label)
+      const others = (claimsOf.get(account) ?? []).filter(({ site }) => this.#ownerOf(site) !== account)
+      this.#roster.extend(account, { sites, domains: others.map(({ name }) => name) })
     }
   }
 
@@ -112,9 +174,11 @@ export class Team {
   }
 
   #changeClaim(event: Extract<TeamEvent, { claim: ClaimChange }>): void {
-    const { owner, by } = event.claim
+    const { owner } = event.claim
     const key = keyOf(event.claim)
     const before = this.#claims.get(key)
+    // In a team, the sequencer has checked the sender, and the holder no longer changes.
+    const by = before !== undefined && this.rosterOf() ? holderOf(before) : event.claim.by
     if (before !== undefined && holderOf(before) !== by) return
     const name = event.kind === 'claimed' ? event.name : before?.name
     if (event.kind === 'released') this.#put(key, undefined)

@@ -19,6 +19,8 @@ import { compileContracts } from '../../io/deployment/compile.ts'
 import type { Call } from '../../io/wallet/contract-reader.ts'
 import { type EdgePlace, memberEdgeCall, signOwner } from '../../io/wallet/edge-transactions.ts'
 import { nodeOf } from '../../names/label.ts'
+import type { TeamChange } from '../../names/team-change.ts'
+import { teamCall } from '../team-changes.ts'
 import { resultOf } from './edge-rpc.ts'
 import { inviteCall, type NewInvitation } from './members.ts'
 import { openLedger } from './open-ledger.ts'
@@ -33,6 +35,8 @@ export interface Founding {
   readonly name: string
   readonly place: EdgePlace
   readonly invitations: readonly NewInvitation[]
+  /** Without a change `founded`, names belong to persons as in release 0.3.0. */
+  readonly changes?: readonly TeamChange[]
 }
 
 /** Profiles must name Treasury and SlashPolicy. Nobody can call them. */
@@ -79,6 +83,7 @@ export async function foundChain(founding: Founding): Promise<Addresses> {
   const calls: Call[] = [
     ...steps.map(({ creation }) => ({ data: creation })),
     memberEdgeCall(members, place, proof),
+    ...(founding.changes ?? []).map(teamCall),
     ...founding.invitations.map(invitation => inviteCall(members, invitation)),
   ]
   const transactions = await Promise.all(

@@ -23,6 +23,7 @@ import {
 } from '../evm.ts'
 import { isTextSigned, signText } from '../signatures.ts'
 import { BlockFile } from './block-file.ts'
+import { ChainTeam } from './chain-team.ts'
 import { ReadMethods } from './read-methods.ts'
 import { StateDatabase } from './state-database.ts'
 
@@ -60,12 +61,14 @@ export class Ledger {
   readonly #evm: Evm
   readonly #file: BlockFile
   readonly #database: StateDatabase
+  readonly #team: ChainTeam
 
   private constructor(options: LedgerOptions, file: BlockFile, database: StateDatabase) {
     this.#options = options
     this.#evm = new Evm(options)
     this.#file = file
     this.#database = database
+    this.#team = new ChainTeam(options, this.#evm, database)
   }
 
   /** Executes the blocks that the database lacks. Faults: state/*, config/unreadable, store/full. */
@@ -107,7 +110,7 @@ export class Ledger {
   async query(method: string, params: readonly unknown[], height: number): Promise<RpcAnswer> {
     const view = {
       chainId: this.#options.chainId,
-      members: this.#options.members,
+      team: this.#team,
       evm: this.#evm,
       database: this.#database,
       height,
@@ -121,20 +124,19 @@ export class Ledger {
     const hash = `0x${toHex(keccak_256(fromHex(transaction)!))}`
     const mined = this.#database.transaction(hash)
     if (mined !== undefined) return { hash, block: mined.number }
-    const draft = this.#draft(this.#database.terms().at(-1)!, [transaction])
-    return this.#evm
-      .execute(new Nodes(this.#database.node), this.#blockAt(draft.number - 1), draft)
-      .then(({ edges }) => ({ hash, edges }), refusalOf)
+    const executing = this.#execute(new Nodes(this.#database.node), this.#database.terms().at(-1)!, [
+      transaction,
+    ])
+    return executing.then(({ edges }) => ({ hash, edges }), refusalOf)
   }
 
   /** Adds a block of this edge. Faults as `attempt`, and those of the disk. */
   async seal(term: Term, transactions: readonly string[]): Promise<Tip | { readonly refusal: RpcRefusal }> {
-    const draft = this.#draft(term, transactions)
     const nodes = new Nodes(this.#database.node)
-    const executed = await this.#evm.execute(nodes, this.#blockAt(draft.number - 1), draft).catch(refusalOf)
+    const executed = await this.#execute(nodes, term, transactions).catch(refusalOf)
     if ('refusal' in executed) return executed
     const { hash } = executed.header
-    const block = { ...draft, hash, signature: signText(this.#options.key, 'block', hash) }
+    const block = { ...executed.draft, hash, signature: signText(this.#options.key, 'block', hash) }
     this.#store([{ ...executed, block }], nodes)
     return (await this.tip())!
   }
@@ -181,8 +183,19 @@ export class Ledger {
     this.#file.close()
   }
 
-  #draft({ number, sequencer }: Term, transactions: readonly string[]): Draft {
-    return { number: this.#database.height() + 1, term: { number, sequencer }, time: nowS(), transactions }
+  async #execute(nodes: Nodes, term: Term, transactions: readonly string[]) {
+    const number = this.#database.height() + 1
+    const [parent, [first]] = [this.#blockAt(number - 1), transactions]
+    const actor =
+      parent && first !== undefined ? await this.#team.actorOf(this.#evm.callIn(first)) : undefined
+    const draft: Draft = {
+      number,
+      term: { number: term.number, sequencer: term.sequencer },
+      time: nowS(),
+      transactions,
+      ...(actor !== undefined && { actor }),
+    }
+    return { ...(await this.#evm.execute(nodes, parent, draft)), draft }
   }
 
   #blockAt(number: number): ParentBlock | undefined {

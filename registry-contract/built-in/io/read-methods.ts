@@ -4,9 +4,9 @@
 import { createAddressFromString } from '@ethereumjs/util'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
-import { type TeamEvents, teamMethod } from '../../io/read-team.ts'
+import { teamMethod } from '../../io/read-team.ts'
 import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
-import { teamEventsOf, teamTopics } from '../team-calls.ts'
+import type { ChainTeam } from './chain-team.ts'
 import type { MinedTransaction, StateDatabase } from './state-database.ts'
 
 const logsMax = 5000
@@ -60,8 +60,7 @@ function paramsOf<const Items extends v.TupleItems>(params: readonly unknown[], 
 
 export interface ChainView {
   readonly chainId: number
-  /** The address of the contract Members. */
-  readonly members: string
+  readonly team: ChainTeam
   readonly evm: Evm
   readonly database: StateDatabase
   /** This is the last confirmed block. Later ones show only in the state with the tag `pending`. */
@@ -83,7 +82,7 @@ export class ReadMethods {
 
   /** Throws a Refusal. */
   async answer(method: string, params: readonly unknown[]): Promise<unknown> {
-    const { chainId, evm, height } = this.#view
+    const { chainId, evm, height, team } = this.#view
     switch (method) {
       case 'eth_chainId':
         return quantity(chainId)
@@ -111,8 +110,10 @@ export class ReadMethods {
       }
       case 'eth_getLogs':
         return this.#logs(paramsOf(params, filter)[0])
-      case teamMethod:
-        return this.#teamEvents(...paramsOf(params, tag, v.nullish(hash)))
+      case teamMethod: {
+        const [at, known] = paramsOf(params, tag, v.nullish(hash))
+        return team.eventsAfter(known ?? undefined, at === 'pending' ? this.#database.height() : height)
+      }
       case 'eth_getCode':
       case 'eth_getTransactionCount': {
         const [account, at] = paramsOf(params, address, tag)
@@ -129,7 +130,8 @@ export class ReadMethods {
       case 'eth_call':
       case 'eth_estimateGas': {
         const [{ from, to, input = '0x', data = input }, at] = paramsOf(params, call, tag)
-        const result = await evm.call(this.#nodes, this.#headerAt(at), { from, to, data })
+        const actor = method === 'eth_call' ? from : await team.actorOf({ from, to, data })
+        const result = await evm.call(this.#nodes, this.#headerAt(at), { from: actor ?? from, to, data })
         if (method === 'eth_call') return result.data
         // Gas is free, so the estimate is generous. Wallets add a fifth to it.
         return quantity(Math.min(Math.ceil(1.25 * result.gas) + 50_000 + 8 * data.length, 0.8 * gasMax))
@@ -137,15 +139,6 @@ export class ReadMethods {
       default:
         throw new Refusal('the built-in chain has no such method', -32601)
     }
-  }
-
-  #teamEvents(at: string, known: string | null | undefined): TeamEvents {
-    const database = this.#database
-    const to = at === 'pending' ? database.height() : this.#view.height
-    const from = ((known ? database.numberOf(known) : undefined) ?? -1) + 1
-    const calls = database.transactionsTo(this.#view.members, from, to)
-    const logs = database.logs({ from, to, addresses: [], topics: [teamTopics] }, Number.MAX_SAFE_INTEGER)
-    return { from, hash: database.header(to)?.hash, events: teamEventsOf(calls, logs) }
   }
 
   #numberOf(at: string): number {

@@ -101,13 +101,14 @@ export class StateDatabase {
     return this.#transactions('number', number)
   }
 
-  /** Returns the transactions to a contract in a range of blocks, in their order. */
-  transactionsTo(contract: string, from: number, to: number): MinedTransaction[] {
+  /** Returns the transactions to some addresses in a range of blocks, in their order. */
+  transactionsTo(addresses: readonly string[], from: number, to: number): MinedTransaction[] {
     const rows = this.#all(
-      "SELECT * FROM transactions WHERE number BETWEEN ? AND ? AND fields ->> 'to' = ? ORDER BY number, position",
+      `SELECT * FROM transactions WHERE number BETWEEN ? AND ? AND fields ->> 'to' IN (SELECT value FROM json_each(?))
+        ORDER BY number, position`,
       from,
       to,
-      contract,
+      JSON.stringify(addresses),
     )
     return rows.map(minedOf)
   }

@@ -9,6 +9,7 @@ import type { Addresses } from '../../deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../io/json-rpc.ts'
 import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
 import { createWallet, type Wallet } from '../../io/wallet/wallet.ts'
+import type { TeamChange } from '../../names/team-change.ts'
 import type { ChainPeer } from '../blocks.ts'
 import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
@@ -157,7 +158,7 @@ export class TestNetwork implements AsyncDisposable {
     this.folder = folder
   }
 
-  static async found(): Promise<TestNetwork> {
+  static async found(changes: readonly TeamChange[] = []): Promise<TestNetwork> {
     const network = new TestNetwork(await mkdtemp(join(tmpdir(), 'inxt-built-in-')))
     const first = new TestEdge(network, 1)
     const { folder, key, privateKey, place } = first
@@ -170,6 +171,7 @@ export class TestNetwork implements AsyncDisposable {
       name: 'one',
       place,
       invitations,
+      changes,
     })
     network.edges.push(first)
     await first.start()

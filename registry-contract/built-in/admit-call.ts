@@ -1,0 +1,186 @@
+// Decides which transactions the sequencer of a team accepts, and as whom it executes them (docs/decisions/0048).
+//
+// The contracts know only the owner of a name, the maker of a claim and the sequencer. A member or key that may act
+// for one of them is given that account as its actor. The block names the actor, and other edges follow it. They can,
+// because a sequencer has every right anyway. So these rules may change without making old blocks invalid.
+
+import { Fault } from '../../base/fault.ts'
+import { changeRefusal } from '../names/change-refusal.ts'
+import { type Action, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
+import type { Roster } from '../names/roster.ts'
+import type { Team } from '../names/team.ts'
+import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
+import type { ChainRules, MessageCall } from './evm.ts'
+import { invitationIn, isClaimChange } from './team-calls.ts'
+import { changeIn, teamAddress } from './team-changes.ts'
+
+export interface Admission extends ChainRules {
+  readonly team: Team
+  /** This is the account of the sequencer. */
+  readonly sequencer: string
+  readonly now: number
+}
+
+/** Returns the actor, or undefined if the contract Members decides about the sender. Fault access/denied. */
+export function admitCall(admission: Admission, call: MessageCall): string | undefined {
+  const roster = admission.team.rosterOf()
+  if (call.to === teamAddress) return admitChange(admission, call)
+  if (roster === undefined || call.to === admission.edgeRegistry) return undefined
+  const request = new Request(admission, roster, call)
+  if (call.to === admission.members) return admitToMembers(request)
+  const admit = rules.get(call.data.slice(0, 10))
+  if (admit !== undefined) return admit(request)
+  throw denied('the names of a team cannot be transferred or approved', { hint: roleHint })
+}
+
+const roleHint =
+  'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.'
+
+function denied(what: string, { hint = roleHint } = {}): Fault {
+  return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
+}
+
+function admitChange({ team, sequencer, now }: Admission, { from, data }: MessageCall): string {
+  const change = changeIn(data)
+  if (change === undefined)
+    throw denied('this edge does not know that change', { hint: 'Upgrade the edges.' })
+  if (team.rosterOf() === undefined) {
+    if (change.kind === 'founded' && from === sequencer) return from
+    throw denied('the network has no roles and keys yet', {
+      hint: 'Run `inxt network convert` on the sequencer.',
+    })
+  }
+  const refusal = changeRefusal(team, from, from, change, now)
+  if (refusal === undefined) return from
+  throw denied(refusal, { hint: '`inxt network members` lists the roles, and `inxt key list` the keys.' })
+}
+
+class Request {
+  readonly admission: Admission
+  readonly roster: Roster
+  readonly call: MessageCall
+  readonly values: string
+
+  constructor(admission: Admission, roster: Roster, call: MessageCall) {
+    this.admission = admission
+    this.roster = roster
+    this.call = call
+    this.values = argumentsOf(call.data)
+  }
+
+  may(action: Action, target: Target): boolean {
+    return may(this.admission.team, this.call.from, action, target, this.admission.now)
+  }
+
+  require(action: Action, target: Target): void {
+    const refusal = refusalOf(this.admission.team, this.call.from, action, target, this.admission.now)
+    if (refusal !== undefined) throw denied(refusal)
+  }
+
+  site(node: string): { readonly label: string; readonly owner: string } {
+    const { team } = this.admission
+    const label = team.labelOf(node)
+    if (label === undefined) throw denied('the name is not registered', { hint: 'Publishing registers it.' })
+    return { label, owner: team.ownersOf(label).at(-1)! }
+  }
+}
+
+function admitToMembers(request: Request): string | undefined {
+  const { admission, roster, call, values } = request
+  const is = (signature: string): boolean => call.data.startsWith(selector(signature))
+  if (is('assign(bytes32,address)') || isClaimChange(call.data))
+    throw denied('names and domains belong to the team, and need no new owner')
+  if (is('join(uint8,string,bytes)')) {
+    const { by } = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '') ?? {}
+    if (by === undefined || may(admission.team, by, 'administer', { owner: by }, admission.now))
+      return undefined
+    const what = `the invitation is from ${nameOf(roster, by)}, who is no longer an administrator`
+    throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })
+  }
+  const isRemoval = is('remove(address)') && addressAt(values, 0) !== call.from
+  if (!isRemoval && !is('invite((address,uint8,uint40,uint32))') && !is('revoke(address)')) return undefined
+  request.require('administer', { owner: call.from })
+  return admission.sequencer
+}
+
+/** A deploy key acts as itself, so the contract checks that the site still has it. */
+function publish(request: Request): string {
+  const site = request.site(wordAt(request.values, 0))
+  if (request.may('publish', site)) return site.owner
+  request.require('publish', { ...site, delegate: request.call.from })
+  return request.call.from
+}
+
+function manage(request: Request): string {
+  const site = request.site(wordAt(request.values, 0))
+  request.require('manage', site)
+  return site.owner
+}
+
+/** Every publisher can add names. A key can add those that it is for. */
+function register(request: Request, label: string | undefined): string {
+  const { from } = request.call
+  const [member, key] = [request.roster.member(from), request.roster.key(from)]
+  const named = label ?? (key?.sites === 'all' ? undefined : key?.sites[0])
+  if (member?.role !== 'publisher' || member.isRemoved)
+    request.require('publish', { owner: from, label: named })
+  return from
+}
+
+const registerSelector = selector('register(string,address,uint256,bytes32,bytes)')
+const storeLabelSelector = selector('storeLabel(string)')
+
+function registerAll(request: Request): string {
+  const list = tailAt(request.values, 0)
+  if (numberAt(list, 0) !== 2) throw denied('only a registration can be a batch of calls')
+  for (const data of [0, 1].map(i => `0x${bytesAt(list.slice(64), i)}`)) {
+    if (![registerSelector, storeLabelSelector].includes(data.slice(0, 10)))
+      throw denied('only a registration can be a batch of calls')
+    register(request, textAt(argumentsOf(data), 0))
+  }
+  return request.call.from
+}
+
+/** Returns the account that made the team's claim, whose name servers stay the same that way. */
+function claimantOf(request: Request, isMeant: (claim: { name: string; domain: string }) => boolean): string {
+  const claims = request.admission.team.claims().filter(isMeant)
+  const claim = claims.find(({ owner }) => owner === request.call.from) ?? claims[0]
+  if (claim === undefined) return request.call.from
+  request.require('dns', { ...request.site(claim.site), domain: claim.name })
+  return claim.owner
+}
+
+function claim(request: Request): string {
+  const domain = textAt(request.values, 0)
+  request.require('dns', { ...request.site(wordAt(request.values, 1)), domain })
+  return claimantOf(request, ({ name }) => name === domain)
+}
+
+const rules = new Map<string, (request: Request) => string>([
+  [selector('setContenthash(bytes32,bytes)'), publish],
+  [selector('setZonehash(bytes32,bytes)'), setZone],
+  [selector('setContentDelegate(bytes32,address)'), manage],
+  [selector('setZoneDelegate(bytes32,address)'), manage],
+  [selector('setText(bytes32,string,string)'), manage],
+  [selector('setAddr(bytes32,uint256,bytes)'), manage],
+  [selector('commit(bytes32)'), request => register(request, undefined)],
+  [registerSelector, request => register(request, textAt(request.values, 0))],
+  [storeLabelSelector, request => register(request, textAt(request.values, 0))],
+  [selector('multicall(bytes[])'), registerAll],
+  [selector('claim(string,bytes32)'), claim],
+  [selector('release(bytes32)'), release],
+])
+
+function setZone(request: Request): string {
+  const site = request.site(wordAt(request.values, 0))
+  if (request.may('dns', site)) return site.owner
+  const isDeployKey = request.roster.deployKey(site.label, request.call.from) !== undefined
+  request.require(isDeployKey ? 'publish' : 'dns', { ...site, delegate: request.call.from })
+  return request.call.from
+}
+
+function release(request: Request): string {
+  const isMeant = ({ domain }: { domain: string }): boolean => domain === wordAt(request.values, 0)
+  if (request.admission.team.claims().some(isMeant)) return claimantOf(request, isMeant)
+  throw denied('the team has no claim to this domain', { hint: '`inxt domain list` shows the claims.' })
+}

@@ -1,0 +1,220 @@
+// The members and keys of one team, folded from events in the order of the chain. rights.ts says what they may do.
+//
+// The chain has checked the author of each event. Nobody is forgotten, so that old changes keep their author's name.
+
+import type { KeyScope, Sites, TeamChange, TeamRole } from './team-change.ts'
+
+/** Accounts are 0x and lower-case hexadecimal digits. `at` is the time of the block, in ms since the epoch. */
+export type RosterEvent = { readonly block: number; readonly at?: number } & (
+  | {
+      readonly kind: 'joined'
+      readonly account: string
+      readonly name?: string
+      readonly isEdge?: boolean
+      readonly invitation?: string | undefined
+    }
+  | { readonly kind: 'removed'; readonly account: string; readonly by?: string }
+  /** An invitation was opened. A change `invited` before it gives its role. */
+  | { readonly kind: 'opened'; readonly key: string; readonly by: string }
+  /** A site got a deploy key. */
+  | { readonly kind: 'delegated'; readonly label: string; readonly account: string; readonly by: string }
+  | { readonly kind: 'changed'; readonly change: TeamChange; readonly by: string }
+)
+
+export interface Reach {
+  readonly sites: Sites
+  /** These domains are covered beside those of the sites. */
+  readonly domains: readonly string[]
+}
+
+export interface TeamMember extends Reach {
+  readonly account: string
+  /** The member chose it, so it may be empty, unprintable or another member's name too. */
+  readonly name: string
+  readonly role: TeamRole
+  /** An edge is always an administrator, because it holds all secrets and can take over the chain. */
+  readonly isEdge: boolean
+  readonly isRemoved: boolean
+}
+
+export interface TeamKey extends Reach {
+  readonly account: string
+  readonly name: string
+  readonly scopes: readonly KeyScope[]
+  readonly untilAt?: number | undefined
+  readonly madeBy: string
+  readonly madeAt: number | undefined
+  /** The key has at most the present rights of this member, and is revoked when the member is removed. */
+  readonly sponsor: string
+  readonly isRevoked: boolean
+}
+
+export interface DeployKey extends Pick<TeamKey, 'account' | 'madeBy' | 'madeAt' | 'sponsor' | 'isRevoked'> {
+  readonly label: string
+}
+
+export interface TeamInvitation {
+  readonly role: TeamRole
+  readonly sites: Sites
+  /** The invitation is valid only while this member is an administrator. */
+  readonly by: string
+}
+
+export class Roster {
+  readonly #members = new Map<string, TeamMember>()
+  readonly #keys = new Map<string, TeamKey>()
+  /** The keys are a label and an account. */
+  readonly #deployKeys = new Map<string, DeployKey>()
+  readonly #invitations = new Map<string, TeamInvitation>()
+  readonly #history: RosterEvent[] = []
+  #founding: Extract<TeamChange, { kind: 'founded' }> | undefined
+
+  constructor(events: readonly RosterEvent[] = []) {
+    for (const event of events) this.apply(event)
+  }
+
+  /** It is undefined in a private network of release 0.3.0 until that converts. */
+  get founding(): Extract<TeamChange, { kind: 'founded' }> | undefined {
+    return this.#founding
+  }
+
+  /** The oldest event comes first. */
+  get history(): readonly RosterEvent[] {
+    return this.#history
+  }
+
+  member(account: string): TeamMember | undefined {
+    return this.#members.get(account)
+  }
+
+  key(account: string): TeamKey | undefined {
+    return this.#keys.get(account)
+  }
+
+  /** Also returns one that the site has replaced since. */
+  deployKey(label: string, account: string): DeployKey | undefined {
+    return this.#deployKeys.get(`${label} ${account}`)
+  }
+
+  invitation(key: string): TeamInvitation | undefined {
+    return this.#invitations.get(key)
+  }
+
+  /** Includes those who were removed. */
+  members(): TeamMember[] {
+    return [...this.#members.values()]
+  }
+
+  /** Includes those that have ended. */
+  keys(): TeamKey[] {
+    return [...this.#keys.values()]
+  }
+
+  deployKeys(): DeployKey[] {
+    return [...this.#deployKeys.values()]
+  }
+
+  apply(event: RosterEvent): void {
+    this.#history.push(event)
+    switch (event.kind) {
+      case 'joined':
+        this.#join(event)
+        break
+      case 'removed':
+        this.#remove(event.account)
+        break
+      case 'opened':
+        if (!this.#invitations.has(event.key))
+          this.#invitations.set(event.key, { role: 'publisher', sites: this.#usualSites(), by: event.by })
+        break
+      case 'delegated': {
+        const { label, account, by, at } = event
+        const key = { label, account, madeBy: by, madeAt: at, sponsor: by, isRevoked: false }
+        this.#deployKeys.set(`${label} ${account}`, key)
+        break
+      }
+      default:
+        this.#change(event.change, event.by, event.at)
+    }
+  }
+
+  /** Adds to what a publisher with named sites may change. */
+  extend(
+    account: string,
+    { sites, domains }: { sites: readonly string[]; domains: readonly string[] },
+  ): void {
+    const member = this.#members.get(account)
+    if (member?.role !== 'publisher' || member.sites === 'all') return
+    this.#members.set(account, {
+      ...member,
+      sites: [...new Set([...member.sites, ...sites])],
+      domains: [...new Set([...member.domains, ...domains])],
+    })
+  }
+
+  /** Conversion gives nobody a right to a colleague's site, also not by an invitation from before it. */
+  #usualSites(): Sites {
+    return this.#founding === undefined ? [] : 'all'
+  }
+
+  #join({
+    account,
+    name = '',
+    isEdge = false,
+    invitation = '',
+  }: Extract<RosterEvent, { kind: 'joined' }>): void {
+    const { role = 'publisher', sites = this.#usualSites() } = this.#invitations.get(invitation) ?? {}
+    this.#members.set(account, { account, name, isEdge, isRemoved: false, role, sites, domains: [] })
+    this.#setRole(account, isEdge ? 'administrator' : role, sites)
+  }
+
+  #remove(account: string): void {
+    const member = this.#members.get(account)
+    if (member !== undefined) this.#members.set(account, { ...member, isRemoved: true })
+    this.#changeKeys(key => key.sponsor === account, { isRevoked: true })
+  }
+
+  #setRole(account: string, role: TeamRole, sites: Sites): void {
+    const member = this.#members.get(account)
+    if (member !== undefined)
+      this.#members.set(account, {
+        ...member,
+        role,
+        sites: role === 'administrator' ? 'all' : sites,
+        domains: [],
+      })
+  }
+
+  #change(change: TeamChange, by: string, at: number | undefined): void {
+    switch (change.kind) {
+      case 'founded':
+        this.#founding ??= change
+        for (const account of change.administrators) this.#setRole(account, 'administrator', 'all')
+        break
+      case 'invited':
+        this.#invitations.set(change.key, { role: change.role, sites: change.sites, by })
+        break
+      case 'role':
+        this.#setRole(change.account, change.role, change.sites)
+        break
+      case 'key': {
+        const { kind: _, ...fields } = change
+        this.#keys.set(change.account, { ...fields, madeBy: by, madeAt: at, sponsor: by, isRevoked: false })
+        break
+      }
+      default: {
+        const fields = change.kind === 'revoked' ? { isRevoked: true } : { sponsor: by }
+        this.#changeKeys(key => key.account === change.account, fields)
+      }
+    }
+  }
+
+  #changeKeys(
+    isMeant: (key: TeamKey | DeployKey) => boolean,
+    fields: Partial<Pick<TeamKey, 'sponsor' | 'isRevoked'>>,
+  ): void {
+    for (const [id, key] of this.#keys) if (isMeant(key)) this.#keys.set(id, { ...key, ...fields })
+    for (const [id, key] of this.#deployKeys)
+      if (isMeant(key)) this.#deployKeys.set(id, { ...key, ...fields })
+  }
+}

@@ -1,0 +1,70 @@
+// The changes of a team's members and keys. They are stored on chain, so a field never changes its meaning.
+
+import * as v from 'valibot'
+import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
+import { domainHash } from './domain-claims.ts'
+import { isLabel } from './label.ts'
+
+export const teamRoles = ['administrator', 'publisher', 'viewer'] as const
+export type TeamRole = (typeof teamRoles)[number]
+
+/** What a key for programs can be allowed to do. */
+export const keyScopeTexts = {
+  publish: 'publish, roll back and make previews',
+  previews: 'see previews',
+  logs: 'read logs',
+  statistics: 'read statistics',
+  secrets: 'list, set and remove secrets',
+  values: 'use the key-value store and Redis',
+  command: 'run commands in applications',
+  purge: 'purge cached responses',
+  pin: 'publish by the Pinning Service API',
+  services: 'register services',
+  dns: 'change DNS records',
+} as const
+export type KeyScope = keyof typeof keyScopeTexts
+export const keyScopes = Object.keys(keyScopeTexts) as readonly KeyScope[]
+
+const listMax = 100
+const account = hex(20)
+const sites = v.union([
+  v.literal('all'),
+  v.pipe(v.array(v.pipe(v.string(), v.check(isLabel))), v.maxLength(listMax)),
+])
+/** A list has labels. They need not be registered yet. */
+export type Sites = Infer<typeof sites>
+const role = v.picklist(teamRoles)
+const domain = v.pipe(
+  v.string(),
+  v.check(name => domainHash(name) !== undefined),
+)
+
+/** A name cannot be mistaken for an address, and is safe in a terminal, a URL and a TSIG key's name. */
+export const isKeyName = (text: string): boolean => /^(?!0x)[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(text)
+
+export const teamChangeSchema = v.variant('kind', [
+  /** A private network becomes a team. Its other members become publishers of what they have. */
+  v.strictObject({
+    kind: v.literal('founded'),
+    administrators: v.pipe(v.array(account), v.maxLength(listMax)),
+    hasPublicPreviews: v.optional(v.boolean()),
+  }),
+  /** Whoever joins with the invitation of this key gets the role. */
+  v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
+  v.strictObject({ kind: v.literal('role'), account, role, sites }),
+  v.strictObject({
+    kind: v.literal('key'),
+    account,
+    name: v.pipe(v.string(), v.check(isKeyName)),
+    /** The key covers these sites with their domains, and the other domains in `domains`. */
+    sites,
+    domains: v.pipe(v.array(domain), v.maxLength(listMax)),
+    scopes: v.pipe(v.array(v.picklist(keyScopes)), v.minLength(1), v.maxLength(keyScopes.length)),
+    /** The key is void from this time on, in ms since the epoch. */
+    untilAt: v.optional(v.pipe(wholeNumber, v.maxValue(8e15))),
+  }),
+  v.strictObject({ kind: v.literal('revoked'), account }),
+  /** The sender becomes the sponsor of a key or a deploy key, which then outlasts its maker. */
+  v.strictObject({ kind: v.literal('adopted'), account }),
+])
+export type TeamChange = Infer<typeof teamChangeSchema>
