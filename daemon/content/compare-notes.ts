@@ -21,7 +21,8 @@ export interface ComparisonOptions {
 }
 
 const neighboursMax = 3
-const comparedAgainMs = 300_000
+/** A publisher can skip an edge that never counts as dead, for example while its clock is wrong. */
+const comparedAgainMs = 30_000
 /** An edge announces itself before its HTTP port is open. */
 const retryMs = 10_000
 /** The route for notes answers 50 requests a second. */
