@@ -146,6 +146,7 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
       return a && b && distanceMs(a.base.point, b.base.point)
     },
     storesValuesOf: (peer, label) => network.withdrawals.storesValuesOf(peer, label),
+    hasFullDisk: peer => network.withdrawals.of(peer)?.hasFullDisk === true,
     countryOf,
     scoreOf: peer => reputation.of(peer).score,
     draws: reputation.draws,

@@ -203,6 +203,7 @@ export interface Peers {
   rttBetweenMs(from: PeerId, to: PeerId): number | undefined
   /** Returns false for an edge that has a full disk or denies the site. */
   storesValuesOf(peer: PeerId, label: string): boolean
+  hasFullDisk(peer: PeerId): boolean
   countryOf(peer: PeerId): string | undefined
   /** Returns the reputation, from 0 to 1. */
   scoreOf(peer: PeerId): number

@@ -112,6 +112,7 @@ export class TestNetwork {
         members,
         onChange: action => void listeners.push(action),
         storesValuesOf: () => true,
+        hasFullDisk: () => false,
         rttMs: () => 10,
         rttBetweenMs: () => 10,
         ...options.peers,

@@ -227,3 +227,20 @@ test('a full disk is named, and the store goes on when there is room', async () 
       assert.equal(await put(world, 0, 'new'), true)
     })
 })
+
+test('an only edge with a full disk answers reads, also after a start', async () => {
+  await inWorld(1, async world => {
+    for (const value of ['first', 'second']) {
+      assert.equal(await put(world, 0, value), true)
+      await world.clock.wait(100_000)
+      world.edges[0]!.isFull = true
+      assert.equal(await get(world, 0), value)
+      assert.match(await causeAt(world, 0), /the disk is full/)
+      world.kill(0)
+      world.start(0)
+      assert.equal(await get(world, 0), value)
+      world.edges[0]!.isFull = false
+      await world.clock.wait(6000)
+    }
+  })
+})

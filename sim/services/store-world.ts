@@ -219,6 +219,7 @@ export class StoreWorld {
       nameOf: peer => `edge ${peer}`,
       // Edges notice neither a full disk nor a wrong clock here, which is the harder case.
       stores: () => true,
+      hasFullDisk: () => this.edges[number]!.isFull,
       isClockRight: () => true,
       earlier: { stop: async () => {}, read: async () => [] },
       isReachable: async peer => isReachable(Number(peer)),

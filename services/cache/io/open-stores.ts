@@ -72,6 +72,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     isUnseen: peer => !logs.isNew && !seen.has(peer),
     nameOf: peer => registered().get(peer)?.address ?? peer,
     stores: (peer, space) => peers.storesValuesOf(peer, labelOfSpace(space)),
+    hasFullDisk: () => peers.hasFullDisk(peers.self),
     isClockRight: host.isClockRight,
   }
   const stores: SiteStores = new SiteStores(context)

@@ -70,6 +70,7 @@ export async function openTestStores(
           registered: () => all,
           members: () => all,
           storesValuesOf: () => true,
+          hasFullDisk: () => false,
           onChange() {},
         },
       } as unknown as Host

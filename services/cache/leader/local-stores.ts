@@ -5,6 +5,7 @@ import { within } from '../../../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { leaseMs } from '../../lease.ts'
 import { foundStore, nextId } from './found-store.ts'
+import { FullDiskReads } from './full-disk-reads.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { isWritten } from './replica.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
@@ -22,6 +23,7 @@ const startWaitMs = 1000
 const unusedCopyMs = 60_000
 
 export class LocalStores {
+  readonly fullDiskReads: FullDiskReads
   readonly #context: StoreContext
   readonly #startedAt: number
   readonly #copies = new Map<string, StoreCopy>()
@@ -33,6 +35,7 @@ export class LocalStores {
 
   constructor(context: StoreContext) {
     this.#context = context
+    this.fullDiskReads = new FullDiskReads(context)
     this.#startedAt = context.clock.now()
   }
 
@@ -156,6 +159,7 @@ export class LocalStores {
 
   close(): void {
     for (const space of this.#copies.keys()) this.#close(space)
+    this.fullDiskReads.close()
     this.#isClosed = true
   }
 

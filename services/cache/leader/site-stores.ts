@@ -80,13 +80,18 @@ export class SiteStores {
   }
 
   /** Faults: store/full, net/unreachable. After the latter, a write may or may not have happened. */
-  run(
+  async run(
     space: string,
     request: KeyRequest,
     earlier: () => Promise<KeyResult | undefined> | undefined = () => undefined,
   ): Promise<KeyResult> {
     const { self, clock, ask, isReachable } = this.#context
     const isRead = request.kind === 'get' || request.kind === 'list'
+    const { fullDiskReads } = this.local
+    if (isRead && fullDiskReads.appliesTo(space) && this.local.leaderOf(space) === undefined) {
+      const result = await fullDiskReads.run(space, request)
+      if (result !== undefined) return result
+    }
     return this.atLeader(space, async leader => {
       if (leader === earlierValues) return earlier()
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined

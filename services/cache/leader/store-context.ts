@@ -33,6 +33,8 @@ export interface StoreContext {
   nameOf(peer: string): string
   /** Returns false for an edge that has a full disk or denies the site. */
   stores(peer: string, space: string): boolean
+  /** Whether the disk of this edge is full. */
+  hasFullDisk(): boolean
   /** An engine lets keys expire by the system clock, so an edge with a wrong one does not lead. */
   isClockRight(): boolean
   /** The message may be lost. */
