@@ -27,7 +27,7 @@ export const faultCodes = {
     'Stop that program, or choose another port with the option named above.',
   ],
   'net/unreachable': [
-    'The other side did not answer in time.',
+    'The other side refused the connection, closed it, or stayed silent.',
     'Check that it is running and that the address is correct.',
   ],
   'net/limited': [

@@ -28,7 +28,8 @@ export async function status(options: StatusOptions): Promise<void> {
   const network = await findEdges(options)
   const reports = await edgeReports(network)
   const chosen = chooseEdge(reports, options.edge)
-  if (reports.some(({ status }) => status?.problems?.some(({ kind }) => kind === 'split'))) markFailed()
+  const isSplit = reports.some(({ status }) => status?.problems?.some(({ kind }) => kind === 'split'))
+  if (isSplit || reports.every(({ status }) => status === undefined)) markFailed()
   if (options.json) {
     const edges = reports.map(({ edge, status }) => ({
       ...edge,

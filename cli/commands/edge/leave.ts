@@ -49,6 +49,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (addresses.builtIn !== undefined) {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
+    if ((await chain.rpc.call('eth_coinbase', [])) === wallet.address.toLowerCase()) throw isSequencer()
     await requireOtherCopies(chain, { peerKey, mustAnswer: true }, options)
     const { leaveNetwork } = await import('../network/members.ts')
     return await leaveNetwork({ settings, chain, wallet }, options)
@@ -69,6 +70,13 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     return void printJson(left)
   }
   print(before, after, wallet.address, transaction)
+}
+
+function isSequencer(): Fault {
+  return new Fault('input/invalid', 'this edge is the sequencer, which cannot leave', {
+    meaning: 'Nothing was changed.',
+    hint: 'Run `inxt network take-over` on another edge, and then this command again.',
+  })
 }
 
 /** A development chain makes blocks only on demand, so the time of its newest block may be old. */
