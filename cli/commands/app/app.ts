@@ -137,12 +137,12 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
       ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
       serviceKeys: sealKey(key, machines, sealingPurpose(name)),
       ...(described.version === 2 && {
-        volumeKeys: await sealVolumeKeys(
-          name,
-          network.suffix,
-          machines,
-          kept.length === 0 || before?.volumeEngine !== undefined,
-        ),
+        volumeKeys: await sealVolumeKeys(name, network.suffix, {
+          peers: machines,
+          before:
+            kept.length === 0 || before!.volumeEngine !== undefined ? undefined : (before!.volumeKeys ?? {}),
+          hasEarlier: all.some(({ peer, engine }) => machines.includes(peer) && engine === undefined),
+        }),
         volumeEpoch: volumeEpochAfter(choice.isMove ? undefined : before, options),
       }),
     }

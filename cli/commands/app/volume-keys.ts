@@ -1,5 +1,5 @@
-// The key of the copies of an application's volumes. It is kept on the publisher's machine, and each machine that may
-// run the application gets it encrypted.
+// The key of the archives by which machines of release 42b76520 copy volumes. It is kept on the machine of the first
+// publisher, and each machine that may run the application gets it encrypted. Later releases copy over the channel.
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -10,31 +10,42 @@ import { sealBox } from '../../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../../overlay/peer-id.ts'
 import { volumePurpose } from '../../../services/hosting/application.ts'
 
-/**
- * The key in encrypted form for each machine. `isNew` is false if there are copies that need the old key. Faults:
- * config/unreadable, state/broken.
- */
+export interface VolumeMachines {
+  readonly peers: readonly string[]
+  /** The published version has these encrypted keys. It is undefined if no copy needs the former key. */
+  readonly before: Readonly<Record<string, string>> | undefined
+  /** One of the machines runs release 42b76520. */
+  readonly hasEarlier: boolean
+}
+
+/** Returns the key in encrypted form for each machine. Faults: config/unreadable, state/broken. */
 export async function sealVolumeKeys(
   name: string,
   suffix: string,
-  machines: readonly string[],
-  isNew: boolean,
+  { peers, before, hasEarlier }: VolumeMachines,
 ): Promise<Readonly<Record<string, string>>> {
   const file = join(settingsFolder(), 'applications', `${name}.${suffix}.json`)
   const kept = (await readJson(file)) as { key?: string } | undefined
-  if (kept === undefined && !isNew)
-    throw new Fault('config/unreadable', `the key for the volumes of ${name} is not on this machine`, {
-      hint:
-        `Copy ${file} from the machine that deployed it first.` +
-        ` If you bought the name without its data, run "inxt app remove ${name}" first.`,
-    })
+  if (kept === undefined && before !== undefined) {
+    if (hasEarlier)
+      throw new Fault('config/unreadable', `the key for the volumes of ${name} is not on this machine`, {
+        meaning:
+          'A machine of the application did not answer, or runs release 42b76520, which needs this key.',
+        hint:
+          `Try again, upgrade that machine, or copy ${file} from the machine that deployed it first.` +
+          ` If you bought the name without its data, run "inxt app remove ${name}" first.`,
+      })
+    // A machine that was upgraded may still have an archive to open, so each one keeps its key.
+    const unused = sealKey(randomBytes(32), peers, volumePurpose(name))
+    return Object.fromEntries(peers.map(peer => [peer, before[peer] ?? unused[peer]!]))
+  }
   const key = kept === undefined ? randomBytes(32) : Buffer.from(`${kept.key}`, 'base64url')
   if (key.length !== 32) throw new Fault('state/broken', `${file} contains no key`)
   if (kept === undefined) {
     const text = JSON.stringify({ version: 1, key: key.toString('base64url') })
     await writeWhole(file, `${text}\n`, { folder: 0o700, file: 0o600 })
   }
-  return sealKey(key, machines, volumePurpose(name))
+  return sealKey(key, peers, volumePurpose(name))
 }
 
 /** Returns the key in encrypted form for each machine. */
