@@ -57,7 +57,10 @@ export function addPublishing(program: Command): void {
       'with --encrypt: change the key or passphrase, so that present links stop working',
       false,
     )
-    .option('--reader-passphrase-file <file>', 'with --encrypt: file with the passphrase for readers')
+    .option(
+      '--reader-passphrase-file <file>',
+      'with --encrypt: file with the passphrase for readers, or their link',
+    )
     .option('-m, --message <text>', 'public note on this version, for `inxt history`')
     .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)

@@ -91,7 +91,7 @@ export async function keepEncrypted(
 
 function howToBringKey(host: string): string {
   const copy = `copy ${siteKeyFile(host)} from the machine that published the last version`
-  return `${copy}, or give its passphrase with --reader-passphrase-file`
+  return `${copy}, or give its link or passphrase with --reader-passphrase-file`
 }
 
 async function howToEncrypt(host: string): Promise<string> {
@@ -104,7 +104,7 @@ async function requireSameKey(host: string, key: SiteKey, last: CID, get: GetBlo
   const start = await readIndexStart(last, get).catch(withoutFault)
   const isNew = key.store !== undefined
   if (start === undefined ? !isNew : opensIndex(key, start)) return
-  const given = key.salt === undefined ? 'the key on this machine' : 'this passphrase'
+  const given = key.isFromLink ? 'this link' : key.salt ? 'this passphrase' : 'the key on this machine'
   const what = isNew
     ? `${host} ${start === undefined ? 'may be' : 'is'} encrypted, and this machine does not have its key`
     : `${given} does not open the last version of ${host}`

@@ -6,6 +6,8 @@ export interface SiteKey {
   readonly key: Uint8Array
   /** Browsers need the salt to compute the key from a passphrase. */
   readonly salt?: Uint8Array
+  /** The publisher has named a link with this key. Commands do not print it, because build servers keep their output. */
+  readonly isFromLink?: true
   /** Only a key that was made just now has this. It is called when the publication has passed its checks. */
   readonly store?: () => Promise<void>
 }
@@ -20,12 +22,18 @@ export function keyFromPassphrase(passphrase: string, host: string): SiteKey {
   return { key: pbkdf2Sync(text, salt, iterations, 32, 'sha256'), salt }
 }
 
+/** Returns undefined unless the text is a link of `readerLink`. */
+export function keyFromLink(text: string): SiteKey | undefined {
+  const key = /^https?:\/\/[^\s#]+#key=([\w-]{43})$/.exec(text)?.[1]
+  return key === undefined ? undefined : { key: Buffer.from(key, 'base64url'), isFromLink: true }
+}
+
 /**
  * Without a passphrase, the link opens the site by itself. Browsers do not send the part after `#`. Otherwise the key
  * stays out of the output of commands.
  */
-export function readerLink(url: string, { key, salt }: SiteKey): string {
-  return salt === undefined ? `${url}#key=${Buffer.from(key).toString('base64url')}` : url
+export function readerLink(url: string, { key, salt, isFromLink }: SiteKey): string {
+  return salt === undefined && !isFromLink ? `${url}#key=${Buffer.from(key).toString('base64url')}` : url
 }
 
 /** Adds the key of an encrypted site, and prefers HTTPS, because browsers decrypt nothing over HTTP. */

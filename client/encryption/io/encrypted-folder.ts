@@ -9,7 +9,7 @@ import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
 import { changedFile, type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
-import { keyFromPassphrase, type SiteKey } from '../site-key.ts'
+import { keyFromLink, keyFromPassphrase, type SiteKey } from '../site-key.ts'
 import { newSiteKey, storedSiteKey } from './stored-site-key.ts'
 
 /** A passphrase of a few words; the cost of PBKDF2 cannot replace them. */
@@ -107,7 +107,7 @@ async function readScript(name: string): Promise<string> {
   }
 }
 
-/** Faults: input/invalid for an unsuitable passphrase, config/unreadable. */
+/** The file has a passphrase, or a link of the site. Faults: input/invalid for an unsuitable passphrase, config/unreadable. */
 export async function readSiteKey(
   host: string,
   passphraseFile: string | undefined,
@@ -123,5 +123,5 @@ export async function readSiteKey(
       hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
     })
   }
-  return keyFromPassphrase(text, host)
+  return keyFromLink(text) ?? keyFromPassphrase(text, host)
 }
