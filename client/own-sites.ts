@@ -1,15 +1,22 @@
-// The sites that an account may publish, with their domains.
+// The sites that an account has a right to, with their domains.
 
+import { readName } from '../registry-contract/io/read-name.ts'
+import { readTeam } from '../registry-contract/io/read-team.ts'
+import { actions, may } from '../registry-contract/names/rights.ts'
+import type { TeamRole } from '../registry-contract/names/team-change.ts'
+import { inBatches } from './payments/paid-edges.ts'
 import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
-import { holderOf } from '../registry-contract/names/team.ts'
+import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface OwnSite {
   readonly name: string
-  /** It is false for a delegate, who may publish but not transfer the name. */
+  /** It is false for a key or a viewer, who may not change the keys and settings of the site. */
   readonly isOwner: boolean
+  /** Only the sites of a team have it. */
+  readonly role?: TeamRole | 'key'
   /** The time is in ms since the epoch. */
   readonly expiresAt: number
   /** It is null if the name has no live version. */
@@ -24,6 +31,8 @@ export interface OwnSite {
 export async function ownSites(chain: OpenChain, account: string): Promise<OwnSite[]> {
   const { rpc, addresses } = chain
   const owner = account.toLowerCase()
+  const team = await readTeam(rpc, addresses)
+  if (team?.rosterOf(owner) !== undefined) return teamSites(chain, team, owner)
   const [names, claimed] = await Promise.all([
     namesHeldBy(chain, owner),
     domainsClaimedBy(rpc, addresses, owner),
@@ -38,8 +47,36 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
     name: label,
     isOwner: holder === owner,
     expiresAt,
-    cid: cidOf(contenthash) ?? null,
-    ...(followsText(contenthash) && { follows: followsText(contenthash) }),
+    ...contentOf(contenthash),
     domains: domains.flatMap(({ domain, site }) => (site === node ? [domain] : [])),
   }))
+}
+
+async function teamSites({ reader, addresses }: OpenChain, team: Team, account: string): Promise<OwnSite[]> {
+  const now = Date.now()
+  const hasRight = (label: string, delegate: string): boolean => {
+    const target = { label, owner: team.ownersOf(label).at(-1)!, delegate }
+    return actions.some(action => may(team, account, action, target, now))
+  }
+  // Only the contract knows whether a site still has a deploy key, so the first choice assumes that.
+  const labels = team.labels().filter(label => hasRight(label, account))
+  const sites = await inBatches(labels.sort(), async label => {
+    const { node, owner, delegate, expiresAt, contenthash } = await readName(reader, addresses, label)
+    if (!hasRight(label, delegate)) return []
+    const site: OwnSite = {
+      name: label,
+      isOwner: may(team, account, 'manage', { label, owner }, now),
+      role: team.rosterOf(owner)?.member(account)?.role ?? 'key',
+      expiresAt,
+      ...contentOf(contenthash),
+      domains: team.claims().flatMap(({ site, name }) => (site === node ? name : [])),
+    }
+    return site
+  })
+  return sites.flat()
+}
+
+function contentOf(contenthash: string): Pick<OwnSite, 'cid' | 'follows'> {
+  const follows = followsText(contenthash)
+  return { cid: cidOf(contenthash) ?? null, ...(follows && { follows }) }
 }

@@ -3,38 +3,87 @@
 import { Fault } from '../base/fault.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
-import { type Action, refusalOf } from '../registry-contract/names/rights.ts'
+import { textRecordsAt } from '../registry-contract/io/text-records.ts'
+import { type Action, nameOf, refusalOf } from '../registry-contract/names/rights.ts'
+import type { Roster } from '../registry-contract/names/roster.ts'
 import { Team } from '../registry-contract/names/team.ts'
-import { allScopes } from '../registry-contract/signed/access-rules.ts'
+import type { NameRecord } from '../registry-contract/proofs/storage-layout.ts'
+import { allScopes, parseScopes, type Scope, scopesKey } from '../registry-contract/signed/access-rules.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
-/** The edges check the scopes of a deploy key. Faults: input/invalid for a name without an owner, name/taken. */
-export async function requireRight(
-  { rpc, reader, addresses }: Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>,
-  account: string,
-  action: Action,
-  label: string,
-): Promise<void> {
-  const [{ owner, delegate, expiresAt }, team = new Team()] = await Promise.all([
+type Chain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
+
+export interface SiteRights {
+  readonly record: NameRecord
+  /** The name was never registered, or its term has ended. */
+  readonly isFree: boolean
+  /** It is undefined unless the name belongs to a team, or would after its registration. */
+  readonly roster: Roster | undefined
+  /** Returns the cause in words, or undefined if the account may. Without `scopes`, a deploy key has all of them. */
+  refusal(account: string, action: Action, scopes?: readonly Scope[]): string | undefined
+  /** Returns the name of a member or a key, and else the address. */
+  nameOf(account: string): string
+}
+
+/** Faults of the chain. */
+export async function readRights({ rpc, reader, addresses }: Chain, label: string): Promise<SiteRights> {
+  const [record, team = new Team(), nowS] = await Promise.all([
     readName(reader, addresses, label),
     readTeam(rpc, addresses),
+    reader.now(),
   ])
-  if ((await reader.now()) * 1000 >= expiresAt) {
+  const { owner, delegate, expiresAt } = record
+  const roster = team.rosterOf(owner)
+  return {
+    record,
+    isFree: nowS * 1000 >= expiresAt,
+    roster,
+    refusal: (account, action, delegateScopes = allScopes) =>
+      refusalOf(team, account.toLowerCase(), action, { label, owner, delegate, delegateScopes }, Date.now()),
+    nameOf: account => nameOf(roster ?? team.people, account.toLowerCase()),
+  }
+}
+
+/** Works like `refusal`, but also for a free name, which every publisher may register. */
+export function publishingRefusal(rights: SiteRights, account: string, action: Action = 'publish'): string | undefined {
+  const { isFree, roster } = rights
+  if (!isFree) return rights.refusal(account, action)
+  const member = roster?.member(account.toLowerCase())
+  const mayRegister = roster === undefined || (member?.role === 'publisher' && !member.isRemoved)
+  return mayRegister ? undefined : rights.refusal(account, 'publish')
+}
+
+/** Faults: input/invalid for a name without an owner, access/denied, name/taken, and those of the chain. */
+export async function requireRight(chain: Chain, account: string, action: Action, label: string): Promise<void> {
+  const rights = await readRights(chain, label)
+  const { delegate, expiresAt } = rights.record
+  if (rights.isFree) {
     const [what, hint] =
       expiresAt === 0
         ? ['is not registered', `Check the spelling, or register it: inxt name register ${label}`]
         : ['has no owner now', `Its term has ended. Renew it: inxt name renew ${label}`]
     throw new Fault('input/invalid', `the name ${label} ${what}`, { hint })
   }
-  const target = { label, owner, delegate, delegateScopes: allScopes }
-  const refusal = refusalOf(team, account.toLowerCase(), action, target, Date.now())
+  const scopes = account.toLowerCase() === delegate ? await scopesOf(chain, label, delegate) : []
+  const refusal = rights.refusal(account, action, scopes)
   if (refusal === undefined) return
-  if (team.rosterOf(owner) === undefined) {
-    const meaning = 'Only the owner of the name can do this.'
-    throw new Fault('name/taken', refusal, { meaning, hint: 'Use the wallet of the owner.' })
+  if (rights.roster !== undefined) throw deniedByTeam(refusal)
+  if (action === 'values' || action === 'purge') {
+    const hint = `Use the wallet of the owner, or a deploy key with the scope "${action}".`
+    throw new Fault('access/denied', refusal, { meaning: 'Nothing was changed.', hint })
   }
-  throw new Fault('access/denied', refusal, {
+  const meaning = 'Only the owner of the name can do this.'
+  throw new Fault('name/taken', refusal, { meaning, hint: 'Use the wallet of the owner.' })
+}
+
+export function deniedByTeam(refusal: string): Fault {
+  return new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
     hint: 'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.',
   })
+}
+
+/** Returns the scopes of a deploy key. Faults of the chain. */
+export async function scopesOf({ rpc, addresses }: Chain, label: string, account: string): Promise<readonly Scope[]> {
+  return parseScopes(await textRecordsAt(rpc, addresses).read(label, scopesKey(account)))
 }

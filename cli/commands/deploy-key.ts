@@ -5,12 +5,12 @@ import { existsSync } from 'node:fs'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { lastPublication } from '../../client/live-publisher.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight, scopesOf } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
+import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { createKeystore } from '../../registry-contract/io/wallet/keystore.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -18,7 +18,6 @@ import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file
 import {
   allScopes,
   formatScopes,
-  parseScopes,
   type Scope,
   scopesKey,
   scopeTexts,
@@ -55,7 +54,7 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   const before = await delegateOf(chain, name)
   const file = options.out ?? `${name}.deploy-key.json`
   const { wallet, registrar } = await chain.openRegistrar()
-  await requireOwner(chain, name, wallet.address)
+  await requireRight(chain, wallet.address, 'manage', name)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const address = isPrivate
     ? (await openKeyFile(file)).address
@@ -123,7 +122,7 @@ export async function deployKeyRevoke(typed: string, options: SendingOptions): P
   let liveVersion: string | undefined
   if (before !== undefined) {
     const { wallet, registrar } = await chain.openRegistrar()
-    await requireOwner(chain, name, wallet.address)
+    await requireRight(chain, wallet.address, 'manage', name)
     const call = await registrar.calls.setDelegate(name, zeroAddress)
     const what = `stop ${before} from publishing ${name}`
     unconfirmedEdges = await carryOut(chain, wallet, [{ what, call }], options)
@@ -167,14 +166,6 @@ function rightsLines(scopes: readonly Scope[]): string[] {
     "Code that it publishes can read the site's secrets, stored values and volumes.",
     ...(scopes.length < allScopes.length ? ['Edges of an earlier version give it every scope.'] : []),
   ]
-}
-
-export async function scopesOf(
-  { rpc, addresses }: OpenChain,
-  name: string,
-  address: string,
-): Promise<readonly Scope[]> {
-  return parseScopes(await textRecordsAt(rpc, addresses).read(name, scopesKey(address)))
 }
 
 async function delegateOf({ reader, addresses }: OpenChain, name: string): Promise<string | undefined> {

@@ -258,7 +258,7 @@ class PublishCommand {
     const owners = {
       free: `${name} is free`,
       yours: `${name} can be published by this wallet`,
-      taken: paint('red', `${name} belongs to somebody else: choose another name`),
+      taken: paint('red', plan.refusal ?? `${name} belongs to somebody else: choose another name`),
       unknown: `${name} is registered`,
     }
     line(`  ${sizeOf(plan)} in all; ${owners[ownership]}`)

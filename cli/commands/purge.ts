@@ -5,9 +5,8 @@ import { Fault } from '../../base/fault.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readGeneration } from '../../client/key-generation.ts'
 import { createPurgeKey, purgeCache, requirePurge } from '../../client/proxy/purge-cache.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
 import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import { markFailed } from '../command-caller.ts'
@@ -15,7 +14,6 @@ import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, durationText, printJson, printWarning } from '../terminal.ts'
-import { scopesOf } from './deploy-key.ts'
 import { counted, listed } from './publication-options.ts'
 
 interface PurgeOptions extends AccountOptions {
@@ -93,16 +91,7 @@ export async function purgeKey(typed: string | undefined, options: KeyOptions): 
   await using chain = await openChainFor(options)
   if (options.revoke) return await revoke(chain, name, options)
   const wallet = await chain.openWallet()
-  const account = wallet.address.toLowerCase()
-  const { owner, delegate } = await readName(chain.reader, chain.addresses, name)
-  if (
-    account !== owner &&
-    !(account === delegate && (await scopesOf(chain, name, account)).includes('purge'))
-  )
-    throw new Fault(
-      'access/denied',
-      `${wallet.address} neither owns ${name} nor is a deploy key with the scope "purge"`,
-    )
+  await requireRight(chain, wallet.address, 'purge', name)
   const untilAt = Date.now() + options.days * 86_400_000
   const key = await createPurgeKey(chain, wallet, name, untilAt)
   const url = `https://${name}.${chain.addresses.suffix}/.well-known/inxt/purge/${name}`
@@ -117,7 +106,7 @@ export async function purgeKey(typed: string | undefined, options: KeyOptions): 
 
 async function revoke(chain: OpenChain, name: string, options: KeyOptions): Promise<void> {
   const wallet = await chain.openWallet()
-  await requireOwner(chain, name, wallet.address)
+  await requireRight(chain, wallet.address, 'manage', name)
   const generation = (await readGeneration(chain, name, purgeGenerationKey)) + 1
   const call = setTextCall(chain.addresses, name, purgeGenerationKey, `${generation}`)
   await sendConfirmed(wallet, `revoke all purge keys of ${name}`, call, options)

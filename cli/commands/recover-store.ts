@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { admittedEdges } from '../../client/edges-of-site.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -33,7 +33,7 @@ export async function recoverStore(
       },
     )
   const wallet = await chain.openWallet()
-  await requireOwner(chain, name, wallet.address)
+  await requireRight(chain, wallet.address, 'manage', name)
   const { zonehash } = await readName(chain.reader, chain.addresses, name)
   const { edges: live } = await findEdges(options)
   const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))

@@ -8,7 +8,7 @@ import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
 import { readGeneration } from '../../client/key-generation.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -19,7 +19,6 @@ import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
-import { scopesOf } from './deploy-key.ts'
 import { recoverStore } from './recover-store.ts'
 
 interface RedisOptions extends AccountOptions {
@@ -48,21 +47,8 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   if (options.recover) return await recoverStore(chain, name, options)
   const { edges: live, suffix } = await findEdges(options)
   const wallet = await chain.openWallet()
-  const { owner, delegate, zonehash, expiresAt } = await readName(chain.reader, chain.addresses, name)
-  if (expiresAt === 0) await requireOwner(chain, name, wallet.address)
-  const account = wallet.address.toLowerCase()
-  if (
-    account !== owner &&
-    !(account === delegate && (await scopesOf(chain, name, account)).includes('values'))
-  )
-    throw new Fault(
-      'access/denied',
-      `${wallet.address} neither owns ${name} nor is a deploy key with the scope "values"`,
-      {
-        meaning: 'Only they can create passwords.',
-        hint: 'Use the wallet of the owner, or such a deploy key.',
-      },
-    )
+  await requireRight(chain, wallet.address, 'values', name)
+  const { zonehash } = await readName(chain.reader, chain.addresses, name)
   const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
   const admitted = live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true)
   const edges = await redisEdges(chain, admitted)
@@ -111,7 +97,7 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
 
 async function revoke(chain: OpenChain, name: string, options: RedisOptions): Promise<void> {
   const wallet = await chain.openWallet()
-  await requireOwner(chain, name, wallet.address)
+  await requireRight(chain, wallet.address, 'manage', name)
   const generation = (await readGeneration(chain, name, generationKey)) + 1
   const call = setTextCall(chain.addresses, name, generationKey, `${generation}`)
   await sendConfirmed(wallet, `revoke all Redis passwords of ${name}`, call, options)

@@ -12,7 +12,7 @@ import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { copiesNeeded } from '../../client/publish/store-copies.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight } from '../../client/rights.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
@@ -164,7 +164,7 @@ async function change(
     readName(chain.reader, chain.addresses, name),
     chain.openWallet(),
   ])
-  await requireOwner(chain, name, wallet.address)
+  await requireRight(chain, wallet.address, 'secrets', name)
   await using channel = await PrivateEdges.open(chain)
   const [admitted, proofs] = await Promise.all([
     admittedEdges(chain, live, name, cidOf(zonehash)),

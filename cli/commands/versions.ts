@@ -208,12 +208,12 @@ export async function history(
     terminal.line()
     terminal.table(
       ['', 'when', 'block', 'version', 'by', 'address', 'size', 'about'],
-      versions.map(({ cid, follows, at, block, by, url, bytes, isRollback }, i) => [
+      versions.map(({ cid, follows, at, block, byName, url, bytes, isRollback }, i) => [
         i === 0 ? 'live' : `${i}`,
         timeText(at),
         `${block}`,
         cid ?? follows ?? 'no site',
-        by,
+        byName,
         address(url),
         bytes === null ? '' : sizeText(bytes),
         isRollback ? `rollback ${texts[i]}`.trim() : texts[i]!,
@@ -254,12 +254,12 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
   terminal.line()
   terminal.table(
     ['site', 'address', 'version', 'domains', 'role'],
-    all.map(({ name, url, cid, follows, domains, isOwner }) => [
+    all.map(({ name, url, cid, follows, domains, isOwner, role }) => [
       name,
       url ?? '',
       cid ?? follows ?? 'no site',
       domains.join(' '),
-      isOwner ? 'owner' : 'publisher',
+      role ?? (isOwner ? 'owner' : 'publisher'),
     ]),
   )
   terminal.line()

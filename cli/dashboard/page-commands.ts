@@ -11,7 +11,7 @@ import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
 import { type CommandRequest, commandWords, consentMethod } from '../../client/dashboard/action-events.ts'
-import { requireOwner } from '../../client/require-owner.ts'
+import { requireRight } from '../../client/rights.ts'
 import { type CommandCaller, runFor } from '../command-caller.ts'
 import { versionIn } from '../commands/publication-options.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
@@ -144,7 +144,7 @@ async function fixedOptions(
     })
   if (needs === 'owner' && !visitor.isLocal) {
     await using chain = await openChainFor(options)
-    await requireOwner(chain, request.arguments![0]!, visitor.address)
+    await requireRight(chain, visitor.address, 'manage', request.arguments![0]!)
   }
   const { network, data, rpc, addresses, knownEdges } = options
   // Code that read the wallet file directly would find none.

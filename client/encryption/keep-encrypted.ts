@@ -18,6 +18,7 @@ import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
+import { readRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { hasSiteKey, siteKeyFile } from './io/stored-site-key.ts'
@@ -48,11 +49,11 @@ export async function keepEncrypted(
   edges: readonly NetworkEdge[],
   { name, version, makePublic, publisher, sameKey }: NextVersion,
 ): Promise<void> {
-  const { owner, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
-  if (makePublic && (publisher ?? owner).toLowerCase() === owner) return
+  const rights = await readRights(chain, name)
+  const { owner, contenthash } = rights.record
+  if (makePublic && (publisher === undefined || rights.refusal(publisher, 'manage') === undefined)) return
   // An expired name is new to everybody but its last owner.
-  const isExpired = (await chain.reader.now()) * 1000 >= expiresAt
-  if (isExpired && publisher?.toLowerCase() !== owner) return
+  if (rights.isFree && publisher?.toLowerCase() !== owner) return
   using stored = readBlocksFrom(edges)
   const folder = 'blocks' in version ? version : undefined
   const root = 'blocks' in version ? version.root : version
@@ -71,14 +72,12 @@ export async function keepEncrypted(
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
   if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return
-  if (makePublic)
-    throw new Fault(
-      'publish/discloses',
-      `${name} is encrypted, and only its owner ${owner} can make it public`,
-      {
-        hint: `${await howToEncrypt(host)} Or use the wallet of the owner.`,
-      },
-    )
+  if (makePublic) {
+    const who = rights.roster ? 'a member with a right to it' : `its owner ${owner}`
+    throw new Fault('publish/discloses', `${name} is encrypted, and only ${who} can make it public`, {
+      hint: `${await howToEncrypt(host)} Or use the ${rights.roster ? 'key of such a member' : 'wallet of the owner'}.`,
+    })
+  }
   const what = wasEncrypted
     ? `${name} is encrypted, and this version is not`
     : `no edge has the last version of ${name}, so it may have been encrypted`

@@ -3,13 +3,13 @@
 
 import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
 import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../open-to-read.ts'
+import { publishingRefusal, readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
@@ -21,6 +21,8 @@ import { localTree } from './read-local-folder.ts'
 export interface PublicationPlan extends FolderSummary {
   /** `unknown` if there is no wallet whose address can be read without its passphrase. */
   readonly ownership: 'free' | 'yours' | 'taken' | 'unknown'
+  /** It says why the team does not let the wallet publish. */
+  readonly refusal?: string
   /** The folder is compared with the live version. */
   readonly changes: readonly FileChange[]
   readonly expenses: readonly Expense[]
@@ -41,7 +43,6 @@ export async function planPublication(
 ): Promise<PublicationPlan> {
   const { name, imported, edges } = await importFor(request)
   await using chain = await openToRead(request.network)
-  const { addresses } = chain
   await keepEncrypted(chain, edges, {
     name,
     version: imported,
@@ -49,8 +50,8 @@ export async function planPublication(
     publisher: undefined,
     sameKey: request.newKey ? undefined : request.siteKey,
   })
-  const record = await readName(chain.reader, addresses, name)
-  const isFree = (await chain.reader.now()) * 1000 >= record.expiresAt
+  const rights = await readRights(chain, name)
+  const { record, isFree } = rights
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges)
   const changes = await compareVersions(
@@ -60,10 +61,10 @@ export async function planPublication(
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
-  const gasPrice = await readGasPrice(chain.rpc, addresses.chainId)
+  const gasPrice = await readGasPrice(chain.rpc, chain.addresses.chainId)
   return {
     ...summaryOf(name, imported),
-    ownership: isFree ? 'free' : await ownershipOf(chain, [record.owner, record.delegate], publisher),
+    ...(await ownershipOf(chain, rights, publisher)),
     changes,
     expenses,
     gasWei: gas * gasPrice.now + layer1Fee({ expenses, gasPrice }),
@@ -89,16 +90,20 @@ async function expensesOf(
 
 async function ownershipOf(
   chain: OpenChain,
-  publishers: readonly string[],
+  rights: SiteRights,
   publisher: string | undefined,
-): Promise<PublicationPlan['ownership']> {
+): Promise<Pick<PublicationPlan, 'ownership' | 'refusal'>> {
+  const { isFree, roster } = rights
+  if (isFree && roster === undefined) return { ownership: 'free' }
   try {
     // A wallet without an address in its file is one of a devnet, which needs no passphrase.
     const address =
       publisher ?? (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
-    return publishers.includes(address.toLowerCase()) ? 'yours' : 'taken'
+    const refusal = publishingRefusal(rights, address)
+    if (refusal === undefined) return { ownership: isFree ? 'free' : 'yours' }
+    return { ownership: 'taken', ...(roster && { refusal }) }
   } catch (error) {
     if (!isFault(error)) throw error
-    return 'unknown'
+    return { ownership: isFree ? 'free' : 'unknown' }
   }
 }

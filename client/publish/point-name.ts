@@ -19,6 +19,8 @@ import {
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
+import type { Action } from '../../registry-contract/names/rights.ts'
+import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
 import type { Steps } from '../progress.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
@@ -84,9 +86,9 @@ export interface OwnedName {
 }
 
 /**
- * Makes sure that the wallet may publish under the name: as its owner, or as its delegate. A free name is registered.
- * Transactions need consent, except on a devnet and on a private network. `root` is undefined if the name will not be
- * pointed to new content. Faults: name/taken, wallet/empty, wallet/refused.
+ * Makes sure that the wallet may publish under the name, or do `action`. A free name is registered. Transactions need
+ * consent, except on a devnet and on a private network. `root` is undefined if the name will not be pointed to new
+ * content. Faults: name/taken, access/denied, wallet/empty, wallet/refused.
  */
 export async function ownName(
   account: Account,
@@ -94,16 +96,18 @@ export async function ownName(
   root: CID | string | undefined,
   confirm: ConfirmCost,
   steps: Steps,
-  clearsFirst = false,
+  { clearsFirst = false, action }: { readonly clearsFirst?: boolean; readonly action?: Action } = {},
 ): Promise<OwnedName> {
   const { chain, wallet, registrar } = account
-  const { owner, delegate, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
-  const isFree = (await chain.reader.now()) * 1000 >= expiresAt
-  const isAllowed = [owner, delegate].includes(registrar.address)
+  const rights = await readRights(chain, name)
+  const { isFree, roster } = rights
+  const { owner, expiresAt, contenthash } = rights.record
+  const refusal = publishingRefusal(rights, wallet.address, action)
+  if (refusal !== undefined && roster !== undefined) throw deniedByTeam(refusal)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const signer = isPrivate ? 'key' : 'wallet'
-  if (!isFree && !isAllowed)
-    throw new Fault('name/taken', `${name} belongs to ${owner}`, {
+  if (refusal !== undefined)
+    throw new Fault('name/taken', `${name} belongs to ${rights.nameOf(owner)}`, {
       meaning: `The ${signer} ${registrar.address} is neither the owner of the name nor its deploy key.`,
       hint:
         `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt deploy-key new ${name}\`. ` +
@@ -129,7 +133,8 @@ export async function ownName(
     limitToShown(wallet, { expenses, gasPrice })
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
-  await steps.step(`${name} ${role} this ${signer}`, async rename => {
+  const allowed = roster ? `${rights.nameOf(wallet.address)} has the right to ${name}` : `${name} ${role} this ${signer}`
+  await steps.step(allowed, async rename => {
     if (!isFree) return
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
     const registered = `${name} was free and is registered${price}`
@@ -141,7 +146,7 @@ export async function ownName(
       if (!isFault(error)) throw error
       const now = await registrar.record(name)
       if (now.owner !== registrar.address || now.expiresAt === expiresAt) throw error
-      rename(`${name} ${role} this ${signer}`)
+      rename(allowed)
     }
   })
   return { label: name, contenthash: before, isClearedFirst }

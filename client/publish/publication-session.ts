@@ -116,7 +116,7 @@ export class Session implements Delivery, AsyncDisposable {
     await keepEncrypted(account.chain, edges, { ...next, makePublic, publisher: account.wallet.address })
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
-    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, clearsFirst)
+    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, { clearsFirst })
   }
 
   /**

@@ -21,7 +21,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import { monitorEdges } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
-import { requireOwner } from '../require-owner.ts'
+import { requireRight } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { answersWithSerial, awaitEdges, type Resolution } from './confirm-by-dns.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
@@ -114,10 +114,10 @@ async function validateFiles({ zone, places }: ZoneFiles): Promise<ValidatedZone
 
 export type Account = Awaited<ReturnType<OpenChain['openRegistrar']>>
 
-/** Returns the account that owns `name`, before keys are made or a file is written. Faults as `requireOwner`. */
+/** Returns the account that owns `name`, before keys are made or a file is written. Faults as `requireRight`. */
 export async function openOwner(chain: OpenChain, name: string): Promise<Account> {
   const account = await chain.openRegistrar()
-  await requireOwner(chain, name, account.registrar.address)
+  await requireRight(chain, account.registrar.address, 'dns', name)
   return account
 }
 

@@ -5,6 +5,7 @@ import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { changeBlocksOf } from '../registry-from-edges.ts'
+import { readRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf, followsText } from './point-name.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
@@ -44,6 +45,8 @@ export async function siteHistory(
 }
 
 export interface DescribedVersion extends SiteVersion, VersionSource {
+  /** It is the name of the member or key that published the version, and else the address. */
+  readonly byName: string
   /** The name has returned to a version that it had before. */
   readonly isRollback: boolean
   /** It is null if the site does not keep the version. */
@@ -68,8 +71,9 @@ export async function describeVersions(
   label: string,
   countMax: number,
 ): Promise<{ versions: DescribedVersion[]; previews: SitePreview[] }> {
-  const [all, notes] = await Promise.all([
+  const [all, rights, notes] = await Promise.all([
     siteHistory(chain, label, Math.max(countMax, versionsRead)),
+    readRights(chain, label),
     readNotes(chain, edges, label),
   ])
   const { suffix } = chain.addresses
@@ -78,7 +82,8 @@ export async function describeVersions(
   const versions = all.slice(0, countMax).map((version, i) => {
     const { root, ...source } = kept.find(({ root }) => root === version.cid) ?? { root: undefined }
     const isRollback = version.cid !== null && all.slice(i + 1).some(({ cid }) => cid === version.cid)
-    return { ...version, ...source, isRollback, url: urlOf(root && versionHost(root, label, suffix)) }
+    const url = urlOf(root && versionHost(root, label, suffix))
+    return { ...version, byName: rights.nameOf(version.by), ...source, isRollback, url }
   })
   const branches = new Set<string | undefined>()
   const previews = notes

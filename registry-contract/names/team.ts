@@ -64,6 +64,10 @@ export class Team {
     return this.#roster
   }
 
+  labels(): string[] {
+    return [...this.#nodes.keys()]
+  }
+
   labelOf(site: string): string | undefined {
     return this.#labels.get(site)
   }

@@ -3,7 +3,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
-import { requireOwner } from '../../../client/require-owner.ts'
+import { requireRight } from '../../../client/rights.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { handoverApi, offerText } from '../../../services/handover/api.ts'
@@ -27,7 +27,7 @@ export async function nameHandOver(
   const { label } = await normalizeLabel(typed)
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
-  await requireOwner(chain, label, wallet.address)
+  await requireRight(chain, wallet.address, 'manage', label)
   if (to === wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
   const edges = await listEdges(chain)
   const terms = { to, at: Date.now() }

@@ -6,7 +6,7 @@ import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
-import { requireOwner } from '../../../client/require-owner.ts'
+import { requireRight } from '../../../client/rights.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -184,7 +184,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
   const to = requireAddress(toTyped, 'an address')
   await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
-    await requireOwner(session.chain, label, session.wallet.address)
+    await requireRight(session.chain, session.wallet.address, 'manage', label)
     if (to === session.wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
     const call = await session.registrar.calls.transfer(label, to)
     // Standard error, so that the notice also appears with --json.

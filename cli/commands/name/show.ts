@@ -8,6 +8,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { cidOf, followsText } from '../../../client/publish/point-name.ts'
 import { changeBlocksOf } from '../../../client/registry-from-edges.ts'
+import { readRights, type SiteRights } from '../../../client/rights.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { type NameChange, nameHistory } from '../../../registry-contract/io/name-history.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -68,7 +69,7 @@ export async function nameShow(typed: string, options: AccountOptions & { json: 
   )
   const now = Math.max((await chain.reader.now()) * 1000, realClock.now())
   const terminal = createTerminal()
-  print(terminal, name, shown, changes, now)
+  print(terminal, name, shown, changes, now, await readRights(chain, name.label))
   if (unread !== undefined) terminal.line(`  The earlier changes are not shown: ${unread.message}\n`)
 }
 
@@ -107,6 +108,7 @@ function print(
   shown: Proven,
   changes: readonly NameChange[],
   now: number,
+  { roster, nameOf }: SiteRights,
 ): void {
   const { record, proof, why, block } = shown
   const { owner, delegate, zoneDelegate, expiresAt, sequence, contenthash, zonehash } = record
@@ -117,7 +119,8 @@ function print(
   if (reservedLabels.has(name.label)) line('owner', 'none: the name is reserved for the network')
   else if (owner === zeroAddress) line('owner', 'none: the name was never registered')
   else {
-    line('owner', now < expiresAt ? owner : `${owner} (expired)`)
+    const holder = roster ? 'the team' : nameOf(owner) === owner ? owner : `${nameOf(owner)} (${owner})`
+    line('owner', now < expiresAt ? holder : `${holder} (expired)`)
     if (!neverExpires(expiresAt))
       line('expires', `${dayText(expiresAt)}${now < expiresAt ? '' : terminal.paint('yellow', ' (expired)')}`)
     if (delegate !== zeroAddress) line('delegate', delegate)
@@ -140,7 +143,7 @@ function print(
           `${change.sequence}`,
           change.blockAt === 0 ? '' : new Date(change.blockAt).toISOString().slice(0, 16).replace('T', ' '),
           `${change.blockNumber}`,
-          changeText(change),
+          changeText(change, nameOf),
         ]),
     )
     if (left > 0) terminal.line(`  and ${left} earlier`)
@@ -148,16 +151,16 @@ function print(
   terminal.line()
 }
 
-function changeText(change: NameChange): string {
+function changeText(change: NameChange, nameOf: SiteRights['nameOf']): string {
   switch (change.event) {
     case 'NameAssigned':
     case 'NameRegistered':
-      if (neverExpires(change.expiresAt * 1000)) return `registered by ${change.owner}`
-      return `registered by ${change.owner} until ${dayText(change.expiresAt * 1000)}`
+      if (neverExpires(change.expiresAt * 1000)) return `registered by ${nameOf(change.owner)}`
+      return `registered by ${nameOf(change.owner)} until ${dayText(change.expiresAt * 1000)}`
     case 'NameExtended':
       return `renewed until ${dayText(change.expiresAt * 1000)}`
     case 'NameTransferred':
-      return `transferred to ${change.to}`
+      return `transferred to ${nameOf(change.to)}`
     case 'ZoneDelegateChanged':
       return change.delegate === zeroAddress ? 'zone delegate removed' : `zone delegate ${change.delegate}`
     case 'DelegateChanged':

@@ -36,7 +36,7 @@ export async function admitKey(
 ): Promise<Admission> {
   await using session = await openSession(options, edges)
   const { account, confirm, steps } = session
-  await ownName(account, site, undefined, confirm, steps)
+  await ownName(account, site, undefined, confirm, steps, { action: 'services' })
   const untilAt = Date.now() + admissionMs
   const signature = await account.wallet.sign(admissionText(site, key, untilAt))
   return { untilAt, signature: signature.toLowerCase() }
