@@ -1,17 +1,22 @@
 // Opens the network, the chain and the wallet that the options of a command name.
 //
-// The network is, in this order: --network, --data (a devnet's folder), INXT_NETWORK, that of the project (inxt.json),
-// the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs elsewhere. `--rpc`,
-// `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
+// The network is, in this order: --network, --data (a devnet's folder), INXT_NETWORK, that of INXT_KEY, that of the
+// project (inxt.json), the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs
+// elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
 
 import { Fault, isFault } from '../base/fault.ts'
-import { fromEnvironment, networkVariable } from '../base/io/environment-variables.ts'
+import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { currentNetwork, openDevnet, openNetwork } from '../client/io/network-list.ts'
 import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
 import type { OpenChain, OpenWallet } from '../client/wallet/chain-access.ts'
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
-import { defaultWalletFile } from '../registry-contract/io/wallet/wallet-file.ts'
+import {
+  defaultWalletFile,
+  keyOfEnvironment,
+  keyVariableFile,
+} from '../registry-contract/io/wallet/wallet-file.ts'
+import type { KeyToken } from '../registry-contract/signed/key-token.ts'
 import { readPassphrase } from './passphrase-prompt.ts'
 import { type PrintOptions, printingWallet } from './print-transactions.ts'
 import { readProject } from './project.ts'
@@ -58,14 +63,32 @@ function unknownNetwork(rpc: string, edges: readonly NetworkEdge[] = []): Networ
   return { version: 1, suffix: '', rpc, addressesFile: '', walletFile: '', edges, chainPid: 0 }
 }
 
-async function findProfile({ network, data }: NetworkOptions): Promise<Network> {
+async function findProfile(options: NetworkOptions & Pick<AccountOptions, 'wallet'>): Promise<Network> {
+  const key = options.wallet === undefined ? await keyOfEnvironment() : undefined
+  const network = await chooseProfile(options, key)
+  if (key === undefined || key.suffix === network.suffix) return network
+  throw new Fault(
+    'config/invalid',
+    `${keyVariable} is for .${key.suffix}, the network is .${network.suffix}`,
+    {
+      hint: `Name the right network with --network, or unset ${keyVariable}.`,
+    },
+  )
+}
+
+async function chooseProfile({ network, data }: NetworkOptions, key: KeyToken | undefined): Promise<Network> {
   if (network !== undefined) return openNetwork(network)
   if (data !== undefined) return readNetwork(data)
   const given = fromEnvironment(networkVariable)
   if (given) return openNetwork(given)
   const project = await readProject()
-  const name = project.network ?? (await currentNetwork())
-  const found = await (name === undefined ? openDevnet(devnetFolder) : openNetwork(name))
+  const openUsual = async (): Promise<Network> => {
+    const name = project.network ?? (await currentNetwork())
+    return name === undefined ? openDevnet(devnetFolder) : openNetwork(name)
+  }
+  const found = await (key === undefined
+    ? openUsual()
+    : (await import('../client/keys/network-of-key.ts')).networkOfKey(key, openUsual))
   if (project.suffix === undefined || project.suffix === found.suffix) return found
   throw new Fault(
     'config/invalid',
@@ -108,7 +131,8 @@ function noteEarlier({ hash, sentAt }: SentTransaction): void {
 }
 
 export function walletFileOf({ wallet }: AccountOptions, network?: Network): string {
-  return wallet ?? (network?.walletFile || defaultWalletFile())
+  if (wallet !== undefined) return wallet
+  return fromEnvironment(keyVariable) ? keyVariableFile : network?.walletFile || defaultWalletFile()
 }
 
 export function promptFor({ passphraseFile }: AccountOptions): (walletFile: string) => Promise<string> {

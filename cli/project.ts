@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { delimiter, resolve } from 'node:path'
 import { Fault } from '../base/fault.ts'
+import { keyVariable } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
 import type { Project } from '../client/project/project.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
@@ -62,6 +63,8 @@ async function runBuild(command: string, variables: Record<string, string>): Pro
   const env = {
     ...variables,
     ...process.env,
+    // A bundler could copy the key into the site.
+    [keyVariable]: undefined,
     [path]: resolve('node_modules', '.bin') + delimiter + process.env[path],
   }
   const child = spawn(command, { shell: true, env, stdio: ['ignore', process.stderr, process.stderr] })

@@ -2,11 +2,11 @@
 
 import { readName } from '../registry-contract/io/read-name.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
+import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
 import { actions, may } from '../registry-contract/names/rights.ts'
+import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import type { TeamRole } from '../registry-contract/names/team-change.ts'
 import { inBatches } from './payments/paid-edges.ts'
-import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
-import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'

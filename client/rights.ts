@@ -45,7 +45,11 @@ export async function readRights({ rpc, reader, addresses }: Chain, label: strin
 }
 
 /** Works like `refusal`, but also for a free name, which every publisher may register. */
-export function publishingRefusal(rights: SiteRights, account: string, action: Action = 'publish'): string | undefined {
+export function publishingRefusal(
+  rights: SiteRights,
+  account: string,
+  action: Action = 'publish',
+): string | undefined {
   const { isFree, roster } = rights
   if (!isFree) return rights.refusal(account, action)
   const member = roster?.member(account.toLowerCase())
@@ -54,7 +58,12 @@ export function publishingRefusal(rights: SiteRights, account: string, action: A
 }
 
 /** Faults: input/invalid for a name without an owner, access/denied, name/taken, and those of the chain. */
-export async function requireRight(chain: Chain, account: string, action: Action, label: string): Promise<void> {
+export async function requireRight(
+  chain: Chain,
+  account: string,
+  action: Action,
+  label: string,
+): Promise<void> {
   const rights = await readRights(chain, label)
   const { delegate, expiresAt } = rights.record
   if (rights.isFree) {
@@ -84,6 +93,10 @@ export function deniedByTeam(refusal: string): Fault {
 }
 
 /** Returns the scopes of a deploy key. Faults of the chain. */
-export async function scopesOf({ rpc, addresses }: Chain, label: string, account: string): Promise<readonly Scope[]> {
+export async function scopesOf(
+  { rpc, addresses }: Chain,
+  label: string,
+  account: string,
+): Promise<readonly Scope[]> {
   return parseScopes(await textRecordsAt(rpc, addresses).read(label, scopesKey(account)))
 }

@@ -68,7 +68,7 @@ export function onChain(command: Command): Command {
 
 export function withWallet(command: Command): Command {
   return add(command, walletGroup, [
-    ['--wallet <file>', 'wallet file'],
+    ['--wallet <file>', 'wallet file (default: the key in INXT_KEY, or your own)'],
     ['--passphrase-file <file>', 'file with the passphrase (default: INXT_PASSPHRASE, or a prompt)'],
   ])
 }

@@ -152,13 +152,17 @@ async function readSource(source: string): Promise<Network> {
   if (/^https?:\/\//i.test(source)) return parseProfile(await download(source), source)
   const found = await findLocal(source)
   if (found !== undefined) return found
-  if (/^([a-z0-9-]+\.)+[a-z][a-z0-9-]*(:\d+)?$/i.test(source) && !source.endsWith('.json')) {
-    const url = `https://${source}${wellKnownPath}`
-    return parseProfile(await download(url), url)
-  }
+  if (/^([a-z0-9-]+\.)+[a-z][a-z0-9-]*(:\d+)?$/i.test(source) && !source.endsWith('.json'))
+    return profileAt(source)
   throw new Fault('config/unreadable', `${source}: there is no such file`, {
     hint: 'Use a URL, a file, or a domain that publishes its network.',
   })
+}
+
+/** Returns the profile that a domain publishes. Faults: net/unreachable, state/broken. */
+export async function profileAt(domain: string): Promise<Network> {
+  const url = `https://${domain}${wellKnownPath}`
+  return parseProfile(await download(url), url)
 }
 
 /** A file or a devnet's folder. */

@@ -18,10 +18,10 @@ import {
 } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Action } from '../../registry-contract/names/rights.ts'
-import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
+import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Steps } from '../progress.ts'
+import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
 
@@ -133,7 +133,9 @@ export async function ownName(
     limitToShown(wallet, { expenses, gasPrice })
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
-  const allowed = roster ? `${rights.nameOf(wallet.address)} has the right to ${name}` : `${name} ${role} this ${signer}`
+  const allowed = roster
+    ? `${rights.nameOf(wallet.address)} has the right to ${name}`
+    : `${name} ${role} this ${signer}`
   await steps.step(allowed, async rename => {
     if (!isFree) return
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`

@@ -1,6 +1,8 @@
 // The endpoints of a private network, as profiles and `chain.rpc` have them: `edge://ADDRESS:PORT#KEY`, with commas.
 
+import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { addressText, parseIpv4 } from '../../base/ip-address.ts'
 import type { ChainPeer } from './blocks.ts'
 
 export function isEdgeUrls(urls: string): boolean {
@@ -27,4 +29,20 @@ export function parseEdgeUrls(urls: string): ChainPeer[] {
 /** Keeps the first entry of each key. */
 export function distinctPeers(peers: readonly ChainPeer[]): ChainPeer[] {
   return peers.filter((peer, i) => peers.findIndex(({ peerKey }) => peerKey === peer.peerKey) === i)
+}
+
+/** Invitations and the tokens of keys have this short form of an edge: IPv4:4 port:2 key:32. */
+export const peerBytes = 38
+
+export function encodePeer({ address, httpPort, peerKey }: ChainPeer): Uint8Array {
+  return Uint8Array.of(...parseIpv4(address)!, httpPort >> 8, httpPort & 0xff, ...fromHex(peerKey)!)
+}
+
+/** Ignores an incomplete last one. */
+export function decodePeers(bytes: Buffer): ChainPeer[] {
+  return Array.from({ length: Math.floor(bytes.length / peerBytes) }, (_, i) => {
+    const edge = bytes.subarray(i * peerBytes, (i + 1) * peerBytes)
+    const peerKey = `0x${toHex(edge.subarray(6))}`
+    return { address: addressText(edge.subarray(0, 4)), httpPort: edge.readUInt16BE(4), peerKey }
+  })
 }

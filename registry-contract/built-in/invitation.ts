@@ -9,9 +9,9 @@ import { createHash } from 'node:crypto'
 import * as v from 'valibot'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { addressText, parseIpv4 } from '../../base/ip-address.ts'
 import { parseJson } from '../../base/schema.ts'
 import type { ChainPeer } from './blocks.ts'
+import { decodePeers, encodePeer, peerBytes } from './edge-urls.ts'
 
 /** The index of a role is its number in Members.sol. */
 export const roles = ['none', 'publisher', 'edge'] as const
@@ -32,7 +32,6 @@ export const invitationPrefix = 'inxt1_'
 export const secretBytes = 16
 const edgesMax = 3
 const headBytes = 10 + secretBytes
-const edgeBytes = 38
 
 const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
 const checksumOf = (bytes: Uint8Array): Uint8Array => sha256(bytes).subarray(0, 4)
@@ -51,11 +50,7 @@ export function formatInvitation({ role, chainId, secret, edges, authority, cont
     numberBytes(chainId, 8),
     secret,
     Uint8Array.of(named.length),
-    ...named.flatMap(edge => [
-      parseIpv4(edge.address)!,
-      numberBytes(edge.httpPort, 2),
-      fromHex(edge.peerKey)!,
-    ]),
+    ...named.map(encodePeer),
     utf8(JSON.stringify([authority, contact])),
   ])
   return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
@@ -67,18 +62,14 @@ export function parseInvitation(text: string): Invitation {
   const bytes = Buffer.from(word.slice(invitationPrefix.length), 'base64url')
   const body = bytes.subarray(0, -4)
   const [role, count = 0] = [roles[body[0] ?? 0], body[headBytes - 1]]
-  const settingsAt = headBytes + count * edgeBytes
+  const settingsAt = headBytes + count * peerBytes
   const isWhole = word.startsWith(invitationPrefix) && equalBytes(checksumOf(body), bytes.subarray(-4))
   if (!isWhole || role === undefined || role === 'none' || count === 0 || body.length < settingsAt) {
     throw new Fault('input/invalid', 'the invitation is incomplete or has a wrong character', {
       hint: `Copy the whole word that begins with ${invitationPrefix}, or ask for a new one.`,
     })
   }
-  const edges = Array.from({ length: count }, (_, i) => {
-    const edge = body.subarray(headBytes + i * edgeBytes, headBytes + (i + 1) * edgeBytes)
-    const peerKey = `0x${toHex(edge.subarray(6))}`
-    return { address: addressText(edge.subarray(0, 4)), httpPort: edge.readUInt16BE(4), peerKey }
-  })
+  const edges = decodePeers(body.subarray(headBytes, settingsAt))
   const settings = v.tuple([v.string(), v.string()])
   const [authority, contact] = parseJson(
     settings,

@@ -2,13 +2,14 @@
 // `{ "mnemonic": …, "account": n }` or `{ "privateKey": "0x…" }`.
 //
 // An unencrypted key is accepted only for development chains and private networks, where it holds no money. For any
-// other chain the result is an error instead of a possible loss.
+// other chain the result is an error instead of a possible loss. The token of a key for programs is accepted everywhere.
 
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { settingsFolder } from '../../../base/io/environment-variables.ts'
+import { fromEnvironment, keyVariable, settingsFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { isPrivateNetwork } from '../../deployment/known-chains.ts'
+import type { KeyToken } from '../../signed/key-token.ts'
 import { openKeystore, parseKeystore } from './keystore.ts'
 import type { WalletKey } from './wallet.ts'
 
@@ -17,7 +18,11 @@ export const devnetChainId = 31_337
 
 const hint = 'Name a wallet with --wallet, or create one with `inxt wallet new`.'
 
-const memberHint = 'Become a member with `inxt network join INVITATION`, or name a deploy key with --wallet.'
+const memberHint =
+  'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY.'
+
+/** This name stands for the variable wherever a wallet file is expected. */
+export const keyVariableFile = `$${keyVariable}`
 
 /** The wallet that is used if no other is named. It is in the user's settings folder, not in a project. */
 export function defaultWalletFile(): string {
@@ -46,6 +51,8 @@ export interface WalletUse {
  */
 export async function readWalletKey(file: string, use: WalletUse): Promise<WalletKey> {
   const text = await readWallet(file, isPrivateNetwork(use) ? memberHint : hint)
+  const token = await tokenIn(text, file)
+  if (token !== undefined) return { privateKey: token.privateKey }
   const keystore = parseKeystore(text, file)
   if (keystore !== undefined) {
     return { privateKey: await openKeystore(keystore, await use.passphrase(), file) }
@@ -60,10 +67,30 @@ export async function readWalletKey(file: string, use: WalletUse): Promise<Walle
 
 /** The address in an encrypted wallet, without its passphrase; undefined for an unencrypted key. Faults as above. */
 export async function readWalletAddress(file: string): Promise<string | undefined> {
-  return parseKeystore(await readWallet(file), file)?.address
+  const text = await readWallet(file)
+  return (await tokenIn(text, file))?.account ?? parseKeystore(text, file)?.address
 }
 
-function readWallet(file: string, advice = hint): Promise<string> {
+/** Returns undefined if the variable is not set. Fault config/invalid. */
+export async function keyOfEnvironment(): Promise<KeyToken | undefined> {
+  const text = fromEnvironment(keyVariable)
+  return text ? tokenIn(text, keyVariableFile) : undefined
+}
+
+/** Returns undefined for the text of another kind of wallet. The Fault config/invalid never quotes the text. */
+async function tokenIn(text: string, file: string): Promise<KeyToken | undefined> {
+  const word = text.trim()
+  if (file !== keyVariableFile && !word.startsWith('inxtk')) return undefined
+  const { keyTokenPrefix, readKeyToken } = await import('../../signed/key-token.ts')
+  const token = readKeyToken(word)
+  if (token !== undefined) return token
+  throw new Fault('config/invalid', `${file} is not the whole token of a key`, {
+    hint: `Copy the line that \`inxt key new\` has printed. It begins with ${keyTokenPrefix}.`,
+  })
+}
+
+async function readWallet(file: string, advice = hint): Promise<string> {
+  if (file === keyVariableFile) return fromEnvironment(keyVariable) ?? ''
   return readTextFile(file, fileLimits.text, advice)
 }
 
