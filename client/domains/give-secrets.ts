@@ -68,6 +68,8 @@ export interface SigningRequest {
   /** Only a zone-signing key has a secret here. Every other key stays with the owner. */
   readonly keys: readonly (KeyUse & { readonly secret: Uint8Array | undefined })[]
   readonly otherKeys: readonly string[]
+  /** The edges go on signing with these keys of an earlier key folder (replace-keys.ts). */
+  readonly inherited: readonly Secret[]
   readonly recipients: readonly PeerId[]
   readonly ttlS: number
   readonly lifetimeS: number
@@ -76,8 +78,9 @@ export interface SigningRequest {
 
 /** Signs the DNSKEY set, and seals the keys that sign the zone. */
 export function signingOf(log: LogId, request: SigningRequest): Signing {
-  const { ttlS, nowS, lifetimeS, recipients } = request
-  const keys = request.keys.filter(({ isPublished }) => isPublished).map(({ key }) => dnskeyText(key))
+  const { ttlS, nowS, lifetimeS, recipients, inherited } = request
+  const own = request.keys.filter(({ isPublished }) => isPublished).map(({ key }) => dnskeyText(key))
+  const keys = [...own, ...inherited.map(({ id }) => id)]
   const otherKeys = request.otherKeys.filter(text => !keys.includes(text))
   const data = [...keys, ...otherKeys].map(text => dataOfEntry('DNSKEY', { ttlS, data: text }))
   const set = { name: parseName(log.domain), type: types.DNSKEY, ttlS, data }
@@ -88,5 +91,5 @@ export function signingOf(log: LogId, request: SigningRequest): Signing {
   const secrets = request.keys.flatMap(({ key, signsZone, secret }) =>
     signsZone && secret !== undefined ? sealSecret(log, dnskeyText(key), secret, recipients) : [],
   )
-  return { ttlS, keys, otherKeys, signatures, secrets }
+  return { ttlS, keys, otherKeys, signatures, secrets: [...secrets, ...inherited] }
 }

@@ -2,13 +2,21 @@
 //
 // They get the zone-signing key. The key-signing key stays in the key folder of `inxt zone`, and signs the DNSKEY set
 // for years, so nothing has to be renewed. `inxt zone roll` replaces keys; each `inxt dns sign` continues a rollover.
+// Without that folder, --new-key replaces both keys (client/domains/replace-keys.ts).
 
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { dsTextsOf, keysAt } from '../../../client/domains/check-move.ts'
 import { type Admission, recipientsOf, signingOf } from '../../../client/domains/give-secrets.ts'
-import { keyOctets, keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { dependsOnEdges, keyOctets, keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import {
+  inheritedOf,
+  inheritedUntilS,
+  requireDsKnown,
+  withDsSeen,
+  withKeysInUse,
+} from '../../../client/domains/replace-keys.ts'
 import type { Signing } from '../../../resolver/changes/change.ts'
 import { dnskeyText } from '../../../resolver/changes/change-key.ts'
 import { isPresigned } from '../../../resolver/changes/zone-records.ts'
@@ -19,8 +27,8 @@ import { readKeys } from '../../../resolver/dnssec/io/key-folder.ts'
 import { algorithmOf, type Keyring } from '../../../resolver/dnssec/keyring.ts'
 import { advance, firstKey, timingOfUnknownZone, usesOf } from '../../../resolver/dnssec/rollover.ts'
 import type { Terminal } from '../../terminal.ts'
-import { requireKeysAtHand, requireNoOtherKeys } from '../zone/known-keys.ts'
-import { firstRing, openZoneKeys, parseAlgorithm, type ZoneKeys } from '../zone/open-keyring.ts'
+import { hasKeysAtHand, requireKeysAtHand, requireNoOtherKeys } from '../zone/known-keys.ts'
+import { firstRing, openZoneKeys, parseAlgorithm, timeText, type ZoneKeys } from '../zone/open-keyring.ts'
 import { admissionHint, admissionOf, admit } from './admit-edges.ts'
 import { recordsOf, zoneOpener } from './served-records.ts'
 import { changeZone, type DnsOptions, openSession, printResult, type Session } from './session.ts'
@@ -39,6 +47,8 @@ export const keySetDays = 3650
 
 export interface PreparedSigning {
   readonly signing: Signing
+  /** Keys of an earlier key folder stay until this time. */
+  readonly inheritedUntilS: number | undefined
   /** Call it once the edges have the change, because the waiting periods of a rollover begin then. */
   commit(): Promise<void>
 }
@@ -54,7 +64,7 @@ export async function dnsSign(domain: string, options: SignOptions): Promise<voi
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)
   const parent = await askParent(zone.answering, zone.log.id)
-  const { signing, commit } = await prepareSigning(session, parent, edges, options)
+  const { signing, commit, inheritedUntilS } = await prepareSigning(session, parent, edges, options)
   const result = await changeZone(session, 'sign', draft => {
     begin(draft)
     admit(draft, edges)
@@ -63,6 +73,11 @@ export async function dnsSign(domain: string, options: SignOptions): Promise<voi
   await commit()
   printResult(session, result, options, signingJson(session, signing))
   printSigningSteps(session, parent, signing)
+  if (inheritedUntilS === undefined) return
+  session.terminal.line(
+    `\n  The old keys are valid until you take two steps, from ${timeText(inheritedUntilS)} on:\n` +
+      `  remove the old DS record at the registrar, and run \`inxt dns sign ${session.domain}\`.`,
+  )
 }
 
 /** Makes keys on first use. Faults: dns/bogus, config/*, net/unreachable. */
@@ -82,7 +97,11 @@ export async function prepareSigning(
   await using folder = await openZoneKeys(keyOptions)
   if (!options.newKey) requireKeysAtHand(folder, served)
   const before = await ringOf(folder, options.algorithm, parent)
-  const ring = { ...before, keys: advance(before.keys, before.timing, folder.nowS), usedAtS: folder.nowS }
+  let ring: Keyring = {
+    ...before,
+    keys: advance(before.keys, before.timing, folder.nowS),
+    usedAtS: folder.nowS,
+  }
   const keys = await Promise.all(
     (await readKeys(folder.keys, ring)).map(async ({ key, state }) => {
       const secret =
@@ -94,11 +113,32 @@ export async function prepareSigning(
   const zoneKeys = keys
     .filter(({ signsZone, secret }) => signsZone && secret)
     .map(({ key }) => dnskeyBytes(key))
+  const { log } = zone
+  const secrets = log.hasZone && !isPresigned(log) ? (log.settings.signing?.secrets ?? []) : []
+  let inherited = inheritedOf(
+    secrets,
+    keys.map(({ key }) => dnskeyText(key)),
+  )
+  const isTrusted =
+    dependsOnEdges(parent) && (!parent.isClear || securityOf(log.apex, parent.ds, served) === 'secure')
+  if (hasKeysAtHand(folder, served)) {
+    if (folder.nowS >= inheritedUntilS(ring)) inherited = []
+  } else if (isTrusted && inherited.length > 0) {
+    const waiting = withDsSeen(before, parent, entryKeys, folder.nowS)
+    await folder.keys.writeRing(waiting)
+    requireDsKnown(waiting, entryKeys, inherited, folder.nowS)
+    ring = withKeysInUse(ring, folder.nowS)
+  } else inherited = []
+  zoneKeys.push(...keyOctets(inherited.map(({ id }) => id)))
   requireStillValid(domain, parent, { served, entryKeys, zoneKeys })
   const otherKeys = await otherKeysOf(session, parent, options)
   const times = { ttlS: ring.timing.dnskeyTtlS, lifetimeS: days * 86_400, nowS: folder.nowS }
-  const signing = signingOf(zone.log.id, { keys, otherKeys, recipients, ...times })
-  return { signing, commit: () => folder.keys.writeRing(ring) }
+  const signing = signingOf(zone.log.id, { keys, otherKeys, inherited, recipients, ...times })
+  return {
+    signing,
+    inheritedUntilS: inherited.length > 0 ? inheritedUntilS(ring) : undefined,
+    commit: () => folder.keys.writeRing(ring),
+  }
 }
 
 /** Returns the DNSKEY records of the owner that edges serve now. */

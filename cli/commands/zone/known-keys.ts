@@ -79,9 +79,15 @@ async function namesIn(folder: string): Promise<string[]> {
   return readdir(folder).catch(() => [])
 }
 
+/** After a replacement, the old folder still has a served zone-signing key, so only keys with a DS record count. */
+export function hasKeysAtHand({ ring }: ZoneKeys, served: readonly Uint8Array[]): boolean {
+  return served.length === 0 || entryPointsOf(served).some(rdata => isKnown(ring, rdata))
+}
+
 /** Throws Fault `dns/bogus` if the zone is served with keys of which the folder has none. */
-export function requireKeysAtHand({ apex, keys, ring }: ZoneKeys, served: readonly Uint8Array[]): void {
-  if (served.length === 0 || served.some(rdata => isKnown(ring, rdata))) return
+export function requireKeysAtHand(folder: ZoneKeys, served: readonly Uint8Array[]): void {
+  if (hasKeysAtHand(folder, served)) return
+  const { apex, keys } = folder
   const tags = served.map(keyTag).join(', ')
   throw new Fault(
     'dns/bogus',
@@ -113,7 +119,11 @@ function isKnown(ring: Keyring | undefined, rdata: Uint8Array): boolean {
 
 /** Tags of the keys in the DNSKEY set that `ring` does not list. Keys that only sign the zone have no DS. */
 function unknownKeys(records: readonly ResourceRecord[], apex: Name, ring: Keyring | undefined): number[] {
-  const keys = keysAt(records, apex).map(dataOctets)
-  const entryPoints = keys.filter(rdata => (rdata[1]! & 1) === 1)
-  return (entryPoints.length > 0 ? entryPoints : keys).filter(rdata => !isKnown(ring, rdata)).map(keyTag)
+  const entryPoints = entryPointsOf(keysAt(records, apex).map(dataOctets))
+  return entryPoints.filter(rdata => !isKnown(ring, rdata)).map(keyTag)
+}
+
+function entryPointsOf(keys: readonly Uint8Array[]): readonly Uint8Array[] {
+  const marked = keys.filter(rdata => (rdata[1]! & 1) === 1)
+  return marked.length > 0 ? marked : keys
 }
