@@ -2,7 +2,6 @@
 
 import { withoutFault } from '../base/fault.ts'
 import { askEdge } from '../registry-contract/built-in/io/edge-rpc.ts'
-import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { readTeam, teamEventsIn, teamMethod } from '../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
 import { edgesOn, labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -10,7 +9,7 @@ import { domainsClaimedBy, type HeldName } from '../registry-contract/io/wallet/
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../registry-contract/names/team.ts'
 import { signerOfText } from '../registry-contract/signed/signed-text.ts'
-import { RemoteZone } from './domains/remote-zone.ts'
+import { openZone } from './domains/open-zone.ts'
 import { lastPublication } from './live-publisher.ts'
 import { followsText } from './publish/point-name.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
@@ -87,17 +86,17 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
 
 async function readZones(chain: OpenChain, claims: readonly ClaimEntry[], { account, isRemoved }: Leaver) {
   const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
-  const network = networkIdOf(chain.addresses)
   const dnsKeys: InheritancePlan['dnsKeys'][number][] = []
   const [signedDomains, unreadDomains]: [string[], string[]] = [[], []]
-  for (const { name: domain, owner, holders } of claims) {
-    const log = (await RemoteZone.open({ network, domain, owner, holders }, edges).catch(withoutFault))?.log
+  for (const claim of claims) {
+    const domain = claim.name
+    const log = (await openZone(chain, claim, edges).catch(withoutFault))?.log
     if (log === undefined) unreadDomains.push(domain)
     const { signing, primary, secondaries = [] } = log?.settings ?? {}
     if (signing) signedDomains.push(domain)
     for (const { id, name } of log !== undefined && isRemoved ? log.keys : []) {
       const servers = [primary, ...secondaries].flatMap(server => (server?.key === id ? server.address : []))
-      if (log!.makerOf(id, signerOfText) === account) dnsKeys.push({ domain, name, servers })
+      if (log!.makersOf(id, signerOfText).at(-1) === account) dnsKeys.push({ domain, name, servers })
     }
   }
   return { dnsKeys, signedDomains, unreadDomains }

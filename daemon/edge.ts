@@ -190,7 +190,10 @@ async function joinNetwork(context: ServiceContext) {
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, { events, chain, network, content, clients }: Core) {
+async function openNaming(
+  context: ServiceContext,
+  { events, chain, network, content, clients, access }: Core,
+) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
   const otherVersions = await openKeptVersions(context, network, content, chain)
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
@@ -204,7 +207,7 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
     // Browsers take a name without a dot for a search term.
     hasStartPage: context.settings['edge.suffix'].includes('.'),
   })
-  const domains = await openDomains(context, network, names, networkIdOf(chain.addresses))
+  const domains = await openDomains(context, network, names, networkIdOf(chain.addresses), access)
   const ownerZones = await openZones(context, network, content, domains, events)
   const domainZones = await DomainZones.open({
     context,

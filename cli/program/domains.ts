@@ -224,6 +224,11 @@ function addKeys(key: Command): void {
     .description('revoke a key; its earlier changes stay')
     .argument('<key>', 'name of the key')
     .action(async (domain, name, options) => (await keys()).keyRevoke(domain, name, options))
+
+  example(asOwner(changing(key.command('adopt'))), 'inxt dns key adopt example.com second')
+    .description('keep a key valid after its maker has left the team')
+    .argument('<key>', 'name of the key')
+    .action(async (domain, name, options) => (await keys()).keyAdopt(domain, name, options))
 }
 
 function addTransfers(dns: Command): void {

@@ -11,20 +11,7 @@ import {
   type RecordSet,
   withDifference,
 } from '../../resolver/changes/record-sets.ts'
-import { soaTimes } from '../../resolver/zone/suffix-zone.ts'
 import { hostOf } from './guard-domain.ts'
-
-/** A short time lets a new record, such as an ACME challenge, appear soon after somebody has asked for it. */
-const negativeTtlS = 60
-
-/** Gives a zone its SOA record if it has none. Its serial goes on from that of the previous provider. */
-export function beginZone(draft: Draft, serial = 0): void {
-  if (draft.entriesOf('@', 'SOA').length > 0) return
-  const { domain } = draft.log.id
-  const { refreshS, retryS, expireS } = soaTimes
-  const data = `${domain}. hostmaster.${domain}. ${serial} ${refreshS} ${retryS} ${expireS} ${negativeTtlS}`
-  draft.replace({ name: '@', type: 'SOA', entries: [{ ttlS: 3600, data }] })
-}
 
 /** Replaces a set. Records that would decide the addresses of the same host in another way are removed. */
 export function setRecords(draft: Draft, set: RecordSet): void {

@@ -7,7 +7,7 @@
 // A change needs two edges, so that it outlives one disk. It is refused while a silent edge may have changes that all
 // others have lost, because it would not replace those.
 
-import { changeBytesMax, domainApi } from '../../base/api/domains.ts'
+import { changeBytesMax, domainApi, type SignedChange } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
@@ -17,7 +17,7 @@ import { runToEnd } from '../../base/work-in-steps.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { type Change, type LogId, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
-import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 
@@ -32,6 +32,15 @@ export interface ChangeResult {
 
 export type Edit = (draft: Draft) => void | Promise<void>
 
+export interface ZoneOptions {
+  /** Edges may take this long to see a new claim. */
+  readonly claimMs?: number
+  /** With 1, any edge that answers is enough for a change. */
+  readonly copies?: number | undefined
+  /** It is called when a change has an unknown signer. Without it, only the claimant counts. */
+  readonly readOwners?: () => Promise<IsOwner>
+}
+
 const readFromMax = 8
 /** Edges pass a change on to all others. The client sends it to this many itself. */
 const sentToMax = 32
@@ -44,35 +53,30 @@ const compactAbove = { changes: 300, bytes: changeBytesMax }
 
 export class RemoteZone {
   #log: ChangeLog
-  readonly #edges: readonly EdgeEndpoint[]
+  #edges: readonly EdgeEndpoint[] = []
+  #isOwner: IsOwner | undefined
   /** These edges answered the last read, with the ids of their changes. */
   #held = new Map<EdgeEndpoint, readonly string[]>()
   /** These edges did not answer the last read, and no edge that did has heard from them since its own start. */
   #unheard: readonly string[] = []
   /** This many edges are of a release that stores no changes. */
   #earlierCount = 0
-  readonly #copies: number | undefined
+  readonly #options: ZoneOptions
 
-  private constructor(id: LogId, edges: readonly EdgeEndpoint[], copies: number | undefined) {
-    this.#copies = copies
-    const byAddress = new Map(edges.map(edge => [edge.address, edge]))
+  private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
+    this.#options = options
     this.#log = new ChangeLog(id)
-    this.#edges = rendezvous(id.domain, [...byAddress.keys()], sentToMax).map(
-      address => byAddress.get(address)!,
-    )
+    this.useEdges(edges)
   }
 
-  /**
-   * Edges may take `claimMs` to see a new claim. With 1 for `copies`, any edge that answers is enough for a change.
-   * Faults: name/invalid, net/unreachable, edge/failed.
-   */
+  /** Faults: name/invalid, net/unreachable, edge/failed. */
   static async open(
     id: LogId,
     edges: readonly EdgeEndpoint[],
-    claimMs = 0,
-    copies?: number,
+    options: ZoneOptions = {},
   ): Promise<RemoteZone> {
-    const zone = new RemoteZone(id, edges, copies)
+    const zone = new RemoteZone(id, edges, options)
+    const { claimMs = 0 } = options
     for (const endsAt = performance.now() + claimMs; ; await delay(500)) {
       try {
         await zone.read()
@@ -92,12 +96,25 @@ export class RemoteZone {
     return this.#edges.filter(edge => this.#held.has(edge))
   }
 
+  /** The next read asks these edges. */
+  useEdges(edges: readonly EdgeEndpoint[]): void {
+    const known = (edge: EdgeEndpoint): EdgeEndpoint =>
+      this.#edges.find(({ address, httpPort }) => address === edge.address && httpPort === edge.httpPort) ??
+      edge
+    const byAddress = new Map(edges.map(edge => [edge.address, known(edge)]))
+    const chosen = rendezvous(this.#log.id.domain, [...byAddress.keys()], sentToMax)
+    this.#edges = chosen.map(address => byAddress.get(address)!)
+    this.#held = new Map([...this.#held].filter(([edge]) => this.#edges.includes(edge)))
+  }
+
   async read(): Promise<void> {
     const { domain, owner } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
     const body = { owner, known: this.#log.ids() }
+    let owners: Promise<IsOwner> | undefined
+    const readOwners = () => (owners ??= this.#options.readOwners?.())
     await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
       try {
         const {
@@ -110,7 +127,7 @@ export class RemoteZone {
           timeoutMs,
           signal,
         })
-        this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now()))
+        await this.#add(changes, readOwners)
         held.set(edge, ids)
         silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
@@ -153,15 +170,32 @@ export class RemoteZone {
     }
   }
 
+  async #add(
+    changes: readonly SignedChange[],
+    readOwners: () => Promise<IsOwner> | undefined,
+  ): Promise<void> {
+    const add = (): void => {
+      this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now(), this.#isOwner))
+    }
+    try {
+      add()
+    } catch (error) {
+      if (!isFault(error, 'access/denied')) throw error
+      this.#isOwner = await readOwners()
+      add()
+    }
+  }
+
   #needed(): number {
-    return copiesNeeded(this.#edges.length - (this.#copies ? 0 : this.#earlierCount), this.#copies)
+    const { copies } = this.#options
+    return copiesNeeded(this.#edges.length - (copies ? 0 : this.#earlierCount), copies)
   }
 
   #obstacle(): string | undefined {
     const silent = this.#edges.flatMap(edge => (this.#held.has(edge) ? [] : edge.address)).sort()
     if (this.#held.size < Math.min(this.#needed(), readFromMax))
       return `a change needs ${this.#needed()} edges, and these do not answer: ${silent.join(', ')}`
-    if (this.#unheard.length === 0 || this.#copies === 1) return undefined
+    if (this.#unheard.length === 0 || this.#options.copies === 1) return undefined
     return (
       `${this.#unheard.join(', ')} does not answer, and may have later records of ${this.#log.id.domain}: ` +
       'all other edges have started since they last heard from it'

@@ -4,6 +4,7 @@
 import { realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holdersOf } from '../../registry-contract/names/team.ts'
 import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -204,7 +205,8 @@ export class BuiltZones {
     const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
       const name = network.name(label)
       const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
-      const mayShow = name !== undefined && (label === site || isOwn)
+      const mayShow =
+        name !== undefined && (label === site || isOwn || isOfSameTeam(network.team(), name.owner, claim))
       return mayShow ? [[label, network.rootOf(name) ?? ''] as const] : []
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))

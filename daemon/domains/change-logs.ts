@@ -13,22 +13,24 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits, readTextFile, unreadable, writeWhole } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { parseJson } from '../../base/schema.ts'
-import { mayAct } from '../../registry-contract/names/rights.ts'
-import { holderOf, holdersOf, Team } from '../../registry-contract/names/team.ts'
+import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, idOf, type LogId, readChange } from '../../resolver/changes/change.ts'
+import { type Change, idOf, readChange } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
-import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { ChangeRights, type Claimant } from './change-rights.ts'
 
-export type Claimant = Pick<LogId, 'domain' | 'owner'>
+export type { Claimant }
 
 export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'meter'> {
   readonly network: string
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
-  readonly team?: () => Team
+  readonly rights?: ChangeRights
+  readonly access?: Pick<SiteAccess, 'confirmRights' | 'noteUse'> | undefined
 }
 
 const noTeam = new Team()
@@ -40,7 +42,7 @@ const stored = v.object({
   changes: v.array(signedChange),
 })
 
-/** A served domain always gets this much, whatever others have stored. */
+/** A served domain always gets this much, whatever others have stored. The log of a key gets no more. */
 const assuredBytes = 64 * 1024
 /** Keys may fill this share of a log, so that the owner can always revoke one. */
 const keyShare = 0.75
@@ -48,8 +50,11 @@ const keyShare = 0.75
 export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
 
 export class ChangeLogs {
+  readonly rights: ChangeRights
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
+  /** These keys of `#logs` are those of keys for programs. */
+  readonly #ofKeys = new Set<string>()
   /** Other edges have changes for these files, but this edge has no room for them or cannot read them. */
   readonly #unstored = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
@@ -57,6 +62,12 @@ export class ChangeLogs {
 
   private constructor(options: ChangeLogsOptions) {
     this.#options = options
+    this.rights =
+      options.rights ??
+      new ChangeRights(
+        () => noTeam,
+        () => undefined,
+      )
   }
 
   /** Fault config/unreadable. */
@@ -87,8 +98,18 @@ export class ChangeLogs {
     return [...this.#logs.values()]
   }
 
+  /** Returns the logs of the keys for programs that may change a domain now. */
+  keyLogsFor(claimant: Claimant): ChangeLog[] {
+    const logs = [...this.#ofKeys].flatMap(key => this.#logs.get(key) ?? [])
+    return logs.filter(({ id }) => {
+      const account = accountOfKeyLog(id)
+      const isOfTeam = id.owner === account || id.owner === claimant.owner
+      return isOfTeam && this.rights.refusalOfAccount(claimant, account) === undefined
+    })
+  }
+
   isClaimed(claimant: Claimant): boolean {
-    return this.#options.standingOf(claimant) !== undefined
+    return this.#standingOf(claimant) !== undefined
   }
 
   isUnstored(claimant: Claimant): boolean {
@@ -99,19 +120,12 @@ export class ChangeLogs {
     this.#subscribers.push(subscriber)
   }
 
-  /** Whether a key of the domain has ended, because the member who made it was removed. */
-  isOrphaned(log: ChangeLog, keyId: string): boolean {
-    const { team, claim } = this.#teamOf(log.id)
-    if (!holdersOf(claim).some(account => team.wasEverRemoved(account))) return false
-    const maker = log.makerOf(keyId, signerOfText)
-    if (maker === undefined || !team.wasEverRemoved(maker)) return false
-    // Joining again gives no rights to the domain of an heir.
-    return !mayAct(team, maker, { owner: holderOf(claim) })
-  }
-
   /** Fault name/invalid. */
   requireClaim(claimant: Claimant): void {
     if (this.isClaimed(claimant)) return
+    const key = accountOfKeyLog(claimant)
+    if (key !== undefined)
+      throw new Fault('name/invalid', `the edge knows no valid key ${key} with the scope dns`)
     throw new Fault('name/invalid', `${claimant.domain} is not claimed by ${claimant.owner}`, {
       meaning: 'The edge knows no such claim.',
       hint: 'Claim the domain with `inxt domain claim`. An edge sees a new claim with the next block.',
@@ -120,34 +134,54 @@ export class ChangeLogs {
 
   /**
    * Resolves when the changes are on disk. `proposed` is refused unless its author knew the present state. Faults:
-   * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, bytes/*.
+   * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, net/unreachable, bytes/*.
    */
-  add(claimant: Claimant, changes: readonly SignedChange[], proposed?: SignedChange): Promise<ChangeLog> {
-    return this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
+  async add(
+    claimant: Claimant,
+    changes: readonly SignedChange[],
+    proposed?: SignedChange,
+  ): Promise<ChangeLog> {
+    const { access } = this.#options
+    const own = this.find(claimant)
+    // Other edges take a change from this one on trust.
+    if (proposed !== undefined || changes.some(({ body }) => !own?.has(idOf(body))))
+      await access?.confirmRights()
+    const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
+    const id = proposed && !accountOfKeyLog(claimant) && idOf(proposed.body)
+    const change = log.changes.find(one => one.id === id)
+    const account = change && log.accountOf(change, signerOfText)
+    if (account !== undefined) access?.noteUse(claimant.owner, account)
+    return log
   }
 
   /**
    * Works like `add` for changes that another edge of the network has stored. That edge checked their authors when it
-   * got them, so those of former holders and their keys count.
+   * got them, so those of former members and their keys count.
    */
   addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
     return this.#add(claimant, before => this.#with(before, changes))
   }
 
-  #teamOf({ domain, owner }: Claimant) {
-    const team = this.#options.team?.() ?? noTeam
-    return { team, claim: claimsTo(team.claims(), domain).find(claim => claim.owner === owner) ?? { owner } }
+  #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> {
+    return this.rights.isKeyLog(claimant) ? 'served' : this.#options.standingOf(claimant)
+  }
+
+  #keep(log: ChangeLog): void {
+    this.#logs.set(logKey(log.id), log)
+    if (accountOfKeyLog(log.id) !== undefined) this.#ofKeys.add(logKey(log.id))
   }
 
   #with(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
-    return runInSlices(log.add(changes, signerOfText, Date.now(), holdersOf(this.#teamOf(log.id).claim)))
+    return runInSlices(log.add(changes, signerOfText, Date.now(), this.rights.ownersOf(log.id)))
   }
 
   /** Leaves out what may no longer be signed. A client also passes on old changes, which other edges will send. */
   async #withPermitted(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
     const all = await this.#with(log, changes)
     const refused = new Set(
-      all.changes.flatMap(one => (log.has(one.id) || this.#mayMake(all, one) ? [] : one.id)),
+      all.changes.flatMap(one =>
+        log.has(one.id) || this.rights.refusalOf(all, one) === undefined ? [] : one.id,
+      ),
     )
     return refused.size === 0
       ? all
@@ -155,14 +189,6 @@ export class ChangeLogs {
           log,
           changes.filter(({ body }) => !refused.has(idOf(body))),
         )
-  }
-
-  /** The signature of the change must have been verified. */
-  #mayMake(log: ChangeLog, change: Change): boolean {
-    if (change.by !== 'owner') return !this.isOrphaned(log, change.by)
-    const { team, claim } = this.#teamOf(log.id)
-    const signer = holdersOf(claim).length === 1 ? claim.owner : log.accountOf(change, signerOfText)
-    return mayAct(team, signer, { owner: holderOf(claim) })
   }
 
   #add(
@@ -178,8 +204,9 @@ export class ChangeLogs {
       const change = proposed && readChange(proposed)
       if (change !== undefined && !after.has(change.id)) {
         requireAcceptable(after, change)
+        const refusal = this.rights.refusalOf(after, change)
+        if (refusal !== undefined) throw denied(claimant.domain, refusal)
         after = await this.#with(after, [change.signed])
-        if (!this.#mayMake(after, change)) throw formerHolder(claimant.domain, change)
       }
       if (after !== before) await this.#store(before, after, isHeldElsewhere)
       return after
@@ -195,7 +222,7 @@ export class ChangeLogs {
       await this.#makeRoom(before, after)
       const text = JSON.stringify({ version: 1, domain, owner, changes: after.beyond([]) })
       await writeWhole(file, text)
-      this.#logs.set(key, after)
+      this.#keep(after)
       this.#unstored.delete(file)
       this.#options.meter.count('domains.changes')
     } catch (error) {
@@ -207,11 +234,14 @@ export class ChangeLogs {
   }
 
   async #makeRoom(before: ChangeLog, after: ChangeLog): Promise<void> {
-    const { settings, standingOf } = this.#options
+    const { settings } = this.#options
+    const standingOf = (id: Claimant) => this.#standingOf(id)
     const { domain } = after.id
     if (after.bytes <= before.bytes) return
     const isByOwner = after.changes.some(({ id, by }) => by === 'owner' && !before.has(id))
-    const bytesMax = settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
+    const bytesMax = accountOfKeyLog(after.id)
+      ? assuredBytes
+      : settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
     if (after.bytes > bytesMax) {
       throw new Fault('bytes/too-large', `the changes of ${domain} would have more than ${bytesMax} bytes`, {
         hint: "Any change with the owner's wallet lets edges forget removed records. Operators set zones.bytesMax.",
@@ -229,6 +259,7 @@ export class ChangeLogs {
     if (fits()) return
     for (const { id } of this.all().filter(({ id }) => standingOf(id) === undefined)) {
       this.#logs.delete(logKey(id))
+      this.#ofKeys.delete(logKey(id))
       await rm(this.#fileOf(logKey(id)), { force: true }).catch(() => {})
     }
     if (fits()) return
@@ -248,7 +279,7 @@ export class ChangeLogs {
       const text = await readTextFile(file, fileLimits.large)
       const { domain, owner, changes } = parseJson(stored, text, 'state/broken', file)
       const log = new ChangeLog({ network: this.#options.network, domain, owner }, changes.map(readChange))
-      this.#logs.set(logKey(log.id), log)
+      this.#keep(log)
     } catch (error) {
       if (!isFault(error)) throw error
       this.#unstored.add(file)
@@ -257,11 +288,10 @@ export class ChangeLogs {
   }
 }
 
-function formerHolder(domain: string, { by }: Change): Fault {
-  const what =
-    by === 'owner' ? `this account no longer holds ${domain}` : 'the member who made this key was removed'
-  return new Fault('access/denied', what, {
-    hint: `\`inxt domain show ${domain}\` names its holder, who can make keys.`,
+function denied(domain: string, refusal: string): Fault {
+  return new Fault('access/denied', refusal, {
+    meaning: 'Nothing was changed.',
+    hint: `\`inxt domain show ${domain}\` says whose it is, and \`inxt dns key list\` which keys are valid.`,
   })
 }
 

@@ -22,7 +22,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones } from './built-zones.ts'
-import { logKey } from './change-logs.ts'
+import { type Claimant, logKey } from './change-logs.ts'
 import type { Domains } from './domains.ts'
 import { LogExchange } from './log-exchange.ts'
 import { ServerHealth } from './server-health.ts'
@@ -100,6 +100,7 @@ export class DomainZones {
       secrets,
       permits,
       built: this.#built,
+      blankOf: domain => this.#blankOf(domain),
     })
   }
 
@@ -205,6 +206,14 @@ export class DomainZones {
     const isAsBefore = domains.isRestored(claimant) && delegation.ds?.length === 0
     const generated = isAsBefore ? domains.generatedZoneOf(domain) : undefined
     return generated === undefined ? 'unavailable' : withoutDenials(generated)
+  }
+
+  #blankOf(domain: string): Claimant | undefined {
+    const { domains, published } = this.#options
+    const confirmed = domains.confirmedOf(domain)
+    if (confirmed === undefined) return undefined
+    const file = published.zones().find(({ apex }) => apex === parseName(domain))
+    return this.#zoneOf(domain, file) === undefined ? { domain, owner: confirmed.claim.owner } : undefined
   }
 
   #updateAll(): void {

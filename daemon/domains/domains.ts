@@ -35,7 +35,8 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
+import { ChangeLogs, type ChangeLogsOptions, type Claimant, logKey } from './change-logs.ts'
+import { ChangeRights } from './change-rights.ts'
 import { withAddresses } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
@@ -64,6 +65,7 @@ export async function openDomains(
   network: Network,
   names: Names,
   networkId: string,
+  access?: ChangeLogsOptions['access'],
 ): Promise<Domains> {
   const { settings, folder, stack, meter, log } = context
   const { registry } = network.follower
@@ -81,7 +83,11 @@ export async function openDomains(
   const logs = await ChangeLogs.open({
     ...context,
     network: networkId,
-    team: network.team,
+    access,
+    rights: new ChangeRights(network.team, ({ domain, owner }) => {
+      const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
+      return claim && registry.labelOf(claim.site)
+    }),
     standingOf({ domain, owner }) {
       if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
       return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined

@@ -75,8 +75,7 @@ export class LogExchange {
           const { digest, logs } = this.#summarize()
           return digest === asked.digest ? {} : { logs }
         }
-        const isMember = this.#others().includes(from)
-        await (isMember ? logs.addFromEdge(asked, asked.changes) : logs.add(asked, asked.changes))
+        await this.#take(from, asked, asked.changes)
         return {}
       },
     })
@@ -122,7 +121,7 @@ export class LogExchange {
 
   async round(): Promise<void> {
     // A network without claims has no logs, and the changes of a later claim are sent to this edge.
-    if (this.#network.follower.registry.claims().length === 0) {
+    if (this.#network.follower.registry.claims().length === 0 && !this.#logs.rights.expectsKeyLogs()) {
       this.#hasCaughtUp = true
       for (const peer of this.#others()) this.#heard.add(peer)
       return
@@ -143,6 +142,7 @@ export class LogExchange {
   async #catchUpWith(peer: PeerId): Promise<boolean> {
     try {
       const { logs = [] } = await this.#ask(peer, { kind: 'compare', digest: this.#summarize().digest })
+      let isWhole = true
       for (const { domain, owner, digest } of logs) {
         const own = this.#logs.find({ domain, owner })
         if (own?.digest === digest || !this.#logs.isClaimed({ domain, owner })) continue
@@ -152,19 +152,36 @@ export class LogExchange {
           owner,
           known: own?.ids() ?? [],
         })
-        await this.#logs.addFromEdge({ domain, owner }, changes).catch(error => {
-          // One log without room must not keep the others back. A forged one ends the exchange.
-          if (!isFault(error) || error.code === 'access/denied') throw error
-          this.#context.meter.count('domains.unstored')
+        await this.#take(peer, { domain, owner }, changes).catch(error => {
+          // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
+          if (!isFault(error)) throw error
+          if (error.code === 'access/denied') isWhole = false
+          else this.#context.meter.count('domains.unstored')
         })
       }
-      this.#heard.add(peer)
-      return true
+      if (isWhole) this.#heard.add(peer)
+      return isWhole
     } catch (error) {
       if (!isFault(error)) throw error
       this.#context.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
       return error instanceof EarlierEdgeFault
     }
+  }
+
+  /**
+   * On an open network, a removed member can run an edge. So the changes of former members come only from edges that
+   * the domain lists, or while this edge has no state of its own to judge by.
+   */
+  #take(from: PeerId, claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    const logs = this.#logs
+    const sender = this.#network.members().find(({ peer }) => peer === from)
+    const own = logs.find(claimant)
+    const isListed = Array.isArray(own?.settings.edges) && own.admits(sender?.address ?? '')
+    const isTrusted =
+      isListed || own === undefined || !this.#hasCaughtUp || !logs.rights.isOfOpenTeam(claimant)
+    return sender !== undefined && isTrusted
+      ? logs.addFromEdge(claimant, changes)
+      : logs.add(claimant, changes)
   }
 
   #summarize() {

@@ -28,7 +28,11 @@ test('a peer has one transfer of a zone at a time, and a revoked key fails at on
   const { transfer } = new ZoneProtocols({
     context: { stack, log: silentLog, meter: createMeter() },
     network: { overlay: await stack.use(new TestEdges()).add() },
-    logs: { get() {}, isOrphaned: (_: unknown, id: string) => orphaned.has(id) },
+    logs: {
+      get() {},
+      keyLogsFor: () => [],
+      rights: { isOrphaned: (_: unknown, id: string) => orphaned.has(id) },
+    },
     secrets: { tsigKeys: () => keys },
     built,
   } as unknown as ZoneProtocolsOptions).wrap(() => undefined)

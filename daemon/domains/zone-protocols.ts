@@ -5,6 +5,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
@@ -13,7 +14,6 @@ import type { Transfer } from '../../resolver/io/stream.ts'
 import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
 import { createTransferHandler, type TransferHandler } from '../../resolver/transfer/answer-transfers.ts'
 import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
-import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
 import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
 import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
@@ -21,12 +21,12 @@ import { foldCase, nameText, parentOf, readName, rootName } from '../../resolver
 import { Reader } from '../../resolver/wire/reader.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import type { Built, BuiltZones } from './built-zones.ts'
-import type { ChangeLogs } from './change-logs.ts'
+import type { BuiltZones } from './built-zones.ts'
+import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { PrimaryFollower } from './follow-primary.ts'
 import type { LogExchange } from './log-exchange.ts'
 import { Secondaries } from './serve-secondaries.ts'
-import type { ZoneSecrets } from './zone-secrets.ts'
+import type { UpdateKey, ZoneSecrets } from './zone-secrets.ts'
 
 export interface ZoneProtocolsOptions {
   readonly context: EdgeContext
@@ -35,6 +35,8 @@ export interface ZoneProtocolsOptions {
   readonly exchange: LogExchange
   readonly secrets: ZoneSecrets
   readonly built: BuiltZones
+  /** Returns the claim of a served domain that has neither records nor a zone file. */
+  readonly blankOf: (domain: string) => Claimant | undefined
   /** Whether this edge may connect to an address. */
   readonly permits: (address: string) => boolean
 }
@@ -64,23 +66,22 @@ export class ZoneProtocols {
   }
 
   wrap(respond: Respond): DnsHandlers {
-    const transfersOf = ({ log }: Built): TransferHandler => {
-      const { domain } = log.id
+    const transfersOf = ({ id: { domain } }: ChangeLog): TransferHandler => {
       if (!this.#handlers.has(domain)) this.#handlers.set(domain, this.#createHandler(domain, respond))
       return this.#handlers.get(domain)!
     }
     return {
       respond: (packet, client, transport) => {
-        const built = isForPrimary(packet) ? this.#zoneOf(packet) : undefined
-        if (built === undefined) return respond(packet, client, transport)
+        const log = isForPrimary(packet) ? this.#logOf(packet) : undefined
+        if (log === undefined) return respond(packet, client, transport)
         const opcode = opcodeOf(packet[2]! << 8)
-        if (opcode === opcodes.QUERY) return transfersOf(built).respond(packet, client, transport)
+        if (opcode === opcodes.QUERY) return transfersOf(log).respond(packet, client, transport)
         if (opcode !== opcodes.UPDATE && opcode !== opcodes.NOTIFY) return respond(packet, client, transport)
-        return this.#answerLater(Uint8Array.from(packet), built, opcode)
+        return this.#answerLater(Uint8Array.from(packet), log, opcode)
       },
       transfer: (packet, client) => {
-        const built = isForPrimary(packet) ? this.#zoneOf(packet) : undefined
-        return built && transfersOf(built).transfer(packet, client)
+        const log = isForPrimary(packet) ? this.#logOf(packet) : undefined
+        return log && transfersOf(log).transfer(packet, client)
       },
     }
   }
@@ -99,16 +100,39 @@ export class ZoneProtocols {
   }
 
   problemsOf(domain: string): string[] {
-    return [...this.#follower.problemsOf(domain), ...this.#secondaries.problemsOf(domain)]
+    return [
+      ...this.#follower.problemsOf(domain),
+      ...this.#secondaries.problemsOf(domain),
+      ...this.#endedKeysOf(domain),
+    ]
+  }
+
+  /** A secondary expires its copy, and the signatures of a primary expire too. */
+  #endedKeysOf(domain: string): string[] {
+    const { built, logs } = this.#options
+    const log = built.get(domain)?.log
+    const { primary, secondaries = [] } = log?.settings ?? {}
+    return [primary, ...secondaries].flatMap(server => {
+      const name = server && log?.keys.find(({ id }) => id === server.key)?.name
+      if (!name || !logs.rights.isOrphaned(log!, server.key)) return []
+      const hint = `replace it, or run \`inxt dns key adopt ${domain} ${name}\``
+      return `has no transfers with ${server.address}, because the maker of the key has lost its rights: ${hint}`
+    })
   }
 
   #createHandler(domain: string, respond: Respond): TransferHandler {
     const { built, context } = this.#options
-    const served = () => this.#secondaries.transferOptions(built.get(domain)!)
-    const keys = () => [...this.#keysOf(built.get(domain)!).values()]
+    const served = () => {
+      const found = built.get(domain)
+      return found && this.#secondaries.transferOptions(found)
+    }
+    const keys = (): UpdateKey[] => {
+      const log = this.#logOfDomain(domain)
+      return log === undefined ? [] : [...this.#keysOf(log).values()]
+    }
     return createTransferHandler({
-      ...served(),
-      zones: () => served().zones(),
+      zones: () => served()?.zones() ?? [],
+      journal: { since: (zone, serial) => served()?.journal?.since(zone, serial) },
       get keys() {
         return keys()
       },
@@ -119,19 +143,35 @@ export class ZoneProtocols {
   }
 
   /** The log may be newer than its zone, and a revoked key must fail at once. */
-  #keysOf({ log }: Built): Map<string, TsigKey> {
+  #keysOf({ id }: ChangeLog): Map<string, UpdateKey> {
     const { logs, secrets } = this.#options
-    const present = logs.get(log.id)
-    return new Map([...secrets.tsigKeys(present)].filter(([id]) => !logs.isOrphaned(present, id)))
+    const present = logs.get(id)
+    const keys = new Map<string, UpdateKey>(
+      [...secrets.tsigKeys(present)].filter(([keyId]) => !logs.rights.isOrphaned(present, keyId)),
+    )
+    for (const log of logs.keyLogsFor(id)) {
+      const key = secrets.tsigKeyOfProgram(log)
+      if (key !== undefined) keys.set(log.id.domain, key)
+    }
+    return keys
   }
 
-  #zoneOf(packet: Uint8Array): Built | undefined {
+  /** A key for programs can give a domain its first record. */
+  #logOfDomain(domain: string): ChangeLog | undefined {
+    const { built, blankOf, logs } = this.#options
+    const found = built.get(domain)
+    if (found !== undefined) return found.log
+    const blank = blankOf(domain)
+    return blank && logs.keyLogsFor(blank).length > 0 ? logs.get(blank) : undefined
+  }
+
+  #logOf(packet: Uint8Array): ChangeLog | undefined {
     try {
       const reader = new Reader(packet)
       reader.at = headerBytes
       for (let name = foldCase(readName(reader)); name !== rootName; name = parentOf(name)) {
-        const built = this.#options.built.get(nameText(name).slice(0, -1))
-        if (built !== undefined) return built
+        const log = this.#logOfDomain(nameText(name).slice(0, -1))
+        if (log !== undefined) return log
       }
     } catch (error) {
       if (!isFault(error)) throw error
@@ -139,16 +179,16 @@ export class ZoneProtocols {
     return undefined
   }
 
-  async #answerLater(packet: Uint8Array, built: Built, opcode: number): Promise<Uint8Array> {
+  async #answerLater(packet: Uint8Array, zone: ChangeLog, opcode: number): Promise<Uint8Array> {
     const { log, meter } = this.#options.context
-    const { domain } = built.log.id
+    const { domain } = zone.id
     if (this.#waiting >= waitingMax) return bareReply(packet, rcodes.SERVFAIL)
     this.#waiting++
     try {
-      const keys = this.#keysOf(built)
+      const keys = this.#keysOf(zone)
       const known = { keys: [...keys.values()], date: Date.now }
       if (opcode === opcodes.NOTIFY) {
-        const { primary } = built.log.settings
+        const { primary } = zone.settings
         return await answerSigned(packet, known, async (_, key) => {
           if (!primary || keys.get(primary.key) !== key) return rcodes.REFUSED
           this.#follower.notified(domain)
@@ -158,8 +198,12 @@ export class ZoneProtocols {
       meter.count('dns.updates')
       return await answerUpdate(packet, {
         ...known,
-        apex: built.log.apex,
-        change: (key, edit) => this.#change(built.log, key, 'dynamic update', edit),
+        apex: zone.apex,
+        change: (key, edit) =>
+          this.#change(zone, key, 'dynamic update', draft => {
+            edit(draft)
+            if (!zone.hasZone && draft.writes().length > 0) beginZone(draft)
+          }),
         onRefused: what => log.info({ domain, what }, 'a dynamic update was refused'),
       })
     } catch (error) {
@@ -172,13 +216,18 @@ export class ZoneProtocols {
   }
 
   /** Signs a change with a key that the owner gave to the edges, and spreads it. */
-  #change({ id }: ChangeLog, { secret }: TsigKey, note: string, edit: (draft: Draft) => void): Promise<void> {
+  #change(
+    { id }: ChangeLog,
+    { secret, certificate }: UpdateKey,
+    note: string,
+    edit: (draft: Draft) => void,
+  ): Promise<void> {
     const { logs, exchange } = this.#options
     return this.#mutex(id.domain, async () => {
       for (let attempt = 1; ; attempt++) {
         const draft = new Draft(logs.get(id))
         edit(draft)
-        const change = await draft.sign({ author: keyAuthor(secret), note, date: Date.now() })
+        const change = await draft.sign({ author: keyAuthor(secret, certificate), note, date: Date.now() })
         try {
           if (change !== undefined) await exchange.propose(id, [], change.signed)
           return

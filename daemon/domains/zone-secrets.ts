@@ -12,6 +12,7 @@ import { shuffle } from '../../base/random.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
 import { keyAuthor, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -24,6 +25,10 @@ const request = v.object({ domain: v.string(), owner: v.string(), id: v.string()
 const response = v.object({ secret: v.string() })
 /** This many admitted edges are asked in one attempt. */
 const askedMax = 3
+
+export interface UpdateKey extends TsigKey {
+  readonly certificate?: string | undefined
+}
 
 export class ZoneSecrets {
   readonly #context: EdgeContext
@@ -86,6 +91,13 @@ export class ZoneSecrets {
       if (secret !== undefined && fits) keys.set(grant.id, tsigKeyOf(grant, log.id.domain, secret))
     }
     return keys
+  }
+
+  /** Returns the TSIG key of the log of a key for programs, with the certificate for its changes. */
+  tsigKeyOfProgram(log: ChangeLog): UpdateKey | undefined {
+    const [grant] = log.keys
+    const secret = grant && this.#get(log, grant)
+    return secret && { ...tsigKeyOfAccount(accountOfKeyLog(log.id)!, secret), certificate: grant.certificate }
   }
 
   /** Asks other edges for the secrets that this one may have and lacks. Returns whether it got one. */

@@ -12,18 +12,20 @@ import type { Grant } from './change.ts'
 export interface Author {
   /** It is `owner`, or the id of a key. */
   readonly by: string
+  readonly certificate?: string | undefined
   sign(text: string): Promise<string>
 }
 
 /** This DER precedes the seed of an Ed25519 key (RFC 8410 §7). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-export function keyAuthor(secret: Uint8Array): Author {
+export function keyAuthor(secret: Uint8Array, certificate?: string): Author {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'inxt key for changes of DNS records', 32))
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, seed]), format: 'der', type: 'pkcs8' })
   const { x } = createPublicKey(key).export({ format: 'jwk' })
   return {
     by: Buffer.from(x!, 'base64url').toString('hex'),
+    certificate,
     sign: async text => sign(null, Buffer.from(text), key).toString('hex'),
   }
 }
@@ -43,6 +45,12 @@ function publicKeyOf(id: string): KeyObject | undefined {
 }
 
 export const keyAlgorithm = 'hmac-sha256'
+
+/** Returns the statement of BIND's configuration for a TSIG key. */
+export function keyStatement(name: string, secret: Uint8Array): string {
+  const base64 = Buffer.from(secret).toString('base64')
+  return `key "${name}" {\n\talgorithm ${keyAlgorithm};\n\tsecret "${base64}";\n};\n`
+}
 
 /** Throws Fault `name/invalid` if the name of the key does not fit below the domain. */
 export function tsigKeyOf({ name }: Pick<Grant, 'name'>, domain: string, secret: Uint8Array): TsigKey {

@@ -27,6 +27,20 @@ test('a new change conflicts only with an unseen change of the same set', async 
   assert.equal(later.conflictOf(await changeOf(log, adding('api A 192.0.2.3'))), undefined)
 })
 
+test('a change conflicts with an unseen one that would make it void or the zone invalid', async () => {
+  const log = await logWith()
+  const complete = await edited(await edited(log, adding('a TXT 1')), draft => {
+    adding('b TXT 2')(draft)
+    draft.extras.isComplete = true
+  })
+  const behind = await changeOf(log, adding('c TXT 3'))
+  assert.deepEqual(dataAt(withChanges(complete, behind), 'c', 'TXT'), [])
+  assert.equal(complete.conflictOf(behind), 'the zone')
+  const aliased = await edited(log, adding('c CNAME other.example.'))
+  assert.equal(aliased.conflictOf(behind), 'c')
+  assert.equal((await edited(log, granting)).conflictOf(await changeOf(log, granting)), 'the key acme')
+})
+
 test('three edges agree after random changes and exchanges', async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const random = seededRandom(seed)

@@ -14,6 +14,7 @@ import type { Work } from '../../base/work-in-steps.ts'
 import { type Name, parseName } from '../wire/name.ts'
 import {
   type Change,
+  certificateText,
   changeText,
   type Grant,
   idOf,
@@ -37,9 +38,15 @@ export interface LoggedSet extends RecordSet {
 /** Returns the account that signed a text (EIP-191), or undefined for an invalid signature. */
 export type SignerOf = (text: string, signature: string) => string | undefined
 
+/** Whether the signature of an account counts as that of the owner. */
+export type IsOwner = (account: string) => boolean
+
 /** The latest changes stay for `inxt dns history`, up to this number and size. */
 const historyMax = 100
 const historyBytesMax = 512 * 1024
+
+/** Two valid changes of one name can make an invalid zone if one has such a type. */
+const exclusiveTypes = ['CNAME', 'SITE']
 
 /** Finding a signer takes a millisecond, and the makers of keys are needed for each TSIG. */
 const accounts = new WeakMap<Change, string | undefined>()
@@ -135,27 +142,42 @@ export class ChangeLog {
     return this.#rights.refusalOf(change)
   }
 
-  /** Returns the account that signed a change of the owner. */
+  /** Returns the account that signed a change of the owner, or the certificate of a key. */
   accountOf(change: Change, signerOf: SignerOf): string | undefined {
-    if (!accounts.has(change))
-      accounts.set(change, signerOf(changeText(this.id, change.id), change.signed.signature))
-    return accounts.get(change)
+    const { by, id, signed, certificate } = change
+    if (accounts.has(change)) return accounts.get(change)
+    const account =
+      by === 'owner'
+        ? signerOf(changeText(this.id, id), signed.signature)
+        : certificate && signerOf(certificateText(this.id.network, by), certificate)
+    accounts.set(change, account)
+    return account
   }
 
-  /** Returns the account that made a key. */
-  makerOf(keyId: string, signerOf: SignerOf): string | undefined {
-    const granting = this.changes.find(({ grant }) => grant?.id === keyId)
-    return granting && this.accountOf(granting, signerOf)
+  /** Returns the account that made a key, and after it those that adopted the key. */
+  makersOf(keyId: string, signerOf: SignerOf): string[] {
+    return this.changes.flatMap(one => (one.grant?.id === keyId ? (this.accountOf(one, signerOf) ?? []) : []))
   }
 
-  /** Returns a set or setting that `change` touches, and that has changed since its author read the log. */
+  /** Returns what `change` touches, and what has changed since its author read the log. */
   conflictOf(change: Change): string | undefined {
     const isStale = (write: Write): boolean =>
       this.sets.get(setKey(write))?.stamps.some(stamp => !hasSeen(write, stamp)) ?? false
     const later = this.changes.filter(({ sequence }) => sequence >= change.sequence)
-    if (change.isComplete && later.length > 0) return 'the zone'
+    // A complete change ends all writes with a lower sequence, also those that arrive after it.
+    if (later.some(one => one.isComplete || change.isComplete)) return 'the zone'
     const stale = change.writes.find(isStale)
     if (stale !== undefined) return setKey(stale)
+    const written = Map.groupBy(
+      later.flatMap(({ writes }) => writes),
+      ({ name }) => name,
+    )
+    const rival = change.writes.find(own =>
+      written.get(own.name)?.some(other => [own, other].some(({ type }) => exclusiveTypes.includes(type))),
+    )
+    if (rival !== undefined) return rival.name
+    if (change.grant && later.some(({ grant }) => grant?.name === change.grant!.name))
+      return `the key ${change.grant.name}`
     return settingNames.find(name => change[name] !== undefined && later.some(one => one[name] !== undefined))
   }
 
@@ -167,7 +189,7 @@ export class ChangeLog {
     signed: readonly SignedChange[],
     signerOf: SignerOf,
     date: number,
-    holders = this.id.holders ?? [this.id.owner],
+    isOwner: IsOwner = account => account === this.id.owner,
   ): Work<ChangeLog> {
     const fresh = signed.filter(({ body }) => !this.has(idOf(body))).map(readChange)
     const added: Change[] = []
@@ -176,7 +198,7 @@ export class ChangeLog {
     for (const change of fresh.sort((a, b) => Number(b.by === 'owner') - Number(a.by === 'owner'))) {
       if (change.by !== 'owner') rights ??= new Rights([...this.changes, ...added])
       if (rights?.refusalOf(change) !== undefined) continue
-      this.#requireValid(change, signerOf, date, holders)
+      this.#requireValid(change, signerOf, date, isOwner)
       added.push(change)
       yield
     }
@@ -184,18 +206,19 @@ export class ChangeLog {
     return next.digest === this.digest ? this : next
   }
 
-  #requireValid(change: Change, signerOf: SignerOf, date: number, holders: readonly string[]): void {
-    const { id, by, signed, sequence, writes } = change
-    const text = changeText(this.id, id)
+  #requireValid(change: Change, signerOf: SignerOf, date: number, isOwner: IsOwner): void {
+    const { id, by, signed, sequence, writes, certificate } = change
+    const isByOwner = (): boolean => {
+      const account = this.accountOf(change, signerOf)
+      return account !== undefined && isOwner(account)
+    }
     const isSigned =
       by === 'owner'
-        ? holders.includes(signerOf(text, signed.signature) ?? '')
-        : isSignedByKey(by, text, signed.signature)
+        ? isByOwner()
+        : isSignedByKey(by, changeText(this.id, id), signed.signature) &&
+          (certificate === undefined || isByOwner())
     if (!isSigned)
-      throw new Fault(
-        'access/denied',
-        `${this.id.domain} is claimed by ${holders.at(-1)}, who did not sign this`,
-      )
+      throw new Fault('access/denied', `this change is signed by nobody who may change ${this.id.domain}`)
     // The limit grows with time, so that no key can take the last sequence and block the others.
     if (sequence > date) throw new Fault('bytes/malformed', `the sequence ${sequence} is too high`)
     if (new Set(writes.map(setKey)).size < writes.length)
@@ -204,6 +227,8 @@ export class ChangeLog {
       requireWellFormed({ name, type, entries: [...before, ...after] }, this.apex)
   }
 }
+
+const certified = { name: 'of a program', names: ['*'], types: ['*'] }
 
 /** The keys of a log, and what each may change. */
 class Rights {
@@ -225,10 +250,10 @@ class Rights {
 
   refusalOf(change: Parameters<ChangeLog['refusalOf']>[0]): string | undefined {
     if (change.by === 'owner') return undefined
-    const grant = this.#grants.get(change.by)
+    const grant = change.certificate === undefined ? this.#grants.get(change.by) : certified
     if (grant === undefined) return 'the key is not a key of this domain'
     const { name, names, types } = grant
-    if (this.#kept.get(grant.id)?.has(change.id) === false) return `the key ${name} is revoked`
+    if (this.#kept.get(change.by)?.has(change.id) === false) return `the key ${name} is revoked`
     const isSetting = settingNames.some(setting => change[setting] !== undefined)
     if (isSetting || change.grant || change.revoke || change.isComplete)
       return `the key ${name} may change records only`

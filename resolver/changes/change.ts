@@ -67,6 +67,9 @@ const signing = v.object({
   secrets: list(v.object({ id: text(1024), boxes }), 4),
 })
 
+/** With this signature of `certificateText`, an account lets a key change the records of all its domains. */
+const certificate = v.optional(text(132))
+
 const grant = v.object({
   /** The id is the public key. */
   id: digest,
@@ -76,6 +79,7 @@ const grant = v.object({
   types: list(text(16), 32),
   /** A key without boxes is known to no edge. */
   boxes,
+  certificate,
 })
 
 const settings = {
@@ -94,7 +98,10 @@ const body = v.object({
   sequence: v.pipe(wholeNumber, v.minValue(1)),
   /** The author's clock is shown in the history and decides nothing. */
   at: v.pipe(wholeNumber, v.maxValue(8.64e15)),
+  /** The owner is the claimant, or an account of its team. */
   by: v.union([v.literal('owner'), digest]),
+  /** A key with a certificate needs no grant. */
+  certificate,
   note: text(200),
   undoes: v.optional(digest),
   /** The change states every record set, so that edges can forget all earlier writes. */
@@ -127,8 +134,6 @@ export interface LogId {
   readonly network: string
   readonly domain: string
   readonly owner: string
-  /** Everybody who has held an inherited claim. Their signatures count as that of the owner. */
-  readonly holders?: readonly string[] | undefined
 }
 
 /** Checks the format, but not the signature. Faults: bytes/malformed, bytes/too-large. */
@@ -143,6 +148,10 @@ export const idOf = (bodyText: string): string => hash('sha256', bodyText)
 /** Returns the text that a wallet (EIP-191) or a key signs. */
 export function changeText({ network, domain, owner }: LogId, id: string): string {
   return `INXT change of DNS records\nnetwork: ${network}\ndomain: ${domain}\nowner: ${owner}\nchange: ${id}`
+}
+
+export function certificateText(network: string, keyId: string): string {
+  return `INXT key for changes of DNS records\nnetwork: ${network}\nkey: ${keyId}`
 }
 
 /** A box opens for one log only, so that another claimant cannot copy it and ask an edge for its content. */

@@ -30,7 +30,7 @@ import {
 export type Extras = {
   -readonly [Key in Exclude<
     keyof ChangeBody,
-    'version' | 'sequence' | 'at' | 'by' | 'note' | 'writes'
+    'version' | 'sequence' | 'at' | 'by' | 'certificate' | 'note' | 'writes'
   >]?: ChangeBody[Key]
 }
 
@@ -157,8 +157,17 @@ export class Draft {
       ...write,
       seen: latestStamps([...write.seen, ...abandoned]),
     }))
-    const { by } = author
-    const content = { version: 1, sequence: log.count + 1, at: date, by, note, writes, ...extras } as const
+    const { by, certificate } = author
+    const content = {
+      version: 1,
+      sequence: log.count + 1,
+      at: date,
+      by,
+      certificate,
+      note,
+      writes,
+      ...extras,
+    } as const
     const body = JSON.stringify(content)
     const id = idOf(body)
     const refusal = log.refusalOf({ ...content, id })

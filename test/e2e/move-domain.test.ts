@@ -99,6 +99,8 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
   let lab: DomainLab
   let watcher: Watcher
   let guide: string
+  /** The parent has these records after the move. */
+  let [delegation, ds] = ['', '']
   /** Returns the line of the guide that begins with these words. */
   const step = (words: string): string => new RegExp(`^ *(inxt ${words}.*)`, 'm').exec(guide)![1]!
 
@@ -139,6 +141,8 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
     await watcher.passed()
     await lab.stopProvider()
     await lab.setParent(`${delegationIn(checked)}${newDs}`)
+    delegation = delegationIn(checked)
+    ds = newDs
     await lab.type(step('dns sign'))
     await watcher.passed()
   })
@@ -154,6 +158,28 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
       (await lab.try('inxt domain import example.com few', 'second')).stderr,
       /would lose all MX records/,
     )
+  })
+
+  test('the second machine replaces the keys without those of the first, and no answer is wrong', async () => {
+    const shown = await lab.type('inxt domain show example.com', 'second')
+    assert.match(shown, /inxt dns sign example\.com --new-key/)
+    const replace = 'inxt dns sign example.com --new-key'
+    const newDs = recordIn((await lab.try(replace, 'second')).stderr, 'DS')
+    await lab.setParent(`${delegation}${ds}${newDs}`)
+    assert.match((await lab.try(replace, 'second')).stderr, /may not know the new DS record/)
+    // The records of the lab are cached for seconds.
+    const endWaiting = (field: string) =>
+      lab.type(`sed -i -E 's/("${field}": )[0-9]+/\\11/' second/inxt/zones/example.com/*keyring.json`)
+    await watcher.passed()
+    await endWaiting('dsSeenAtS')
+    assert.match(await lab.type(replace, 'second'), /remove the old DS record/)
+    await watcher.passed()
+    assert.match((await lab.try('inxt dns sign example.com')).stderr, /would reject the domain/)
+    await lab.setParent(`${delegation}${newDs}`)
+    await endWaiting('sinceS')
+    await lab.type('inxt dns sign example.com', 'second')
+    await lab.atEdges('+short example.com DNSKEY', /^(25\d .*\n){2}$/)
+    await watcher.passed()
   })
 
   test('nsupdate changes what its key allows, until the key is revoked', async () => {

@@ -9,11 +9,14 @@ import { createBridge } from '../../../client/domains/update-bridge.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { serveTcp } from '../../../resolver/io/tcp.ts'
 import { serveUdp } from '../../../resolver/io/udp.ts'
+import { findEdges } from '../../open-chain.ts'
 import { printFault, printWarning } from '../../terminal.ts'
 import { type DnsOptions, openSession, printResult, warnOfUnconfirmed } from './session.ts'
 
 /** Tools that list the zone see the changes of others after this time. */
 const readIntervalMs = 10_000
+/** Servers are replaced while the bridge runs. */
+const edgesIntervalMs = 60_000
 
 export async function dnsBridge(domain: string, options: DnsOptions & { listen: string }): Promise<void> {
   const at = parseListenAddress('--listen', options.listen, 53)
@@ -37,6 +40,11 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
   const { port } = stack.adopt(await serveUdp(common), listener => listener.close())
   stack.adopt(await serveTcp({ ...common, port }), listener => listener.close())
   stack.defer(startInterval(readIntervalMs, () => zone.read().catch(withoutFault), printFault))
+  const followEdges = async (): Promise<void> => {
+    const network = await findEdges(options).catch(withoutFault)
+    if (network !== undefined && network.edges.length > 0) zone.useEdges(network.edges)
+  }
+  stack.defer(startInterval(edgesIntervalMs, followEdges, printFault))
   terminal.line(
     `  ready: updates of ${session.domain} are accepted at ${at.address} port ${port}. Ctrl-C stops.`,
   )

@@ -1,10 +1,13 @@
-// `inxt dns key add|list|revoke`: keys that change some records of a domain, for the option `--key` and for RFC 2136.
+// `inxt dns key add|list|revoke|adopt`: keys that change some records of a domain, for `--key` and for RFC 2136.
 
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { unwritten, writeNewSecret } from '../../../base/io/file.ts'
+import { adoptKey, dnsKeysOf, keyNamed, revokeKey } from '../../../client/domains/domain-keys.ts'
 import { recipientsOf, sealSecret } from '../../../client/domains/give-secrets.ts'
+import { teamOf } from '../../../client/domains/open-zone.ts'
+import { nameOf } from '../../../registry-contract/names/rights.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
@@ -12,7 +15,14 @@ import { typedName, typedType } from '../../../resolver/changes/record-sets.ts'
 import { printJson } from '../../terminal.ts'
 import { admissionOf, admit } from './admit-edges.ts'
 import { zoneOpener } from './served-records.ts'
-import { changeZone, type DnsOptions, keyFileText, openSession, printResult } from './session.ts'
+import {
+  changeZone,
+  type DnsOptions,
+  keyFileText,
+  openSession,
+  printResult,
+  type Session,
+} from './session.ts'
 
 interface KeyOptions extends DnsOptions {
   readonly name: readonly string[]
@@ -97,29 +107,52 @@ function keyJson({ name, names, types, boxes }: Grant) {
 export async function keyList(domain: string, options: DnsOptions): Promise<void> {
   await using session = await openSession(domain, options)
   const { keys } = session.zone.log
-  if (options.json) return printJson({ domain: session.domain, keys: keys.map(keyJson) })
-  const rows = keys.map(key => [
-    key.name,
-    scopeText(key),
-    key.boxes.length > 0 ? 'at the edges' : 'through a bridge',
-  ])
-  if (rows.length > 0) session.terminal.table(['key', 'may change', 'RFC 2136'], rows)
+  // With a key file, the command also works without the chain.
+  const makers = await makersOf(session).catch(withoutFault)
+  if (options.json)
+    return printJson({
+      domain: session.domain,
+      keys: keys.map((key, i) => ({ ...keyJson(key), ...makers?.[i] })),
+    })
+  const rows = keys.map((key, i) => {
+    const { madeBy = '', isValid = true } = makers?.[i] ?? {}
+    const way = key.boxes.length > 0 ? 'at the edges' : 'through a bridge'
+    return [key.name, isValid ? scopeText(key) : 'nothing: its maker has no right to the domain', way, madeBy]
+  })
+  if (rows.length > 0) session.terminal.table(['key', 'may change', 'RFC 2136', 'made by'], rows)
   else
     session.terminal.line(
       `  ${session.domain} has no keys. Make one: inxt dns key add ${session.domain} NAME`,
     )
 }
 
+/** Returns one entry for each key of the log. */
+async function makersOf(session: Session): Promise<{ madeBy: string; isValid: boolean }[]> {
+  const claimed = await session.claim()
+  const team = await teamOf(await session.chain(), claimed.claim.owner)
+  const roster = team.rosterOf(claimed.claim.owner) ?? team.people
+  const keys = dnsKeysOf(session.zone.log, team, claimed, Date.now())
+  return keys.map(({ maker, isValid }) => ({ madeBy: nameOf(roster, maker), isValid }))
+}
+
 export async function keyRevoke(domain: string, name: string, options: DnsOptions): Promise<void> {
   await using session = await openSession(domain, options)
-  const result = await changeZone(session, `revoke the key ${name}`, ({ log, extras }) => {
-    const id = log.keys.find(key => key.name === name)?.id
-    if (id === undefined) throw new Fault('input/invalid', `${session.domain} has no key ${name}`)
-    const { primary, secondaries = [] } = log.settings
-    const user = [primary, ...secondaries].find(server => server?.key === id)
-    if (user)
-      session.terminal.line(`  Transfers with ${user.address} use this key, and stop until they get another.`)
-    extras.revoke = { id, kept: log.changes.flatMap(change => (change.by === id ? change.id : [])) }
-  })
+  const { log } = session.zone
+  const { id } = keyNamed(log, name)
+  const result = await changeZone(session, `revoke the key ${name}`, draft => revokeKey(draft, name))
+  const { primary, secondaries = [] } = log.settings
+  const user = [primary, ...secondaries].find(server => server?.key === id)
+  if (user)
+    session.terminal.line(`  Transfers with ${user.address} use this key, and stop until they get another.`)
   printResult(session, result, options)
+}
+
+export async function keyAdopt(domain: string, name: string, options: DnsOptions): Promise<void> {
+  await using session = await openSession(domain, options)
+  const { address } = await session.wallet()
+  const result = await changeZone(session, `adopt the key ${name}`, draft => adoptKey(draft, name, address))
+  printResult(session, result, options)
+  session.terminal.line(
+    '  The key is valid while you may change the domain. Its maker may still know the secret.',
+  )
 }

@@ -1,13 +1,16 @@
 // `inxt dns list|add|set|remove|export|history|undo`: the records of a domain, changed without a transaction.
 
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { type DnsChange, dnsChangesOf } from '../../../client/domains/domain-history.ts'
 import { changeToUndo, removeRecords, setRecords, undoChange } from '../../../client/domains/edit-records.ts'
 import { exportWarnings, sortedSets, zoneFileOf } from '../../../client/domains/export-zone.ts'
 import { requireMailKept } from '../../../client/domains/guard-domain.ts'
+import { teamOf } from '../../../client/domains/open-zone.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
+import { isOfSameTeam } from '../../../registry-contract/names/domain-rights.ts'
+import { nameOf } from '../../../registry-contract/names/rights.ts'
 import { holderOf } from '../../../registry-contract/names/team.ts'
-import { type Change, checkPattern, type Entry } from '../../../resolver/changes/change.ts'
-import { differenceLines } from '../../../resolver/changes/draft.ts'
+import { checkPattern, type Entry } from '../../../resolver/changes/change.ts'
 import {
   choiceText,
   isMadeByEdges,
@@ -111,16 +114,18 @@ function choiceOf({ network }: Session, options: RecordOptions): Omit<Entry, 'tt
 
 /** Fault input/invalid for a site that edges would not show. */
 export async function requireOwnSite(session: Session, label: string): Promise<void> {
-  const { reader, addresses } = await session.chain()
+  const chain = await session.chain()
+  const { reader, addresses } = chain
   const { owner, expiresAt } = await readName(reader, addresses, label)
   const isRegistered = expiresAt > (await reader.now()) * 1000
-  if (isRegistered && (owner === holderOf(session.zone.log.id) || label === (await session.claim()).label))
-    return
+  const { claim, label: shown } = await session.claim()
+  const isOwn = owner === holderOf(claim) || label === shown
+  if (isRegistered && (isOwn || isOfSameTeam(await teamOf(chain, claim.owner), owner, claim))) return
   throw new Fault(
     'input/invalid',
     `the site ${label} ${isRegistered ? `belongs to ${owner}` : 'is not registered'}`,
     {
-      meaning: 'A domain shows the sites of the wallet that claimed it.',
+      meaning: 'A domain shows the sites of the team or wallet that claimed it.',
       hint: `Publish the site first: inxt publish FOLDER ${label}`,
     },
   )
@@ -169,17 +174,18 @@ export async function dnsExport(domain: string, options: DnsOptions): Promise<vo
 export async function dnsHistory(domain: string, options: DnsOptions & { count: number }): Promise<void> {
   await using session = await openSession(domain, options)
   const { zone, terminal } = session
-  const names = new Map(zone.log.changes.flatMap(({ grant }) => (grant ? [[grant.id, grant.name]] : [])))
-  const describe = ({ id, at, by, note, writes }: Change) => {
-    return {
-      id,
-      at,
-      by: by === 'owner' ? by : `key ${names.get(by)}`,
-      note,
-      difference: differenceLines(writes),
-    }
+  const { owner } = zone.log.id
+  // With a key file, the command also works without the chain.
+  const team = await session
+    .chain()
+    .then(chain => teamOf(chain, owner))
+    .catch(withoutFault)
+  const roster = team?.rosterOf(owner)
+  const describe = ({ id, at, by: account, keyName, note, difference }: DnsChange) => {
+    const by = keyName === undefined ? (roster ? nameOf(roster, account) : 'owner') : `key ${keyName}`
+    return { id, at, by, account, note, difference }
   }
-  const changes = zone.log.changes.toReversed().slice(0, options.count).map(describe)
+  const changes = dnsChangesOf(zone.log, options.count).map(describe)
   if (options.json) return printJson({ domain: session.domain, changes })
   if (changes.length === 0) terminal.line(`  ${session.domain} has no changes.`)
   for (const { id, at, by, note, difference } of changes) {

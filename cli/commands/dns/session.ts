@@ -1,23 +1,22 @@
 // What the commands for the records of a domain share: the zone at the edges, who signs, and how a change is reported.
 //
-// With a key file, a command needs no wallet, and the chain only in a private network.
+// With a key file, a command needs no wallet, and the chain only to check the signatures of a team.
 
 import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { heldClaim } from '../../../client/domains/held-claim.ts'
+import { authorOf, readOwners, unclaimed } from '../../../client/domains/open-zone.ts'
 import { type ChangeResult, type Edit, RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { aliasWarnings, zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { listClaims } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
-import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import { holderOf } from '../../../registry-contract/names/team.ts'
 import type { LogId, Write } from '../../../resolver/changes/change.ts'
-import { type Author, keyAlgorithm, keyAuthor } from '../../../resolver/changes/change-key.ts'
+import { type Author, keyAuthor, keyStatement } from '../../../resolver/changes/change-key.ts'
 import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
 import { entriesBeyond, type RecordSet } from '../../../resolver/changes/record-sets.ts'
 import type { TsigKey } from '../../../resolver/transfer/tsig.ts'
@@ -40,6 +39,7 @@ export interface Session extends AsyncDisposable {
   /** It is undefined unless the command has a key file. */
   readonly key: TsigKey | undefined
   chain(): Promise<OpenChain>
+  wallet(): Promise<Wallet>
   author(): Promise<Author>
   /** Returns the claim and the name of its site. Fault input/invalid after a release. */
   claim(): Promise<{ claim: ClaimEntry; label: string | undefined }>
@@ -60,21 +60,29 @@ export async function openSession(typed: string, options: DnsOptions): Promise<S
   const chain = (): Promise<OpenChain> => (opened ??= openChainFor(options))
   const wallet = async (): Promise<Wallet> => (unlocked ??= (await chain()).openWallet())
   const addresses = await addressesOf(network)
-  const needsChain = file === undefined || isPrivateNetwork(addresses)
-  const claims = needsChain ? await listClaims(await chain(), domain) : undefined
+  const claims = file === undefined ? await listClaims(await chain(), domain) : undefined
   const claimant = async (): Promise<string> => {
     if (claims!.length === 0) throw unclaimed(domain)
     if (claims!.length === 1) return claims![0]!.claim.owner
     // Anybody can claim a domain, so the wallet decides between several claims.
     const { address } = await wallet()
-    const held = await heldClaim(claims!, address, network.edges)
+    const held = await heldClaim(await chain(), claims!, address, network.edges)
     if (held === undefined) throw unclaimed(domain, address)
     return held.claim.owner
   }
   const owner = file?.owner ?? (await claimant())
-  const holders = claims?.find(({ claim }) => claim.owner === owner)?.claim.holders
-  const id = { network: networkIdOf(addresses), domain, owner, holders }
-  const zone = await RemoteZone.open(id, network.edges, file === undefined ? claimMs : 0, options.copies)
+  const id = { network: networkIdOf(addresses), domain, owner }
+  const zone = await RemoteZone.open(id, network.edges, {
+    claimMs: file === undefined ? claimMs : 0,
+    copies: options.copies,
+    readOwners: async () => readOwners(await chain(), { name: domain, owner }),
+  })
+  const claim: Session['claim'] = async () => {
+    const found = (claims ?? (await listClaims(await chain(), domain))).find(one => one.claim.owner === owner)
+    if (found === undefined) throw unclaimed(domain, owner)
+    return found
+  }
+  let author: Author | undefined = file && keyAuthor(file.key.secret)
   const closing = stack.move()
   return {
     domain,
@@ -83,36 +91,16 @@ export async function openSession(typed: string, options: DnsOptions): Promise<S
     key: file?.key,
     terminal: options.json ? quiet : createTerminal(),
     chain,
-    author: async () => (file === undefined ? ownerAuthor(await wallet(), id) : keyAuthor(file.key.secret)),
-    async claim() {
-      const found = (claims ?? (await listClaims(await chain(), domain))).find(
-        ({ claim }) => claim.owner === owner,
-      )
-      if (found === undefined) throw unclaimed(domain, owner)
-      return found
-    },
+    wallet,
+    author: async () => (author ??= await authorOf(await chain(), await wallet(), await claim())),
+    claim,
     [Symbol.asyncDispose]: () => closing.disposeAsync(),
   }
 }
 
-/** Fault input/invalid unless the wallet holds the claim. */
-export function ownerAuthor(wallet: Wallet, id: LogId): Author {
-  if (wallet.address !== holderOf(id)) throw unclaimed(id.domain, wallet.address)
-  return { by: 'owner', sign: text => wallet.sign(text) }
-}
-
-function unclaimed(domain: string, wallet?: string): Fault {
-  return new Fault('input/invalid', `${domain} is not claimed${wallet ? ` by ${wallet}` : ''}`, {
-    meaning: 'The records of a domain belong to the wallet that claimed or inherited it.',
-    hint: `Use that wallet or --key, or claim the domain: inxt domain claim ${domain} SITE`,
-  })
-}
-
 /** Returns a file that BIND and `nsupdate` read too. The comment tells commands whose domain it is. */
 export function keyFileText({ domain, owner }: LogId, name: string, secret: Uint8Array): string {
-  const base64 = Buffer.from(secret).toString('base64')
-  const values = `\talgorithm ${keyAlgorithm};\n\tsecret "${base64}";\n`
-  return `# inxt: ${domain} of ${owner}\nkey "${name}.${domain}" {\n${values}};\n`
+  return `# inxt: ${domain} of ${owner}\n${keyStatement(`${name}.${domain}`, secret)}`
 }
 
 /** Faults: config/unreadable, config/invalid. */

@@ -6,7 +6,8 @@
 // root servers, as edges do, and prints their result.
 
 import { Fault } from '../../../base/fault.ts'
-import { heldClaim } from '../../../client/domains/held-claim.ts'
+import { heldClaim, ownClaims } from '../../../client/domains/held-claim.ts'
+import { teamOf } from '../../../client/domains/open-zone.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -28,6 +29,7 @@ import { resultText, securityText } from '../../../resolver/delegation/explain-d
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { signerOf } from './describe-signer.ts'
 import {
   answersFor,
   delegationOf,
@@ -73,11 +75,14 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   let claimant: string | undefined
   const spent = await spend(chain, options, `claim ${domain} for ${label}`, async wallet => {
     const existing = await ownClaim(chain, domain, wallet.address)
-    claimant = existing?.claim.owner ?? wallet.address
+    // On an open network, the account of a team sends the transactions for its sites.
+    const isByTeam =
+      addresses.builtIn === undefined && (await teamOf(chain, owner)).rosterOf(owner) !== undefined
+    claimant = existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
     const claim = claimOf(addresses, domain, claimant, label)
     if (existing?.claim.site === claim.site) return undefined
     if (existing !== undefined) await keepZoneOf(existing, chain, wallet, options)
-    return existing?.claim.holders
+    return existing?.isInherited
       ? inheritedClaimCall(addresses, claim, claim.site)
       : claimCall(addresses, claim)
   })
@@ -118,24 +123,37 @@ export async function domainRelease(
   await using chain = await openChainFor(options)
   const terminal = options.json ? quiet : createTerminal()
   const { addresses } = chain
+  let isOfTeam = false
   const spent = await spend(chain, options, `release ${domain}`, async wallet => {
     const existing = await ownClaim(chain, domain, wallet.address)
+    isOfTeam = existing?.isOfTeam ?? false
     if (existing === undefined) return undefined
     if (!options.dropMx) await requireMailMoved(existing, chain, options)
-    return existing.claim.holders
+    return existing.isInherited
       ? inheritedClaimCall(addresses, existing.claim)
       : releaseCall(addresses, domain)
   })
   if (options.json) return printJson({ domain, ...spent })
-  terminal.line(`\n  ${spent.payer} has no claim to ${domain} any more.${transactionText(spent)}\n`)
+  terminal.line(
+    `\n  ${isOfTeam ? 'The team' : spent.payer} has no claim to ${domain} any more.${transactionText(spent)}\n`,
+  )
 }
 
 /** Fault access/denied if the account made a claim that another one has inherited. */
 async function ownClaim(chain: OpenChain, domain: string, account: string) {
   const claims = await listClaims(chain, domain)
-  const held = await heldClaim(claims, account, chain.edges)
+  const own = await ownClaims(chain, claims, account)
+  // The sequencer makes the same choice.
+  const first = own.find(({ claim }) => claim.owner === account) ?? own[0]
+  if (
+    first !== undefined &&
+    (await teamOf(chain, first.claim.owner)).rosterOf(first.claim.owner) !== undefined
+  )
+    return { ...first, isOfTeam: true, isInherited: false }
+  const held = await heldClaim(chain, own, account, chain.edges)
+  if (held !== undefined) return { ...held, isOfTeam: false, isInherited: held.claim.holders !== undefined }
   const passed = claims.find(({ claim }) => claim.owner === account)
-  if (held !== undefined || passed === undefined) return held
+  if (passed === undefined) return undefined
   throw new Fault('access/denied', `${holderOf(passed.claim)} has inherited your claim to ${domain}`, {
     hint: 'Only that member can move or release it.',
   })
@@ -176,11 +194,17 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   await using chain = await openChainFor(options)
   const { claims: found, edges, finding, result: evaluated } = await domainState(chain, domain, roots)
   const claims = found.map(({ claim }) => claim)
-  const rows = found.map(({ claim, label = null }) => ({
-    owner: holderOf(claim),
-    site: label,
-    token: claim.token,
-  }))
+  const rows = await Promise.all(
+    found.map(async ({ claim, label = null }) => ({
+      owner: holderOf(claim),
+      isOfTeam: (await teamOf(chain, claim.owner)).rosterOf(claim.owner) !== undefined,
+      site: label,
+      token: claim.token,
+    })),
+  )
+  const served = evaluated.kind === 'served' ? evaluated.claim : claims.length === 1 ? claims[0] : undefined
+  const shown = found.find(({ claim }) => claim.owner === served?.owner)
+  const signer = shown && (await signerOf(shown, chain, options))
   const parent = delegationOf(finding)
   const security =
     evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined
@@ -191,6 +215,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       isConfirmedByText,
       says: resultText(evaluated),
       ...(security && { security }),
+      ...(signer && { signing: signer.json }),
     }
     return printJson({ domain, claims: rows, ...result, ...parent })
   }
@@ -200,7 +225,11 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     terminal.line('  The edges answer for it nevertheless, because a TXT record confirms the claim.\n')
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
-    const table = rows.map(({ owner, site, token }) => [owner, site ?? '(an unregistered name)', token])
+    const table = rows.map(({ owner, isOfTeam, site, token }) => [
+      isOfTeam ? `the team${chain.addresses.builtIn ? '' : ` ${owner}`}` : owner,
+      site ?? '(an unregistered name)',
+      token,
+    ])
     terminal.table(['claimed by', 'for', 'token'], table)
   }
   if (parent.hosts.length > 0) {
@@ -217,6 +246,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   if (problem !== undefined) terminal.line(`\n  ${terminal.paint('yellow', `${domain} ${problem}`)}`)
   if (security === 'secure')
     terminal.line('  It matches a key of the served zone, so resolvers can validate the zone.')
+  if (signer !== undefined) terminal.line(`\n  ${signer.lines.join('\n  ')}`)
   if (claims.length === 1 && evaluated.kind !== 'served') {
     printServers(terminal, claims[0]!, nameServersOf(claims[0]!, edges))
   }

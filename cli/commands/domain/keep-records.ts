@@ -3,14 +3,12 @@
 import { isFault } from '../../../base/fault.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
 import { dependsOnEdges, requireMailKept } from '../../../client/domains/guard-domain.ts'
-import { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { authorOf, openZone } from '../../../client/domains/open-zone.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { type AccountOptions, findEdges } from '../../open-chain.ts'
 import { fileOnChain, keepFileInLog, servedRecords } from '../dns/served-records.ts'
-import { ownerAuthor } from '../dns/session.ts'
 
 interface Claimed {
   readonly claim: ClaimEntry
@@ -27,7 +25,7 @@ export async function keepZoneOf(
   const zone = await zoneOf(claimed, chain, options)
   const file = zone && (await fileOnChain(chain, zone.answering, claimed.label))
   if (zone && file?.zone === claimed.claim.name)
-    await keepFileInLog(zone, ownerAuthor(wallet, zone.log.id), file)
+    await keepFileInLog(zone, await authorOf(chain, wallet, claimed), file)
 }
 
 /** Throws Fault `dns/drops-mail` if the edges are still the name servers of a domain with mail. */
@@ -49,15 +47,9 @@ export async function requireMailMoved(
 }
 
 /** Returns undefined if no edge answers. A claim can be changed with the chain alone. */
-async function zoneOf({ claim }: Claimed, chain: OpenChain, options: AccountOptions) {
-  const id = {
-    network: networkIdOf(chain.addresses),
-    domain: claim.name,
-    owner: claim.owner,
-    holders: claim.holders,
-  }
+export async function zoneOf({ claim }: Claimed, chain: OpenChain, options: AccountOptions) {
   try {
-    return await RemoteZone.open(id, (await findEdges(options)).edges, 0)
+    return await openZone(chain, claim, (await findEdges(options)).edges)
   } catch (error) {
     if (isFault(error)) return undefined
     throw error

@@ -7,15 +7,16 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
 import { keysIn, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
-import { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { authorOf, openZone, teamOf } from '../../../client/domains/open-zone.ts'
+import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, domainHash } from '../../../registry-contract/names/domain-claims.ts'
+import { domainRefusal } from '../../../registry-contract/names/domain-rights.ts'
 import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../../registry-contract/names/team.ts'
 import { differenceLines } from '../../../resolver/changes/draft.ts'
@@ -42,7 +43,7 @@ import {
   type ServedRecords,
   servedRecords,
 } from '../dns/served-records.ts'
-import { ownerAuthor, printDifference, warnOfUnconfirmed } from '../dns/session.ts'
+import { printDifference, warnOfUnconfirmed } from '../dns/session.ts'
 
 export interface TargetSite {
   readonly name: string
@@ -139,8 +140,7 @@ export class PublicationTarget {
     const { owner } = await readName(chain.reader, chain.addresses, name)
     const claim = claims.find(one => holderOf(one) === owner) ?? claims[0]
     if (claim === undefined) return undefined
-    const id = { network: networkIdOf(chain.addresses), domain, owner: claim.owner, holders: claim.holders }
-    const zone = await RemoteZone.open(id, live, 30_000).catch(error => {
+    const zone = await openZone(chain, claim, live, { claimMs: 30_000 }).catch(error => {
       if (!isFault(error, 'edge/failed')) throw error
       return undefined
     })
@@ -149,7 +149,7 @@ export class PublicationTarget {
 
   /** Looks at what is served, and throws Fault `input/invalid` if the file has no place. */
   async prepare(wallet: Wallet, replacesRecords: boolean): Promise<void> {
-    const { live, name } = this.#site
+    const { chain, live, name } = this.#site
     const log = this.#claimed?.zone?.log
     if (log?.hasZone && !replacesRecords) {
       throw new Fault('input/invalid', `${this.#domain} is served from the records of \`inxt dns\``, {
@@ -158,15 +158,14 @@ export class PublicationTarget {
       })
     }
     const writer = this.usesLog ? this.#claimed : this.#displaced
-    if (
-      (this.usesLog || this.#displaced) &&
-      (writer?.zone === undefined || holderOf(writer.claim) !== wallet.address)
-    ) {
+    const mayWrite = async ({ claim }: Claimed): Promise<boolean> =>
+      !domainRefusal(await teamOf(chain, claim.owner), wallet.address, { claim, label: name }, Date.now())
+    if ((this.usesLog || this.#displaced) && (writer?.zone === undefined || !(await mayWrite(writer)))) {
       throw new Fault(
         'input/invalid',
         `this zone would replace that of ${this.#onChain?.zone ?? this.#domain}`,
         {
-          meaning: 'A second zone needs edges of this version, and domains that this wallet has claimed.',
+          meaning: 'A second zone needs edges of this version, and domains that this wallet may change.',
           hint: `Run \`inxt domain claim DOMAIN ${name}\` first, or use another name for this zone.`,
         },
       )
@@ -254,9 +253,10 @@ export class PublicationTarget {
 
   /** Runs before the chain is changed, or instead of it. Returns whether the chain is to name the file. */
   async point(wallet: Wallet, root: string): Promise<boolean> {
-    const { zone } = (this.usesLog ? this.#claimed : this.#displaced) ?? {}
-    if (zone === undefined) return true
-    const author = ownerAuthor(wallet, zone.log.id)
+    const writer = this.usesLog ? this.#claimed : this.#displaced
+    if (writer?.zone === undefined) return true
+    const { zone, claim } = writer
+    const author = await authorOf(this.#site.chain, wallet, { claim, label: this.#site.name })
     if (!this.usesLog) return keepFileInLog(zone, author, this.#onChain!).then(() => true)
     const result = await zone.change(author, 'publish a zone file', ({ log, extras }) => {
       if (log.settings.published !== root) extras.published = root

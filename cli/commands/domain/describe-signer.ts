@@ -1,0 +1,71 @@
+// Says on whose machine the DNSSEC of a domain depends, until when, and how to go on without that machine.
+
+import { withoutFault } from '../../../base/fault.ts'
+import { teamOf } from '../../../client/domains/open-zone.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
+import { nameOf } from '../../../registry-contract/names/rights.ts'
+import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
+import { keyRecords } from '../../../resolver/changes/build-served-zone.ts'
+import { recordsOfSet } from '../../../resolver/changes/record-sets.ts'
+import { isPresigned } from '../../../resolver/changes/zone-records.ts'
+import { lifetimeOf, spansOf } from '../../../resolver/dnssec/validate-zone.ts'
+import type { ResourceRecord } from '../../../resolver/wire/record.ts'
+import type { AccountOptions } from '../../open-chain.ts'
+import { fileOnChain, servedRecords } from '../dns/served-records.ts'
+import { nowInS, timeText } from '../zone/open-keyring.ts'
+import { zoneOf } from './keep-records.ts'
+
+export interface Signer {
+  readonly json: {
+    readonly by: 'edges' | 'file'
+    readonly account?: string | undefined
+    readonly endsAtS: number
+  }
+  readonly lines: readonly string[]
+}
+
+const endOf = (records: readonly ResourceRecord[]): number => lifetimeOf(spansOf(records), nowInS()).endsAtS
+
+/** Returns undefined for an unsigned domain, one that its primary signs, and if the edges do not answer. */
+export function signerOf(
+  claimed: { readonly claim: ClaimEntry; readonly label: string | undefined },
+  chain: OpenChain,
+  options: AccountOptions,
+): Promise<Signer | undefined> {
+  const describe = async (): Promise<Signer | undefined> => {
+    const zone = await zoneOf(claimed, chain, options)
+    if (zone === undefined) return undefined
+    const { log, answering } = zone
+    const { domain, owner } = log.id
+    if (!log.hasZone) {
+      const { sets } = await servedRecords(domain, log, answering, () =>
+        fileOnChain(chain, answering, claimed.label),
+      )
+      const endsAtS = endOf(
+        sets.filter(({ type }) => type === 'RRSIG').flatMap(set => recordsOfSet(set, log.apex)),
+      )
+      return Number.isFinite(endsAtS) ? ofFile(domain, endsAtS) : undefined
+    }
+    if (!log.settings.signing || isPresigned(log)) return undefined
+    const account = log.accountOf(log.changes.findLast(({ signing }) => signing)!, signerOfText)!
+    const team = await teamOf(chain, owner)
+    const endsAtS = endOf(keyRecords(log))
+    const lines = [
+      `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
+      `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,
+      `To replace it from another machine: inxt dns sign ${domain} --new-key`,
+    ]
+    return { json: { by: 'edges', account, endsAtS }, lines }
+  }
+  return describe().catch(withoutFault)
+}
+
+function ofFile(domain: string, endsAtS: number): Signer {
+  const lines = [
+    `The signatures of the zone file expire at ${timeText(endsAtS)}. Only the machine with its keys can renew them.`,
+    `To let the edges sign, run there: inxt dns export ${domain} >zone && inxt domain import ${domain} zone`,
+    'Without that machine, remove the DS record at the registrar, wait a day, and import with --new-key.',
+  ]
+  return { json: { by: 'file', endsAtS }, lines }
+}

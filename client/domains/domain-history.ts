@@ -1,0 +1,39 @@
+// Who changed what in a domain, as far as its log still holds it.
+
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { differenceLines } from '../../resolver/changes/draft.ts'
+
+export interface DnsChange {
+  readonly domain: string
+  readonly id: string
+  /** This is the clock of the author, in ms since the epoch. */
+  readonly at: number
+  /** This is the account of a member or a key for programs, or the maker of the DNS key `keyName`. */
+  readonly by: string
+  readonly keyName?: string
+  readonly note: string
+  readonly difference: readonly string[]
+}
+
+/** The newest change comes first. */
+export function dnsChangesOf(log: ChangeLog, countMax = Number.POSITIVE_INFINITY): DnsChange[] {
+  return log.changes
+    .toReversed()
+    .slice(0, countMax)
+    .map(change => {
+      const { id, at, note, writes } = change
+      const granting = change.certificate
+        ? undefined
+        : log.changes.find(({ grant }) => grant?.id === change.by)
+      return {
+        domain: log.id.domain,
+        id,
+        at,
+        by: log.accountOf(granting ?? change, signerOfText)!,
+        ...(granting && { keyName: granting.grant!.name }),
+        note,
+        difference: differenceLines(writes),
+      }
+    })
+}

@@ -1,0 +1,74 @@
+// The DNS keys and the changes of many domains at once, for the lists of a team.
+
+import { withoutFault } from '../../base/fault.ts'
+import { labelOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type DnsChange, dnsChangesOf } from './domain-history.ts'
+import { type DnsKey, dnsKeysOf, revokeKey } from './domain-keys.ts'
+import { heldClaim } from './held-claim.ts'
+import { authorOf, openZone, teamOf, unclaimed } from './open-zone.ts'
+import type { ChangeResult } from './remote-zone.ts'
+
+/** Edges limit the rate of reads. */
+const together = 4
+
+/** No edge answered for the domains in `unread`. Faults of the chain. */
+export async function listDnsKeys(
+  chain: OpenChain,
+  claims: readonly ClaimEntry[],
+): Promise<{ keys: DnsKey[]; unread: string[] }> {
+  const { found, unread } = await fromLogs(chain, claims, async (log, claim) => {
+    if (log.keys.length === 0) return []
+    const team = await teamOf(chain, claim.owner)
+    const label = team.labelOf(claim.site) ?? (await labelOn(chain.rpc, chain.addresses, claim.site))
+    return dnsKeysOf(log, team, { claim, label }, Date.now())
+  })
+  return { keys: found, unread }
+}
+
+/** Returns up to `countMax` changes of each domain, the newest first. `unread` and Faults as above. */
+export async function listDnsChanges(
+  chain: OpenChain,
+  claims: readonly ClaimEntry[],
+  countMax?: number,
+): Promise<{ changes: DnsChange[]; unread: string[] }> {
+  const { found, unread } = await fromLogs(chain, claims, async log => dnsChangesOf(log, countMax))
+  return { changes: found.sort((a, b) => b.at - a.at), unread }
+}
+
+/** Faults: input/invalid, access/denied, and those of `RemoteZone`. */
+export async function revokeDnsKey(
+  chain: OpenChain,
+  wallet: Wallet,
+  domain: string,
+  name: string,
+): Promise<ChangeResult> {
+  const edges = await edgesInRegistry(chain)
+  const held = await heldClaim(chain, await listClaims(chain, domain), wallet.address, edges)
+  if (held === undefined) throw unclaimed(domain, wallet.address)
+  const author = await authorOf(chain, wallet, held)
+  const zone = await openZone(chain, held.claim, edges)
+  return zone.change(author, `revoke the key ${name}`, draft => revokeKey(draft, name))
+}
+
+async function fromLogs<T>(
+  chain: OpenChain,
+  claims: readonly ClaimEntry[],
+  read: (log: ChangeLog, claim: ClaimEntry) => Promise<T[]>,
+): Promise<{ found: T[]; unread: string[] }> {
+  const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
+  const [found, unread]: [T[], string[]] = [[], []]
+  for (const waiting = [...claims]; waiting.length > 0; ) {
+    const some = waiting.splice(0, together)
+    const zones = await Promise.all(some.map(claim => openZone(chain, claim, edges).catch(withoutFault)))
+    for (const [i, claim] of some.entries()) {
+      if (zones[i] === undefined) unread.push(claim.name)
+      else found.push(...(await read(zones[i].log, claim)))
+    }
+  }
+  return { found, unread }
+}

@@ -1,0 +1,64 @@
+// Opens the records of a claimed domain at the edges, and lets a wallet sign changes of them.
+
+import { Fault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import {
+  type ClaimedDomain,
+  domainRefusal,
+  hasEverHeld,
+} from '../../registry-contract/names/domain-rights.ts'
+import { holderOf, Team } from '../../registry-contract/names/team.ts'
+import type { Author } from '../../resolver/changes/change-key.ts'
+import type { IsOwner } from '../../resolver/changes/change-log.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { RemoteZone, type ZoneOptions } from './remote-zone.ts'
+
+type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
+type Claim = ClaimedDomain['claim']
+
+/** Returns the team of an owner, or an empty one. Faults of the chain. */
+export async function teamOf({ rpc, addresses }: Chain, _owner: string): Promise<Team> {
+  return (await readTeam(rpc, addresses)) ?? new Team()
+}
+
+/** Faults: those of `RemoteZone.open`. */
+export function openZone(
+  chain: Chain,
+  claim: Claim,
+  edges: readonly EdgeEndpoint[],
+  options: ZoneOptions = {},
+): Promise<RemoteZone> {
+  const id = { network: networkIdOf(chain.addresses), domain: claim.name, owner: claim.owner }
+  return RemoteZone.open(id, edges, { ...options, readOwners: () => readOwners(chain, claim) })
+}
+
+/** Faults of the chain. */
+export async function readOwners(chain: Chain, claim: Pick<Claim, 'name' | 'owner'>): Promise<IsOwner> {
+  const team = await teamOf(chain, claim.owner)
+  const held = team.claims().find(({ name, owner }) => name === claim.name && owner === claim.owner)
+  return account => hasEverHeld(team, account, held ?? claim)
+}
+
+/** Faults unless the wallet may change the domain: access/denied in a team, and else input/invalid. */
+export async function authorOf(chain: Chain, wallet: Wallet, domain: ClaimedDomain): Promise<Author> {
+  const { claim } = domain
+  const team = await teamOf(chain, claim.owner)
+  const refusal = domainRefusal(team, wallet.address, domain, Date.now())
+  if (refusal === undefined) return { by: 'owner', sign: text => wallet.sign(text) }
+  if (team.rosterOf(claim.owner) === undefined && wallet.address !== holderOf(claim))
+    throw unclaimed(claim.name, wallet.address)
+  throw new Fault('access/denied', refusal, {
+    meaning: 'Nothing was changed.',
+    hint: `Publishers of ${domain.label ?? 'its site'} may change ${claim.name}, and keys with the scope dns.`,
+  })
+}
+
+export function unclaimed(domain: string, wallet?: string): Fault {
+  return new Fault('input/invalid', `${domain} is not claimed${wallet ? ` by ${wallet}` : ''}`, {
+    meaning: 'The records of a domain belong to the team or wallet that claimed it.',
+    hint: `Use such a wallet or --key, or claim the domain: inxt domain claim ${domain} SITE`,
+  })
+}

@@ -1,0 +1,68 @@
+// Makes a team's key for programs one TSIG key for all its domains (resolver/changes/key-log.ts).
+
+import { hkdfSync } from 'node:crypto'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { certificateText } from '../../resolver/changes/change.ts'
+import { keyAlgorithm, keyAuthor, keyStatement } from '../../resolver/changes/change-key.ts'
+import { keyLogName } from '../../resolver/changes/key-log.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type Admission, recipientsOf, sealSecret } from './give-secrets.ts'
+import { RemoteZone } from './remote-zone.ts'
+
+export interface TsigRequest {
+  readonly privateKey: string
+  /** On an open network, this is the account of the team. */
+  readonly team?: string | undefined
+  /** These edges get the secret, and so can change every domain of the key. A private network admits all. */
+  readonly edges?: Admission | undefined
+}
+
+export interface Tsig {
+  readonly name: string
+  readonly algorithm: string
+  /** It is in base64. */
+  readonly secret: string
+  /** BIND and `nsupdate -k` read this text. */
+  readonly fileText: string
+}
+
+/** Edges see a key with the next block. */
+const claimMs = 30_000
+
+/**
+ * The key must be on chain, with the scope dns. Calling it again changes nothing. Returns undefined if no edge is
+ * admitted. Faults: those of `RemoteZone`, chain/*.
+ */
+export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise<Tsig | undefined> {
+  const { rpc, addresses } = chain
+  const { privateKey, team, edges = isPrivateNetwork(addresses) ? 'all' : undefined } = request
+  if (edges === undefined) return undefined
+  const wallet = await createWallet({ rpc, chainId: addresses.chainId, key: { privateKey } })
+  const network = networkIdOf(addresses)
+  const id = { network, domain: keyLogName(wallet.address), owner: team ?? wallet.address }
+  const secret = Buffer.from(
+    hkdfSync('sha256', Buffer.from(privateKey.slice(2), 'hex'), network, 'inxt TSIG secret', 32),
+  )
+  const { by } = keyAuthor(secret)
+  const grant = {
+    ...sealSecret(id, by, secret, await recipientsOf(chain, id.domain, edges)),
+    name: 'tsig',
+    names: [],
+    types: [],
+    certificate: await wallet.sign(certificateText(network, by)),
+  }
+  const readOwners = async () => (account: string) => account === wallet.address
+  const zone = await RemoteZone.open(id, await edgesInRegistry(chain), { claimMs, readOwners })
+  await zone.change(
+    { by: 'owner', sign: text => wallet.sign(text) },
+    'give the secret to the edges',
+    draft => {
+      if (draft.log.keys.length === 0) Object.assign(draft.extras, { edges, grant })
+    },
+  )
+  const [name, algorithm] = [id.domain, keyAlgorithm]
+  return { name, algorithm, secret: secret.toString('base64'), fileText: keyStatement(name, secret) }
+}

@@ -1,0 +1,83 @@
+// Says who may write to a log on this edge: that of a domain, or that of a key for programs.
+
+import {
+  type ClaimedDomain,
+  domainRefusal,
+  hasEverHeld,
+  hasValidMaker,
+} from '../../registry-contract/names/domain-rights.ts'
+import { stateOf } from '../../registry-contract/names/rights.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import type { Change, LogId } from '../../resolver/changes/change.ts'
+import type { ChangeLog, IsOwner } from '../../resolver/changes/change-log.ts'
+import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+
+export type Claimant = Pick<LogId, 'domain' | 'owner'>
+
+export class ChangeRights {
+  readonly #team: () => Team
+  readonly #siteOf: (claimant: Claimant) => string | undefined
+
+  /** `siteOf` returns the label of a claim's site. */
+  constructor(team: () => Team, siteOf: (claimant: Claimant) => string | undefined) {
+    this.#team = team
+    this.#siteOf = siteOf
+  }
+
+  /** Whether this names the log of a valid key with the scope dns. A key has one log in each team. */
+  isKeyLog(id: Claimant): boolean {
+    const account = accountOfKeyLog(id)
+    if (account === undefined) return false
+    const key = this.#team().rosterOf(id.owner)?.key(account)
+    const isOwn = id.owner === account || this.isOfOpenTeam(id)
+    return key !== undefined && isOwn && key.scopes.includes('dns') && stateOf(key, Date.now()) === 'valid'
+  }
+
+  isOfOpenTeam({ owner }: Claimant): boolean {
+    const team = this.#team()
+    const roster = team.rosterOf(owner)
+    return roster !== undefined && roster !== team.people
+  }
+
+  /** Whether a private network has such logs, also without any claim. */
+  expectsKeyLogs(): boolean {
+    return this.#team()
+      .people.keys()
+      .some(({ scopes, isRevoked }) => !isRevoked && scopes.includes('dns'))
+  }
+
+  /** These accounts may have signed a change that another edge has stored. */
+  ownersOf(id: Claimant): IsOwner {
+    const key = accountOfKeyLog(id)
+    const { claim } = this.#domainOf(id)
+    return account => (key === undefined ? hasEverHeld(this.#team(), account, claim) : account === key)
+  }
+
+  /** Returns why an account may not change a domain now, or undefined. */
+  refusalOfAccount(id: Claimant, account: string | undefined): string | undefined {
+    return domainRefusal(this.#team(), account, this.#domainOf(id), Date.now())
+  }
+
+  /** Returns why the author of a change may not make it now, or undefined. It verifies no signature of a key. */
+  refusalOf(log: ChangeLog, change: Change): string | undefined {
+    if (accountOfKeyLog(log.id) !== undefined) return undefined
+    if (change.by === 'owner' || change.certificate !== undefined)
+      return this.refusalOfAccount(log.id, log.accountOf(change, signerOfText))
+    if (!this.isOrphaned(log, change.by)) return undefined
+    const maker = log.makersOf(change.by, signerOfText).at(-1)
+    return `a key is valid only while its maker may change the domain, and ${this.refusalOfAccount(log.id, maker)}`
+  }
+
+  /** Whether a key of the domain has ended with the rights of its makers. */
+  isOrphaned(log: ChangeLog, keyId: string): boolean {
+    return !hasValidMaker(this.#team(), log.makersOf(keyId, signerOfText), this.#domainOf(log.id), Date.now())
+  }
+
+  #domainOf(id: Claimant): ClaimedDomain {
+    const { domain: name, owner } = id
+    const claim = claimsTo(this.#team().claims(), name).find(one => one.owner === owner) ?? { name, owner }
+    return { claim, label: this.#siteOf(id) }
+  }
+}
