@@ -7,7 +7,7 @@ import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { openFunctionLog } from '../client/function-log.ts'
 import { PrivateEdges } from '../client/io/private-edges.ts'
-import { SiteAccess } from '../daemon/chain/site-access.ts'
+import { accessFor } from '../daemon/chain/testing-access.ts'
 import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
 import { createGrantCheck } from '../daemon/http/check-grant.ts'
 import { createLogRoute } from '../daemon/http/log-route.ts'
@@ -29,14 +29,13 @@ const denied = { code: 'access/denied' }
 function createNetwork(t: TestContext, scopes = '') {
   const edges = new TestEdges()
   t.after(() => edges[Symbol.asyncDispose]())
-  const publishersOf = () => [owner.address.toLowerCase(), deployKey.address.toLowerCase()] as const
   const records = { read: async () => scopes, version: async () => '' }
-  const access = new SiteAccess({ network, publishersOf, records })
+  const access = accessFor(() => [owner, deployKey], { records })
   const plainRequests: string[] = []
   const add = async (isEarlier = false) => {
     const { channel, host, peer } = await edges.add({ isEarlier })
     const address = host.address.host
-    const granted = createGrantCheck({ publishersOf, access, now: Date.now }, { countSignature() {} })
+    const granted = createGrantCheck({ access, now: Date.now }, { countSignature() {} })
     const routes = createLogRoute(
       { functionLog: () => [{ id: 1, at: 1, level: 'log', text: 'private' }] },
       granted,
@@ -114,7 +113,7 @@ test('a grant works only for its holder and in its network', async t => {
   await askLogs(command.encrypted(edge), holder)
   await assert.rejects(askLogs(thief.encrypted(edge), holder), denied)
   await assert.rejects(askLogs(edge, holder), denied)
-  await assert.rejects(askLogs(thief.encrypted(edge), holder, owner, thief.holder), /signed by/)
+  await assert.rejects(askLogs(thief.encrypted(edge), holder, owner, thief.holder), /shop belongs to 0x\w+, and not to/)
   await assert.rejects(askLogs(command.encrypted(edge), { ...holder, network: '5:0xaa' }), denied)
 })
 

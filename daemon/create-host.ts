@@ -11,6 +11,7 @@ import { distanceMs } from '../overlay/coordinates/coordinate.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
 import { createVerify } from '../overlay/signature.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { belongTogether } from '../registry-contract/names/rights.ts'
 import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { Host, HostedSites, Peers } from '../services/host.ts'
@@ -74,10 +75,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     content: hostedContent(context, parts),
     tenures: parts.tenures,
     peers: createPeers(parts),
-    publishers: createGrantCheck(
-      { publishersOf: sites.publishersOf, access: parts.access, now: Date.now },
-      limits,
-    ),
+    publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
     access: parts.access,
     origins: parts.origins,
     countryOfClient: parts.countryOfClient,
@@ -96,6 +94,10 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     may: network.may,
     hasEverActed: network.hasEverActed,
     publishersOf: network.publishersOf,
+    belongTogether(first, second) {
+      const [one, other] = [network.name(first), network.name(second)]
+      return one !== undefined && other !== undefined && belongTogether(network.team(), one, other)
+    },
     rootOf(label) {
       const name = network.name(label)
       return name && network.rootOf(name)

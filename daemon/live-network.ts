@@ -16,6 +16,7 @@ import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
 import { type Action, hasEverActed, may, publishersOf } from '../registry-contract/names/rights.ts'
 import type { Team } from '../registry-contract/names/team.ts'
+import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
@@ -44,7 +45,7 @@ export interface Network {
   /** Whether a key may do this for a registered name now. It knows no scopes of deploy keys: SiteAccess does. */
   may(key: string | undefined, action: Action, label: string): boolean
   /** Whether a statement of this key counts if another edge has stored it. */
-  hasEverActed(key: string | undefined, label: string): boolean
+  hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
   /** Returns the accounts that may act for a registered name now (registry-contract/names/rights.ts). */
   publishersOf(label: string): readonly [owner: string, delegate: string] | undefined
   /** Returns the owner of a registered name, after those from whom it inherited the name. */
@@ -143,9 +144,9 @@ export function createNetwork(
       const name = network.name(label)
       return name !== undefined && may(team(), key, action, name, Date.now())
     },
-    hasEverActed(key, label) {
+    hasEverActed(key, label, scope) {
       const name = network.name(label)
-      return name !== undefined && hasEverActed(team(), key, name)
+      return name !== undefined && hasEverActed(team(), key, name, scope)
     },
     publishersOf(label) {
       const name = network.name(label)

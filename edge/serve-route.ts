@@ -1,11 +1,12 @@
 // Serves a row of the API table (base/api/route.ts).
 //
 // The handler runs only after the rate limit, the check of the caller, and the schemas of query and body. A row that is
-// not open to everybody cannot be served without a check for its kind of caller.
+// not open to everybody cannot be served without a check for its kind of caller. If the row names an action, that check must
+// yield a permit, which is asked again when the body has arrived.
 
 import type { Caller, OpenCaller, ParamsOf, QueryOf, ResponseOf, RouteDefinition } from '../base/api/route.ts'
 import { fromUtf8 } from '../base/bytes.ts'
-import { assert, Fault, isFault } from '../base/fault.ts'
+import { assert, Fault, type FaultCode, isFault } from '../base/fault.ts'
 import { networkOf } from '../base/ip-address.ts'
 import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Infer, parse, parseJson, type Schema } from '../base/schema.ts'
@@ -19,6 +20,11 @@ export interface UncheckedRequest
   readonly route: RouteDefinition
   /** Reads the whole body, for a signature that covers it. */
   readonly bytes: () => Promise<Uint8Array>
+}
+
+/** Says whether the caller still has the right. */
+export interface Permit {
+  readonly isValid: () => boolean
 }
 
 export interface CallerCheck<Kind extends Caller, Identity> {
@@ -55,11 +61,10 @@ export function serve<R extends RouteDefinition & { caller: OpenCaller }>(
   route: R,
   handler: RouteHandler<R>,
 ): Routes
-export function serve<R extends RouteDefinition, Identity>(
-  route: R,
-  callers: CallerCheck<NoInfer<R['caller']>, Identity>,
-  handler: RouteHandler<R, Identity>,
-): Routes
+export function serve<
+  R extends RouteDefinition,
+  Identity extends R extends { action: string } ? Permit : unknown,
+>(route: R, callers: CallerCheck<NoInfer<R['caller']>, Identity>, handler: RouteHandler<R, Identity>): Routes
 export function serve(
   route: RouteDefinition,
   ...rest: [AnyHandler] | [CallerCheck<Caller, unknown>, AnyHandler]
@@ -83,12 +88,19 @@ export function serve(
       typeof route.body === 'object'
         ? parseJson(route.body, fromUtf8(await bytes()) ?? '', 'bytes/malformed', 'the body of the request')
         : request.body
-    return answerOf(
-      route,
-      await handler({ params, query, body, bytes, caller, fields, client, signal } as never),
-    )
+    const requireRight = (): void => {
+      if (route.action !== undefined) requireValid(caller as Permit, route.refusal)
+    }
+    requireRight()
+    const checked = { params, query, body, caller, fields, client, signal }
+    return answerOf(route, await handler({ ...checked, bytes: () => bytes().finally(requireRight) } as never))
   }
   return { [`${route.method} ${route.path}`]: { definition: route, answer } }
+}
+
+/** A handler calls it during long work. */
+export function requireValid({ isValid }: Permit, code: FaultCode = 'access/denied'): void {
+  if (!isValid()) throw new Fault(code, 'the signer has lost the right during this request')
 }
 
 async function identify(callers: CallerCheck<Caller, unknown>, request: UncheckedRequest): Promise<unknown> {

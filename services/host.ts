@@ -16,7 +16,7 @@ import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts
 import type { Origin } from '../edge/proxy/origin-messages.ts'
 import type { OtherEdges } from '../edge/proxy/other-edges.ts'
 import type { Handler } from '../edge/semantics/message.ts'
-import type { CallerCheck } from '../edge/serve-route.ts'
+import type { CallerCheck, Permit } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
 import type { Draw } from '../overlay/daily-draw.ts'
 import type { PeerChannel } from '../overlay/io/peer-channel.ts'
@@ -25,7 +25,7 @@ import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import type { Action } from '../registry-contract/names/rights.ts'
-import type { Scope } from '../registry-contract/signed/access-rules.ts'
+import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { Grant } from '../registry-contract/signed/upload-grant.ts'
 import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
@@ -68,7 +68,7 @@ export interface Host {
   readonly tenures: Tenures
   readonly peers: Peers
   /** Checks the caller of a route for publishers: pass it to `serve`. */
-  readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
+  readonly publishers: CallerCheck<'publisher', Permit & { readonly grant: Grant }>
   readonly access: Access
   readonly origins: OriginRules
   /** Returns the two letters of the country of a visitor's address, if they are known. */
@@ -114,9 +114,11 @@ export interface HostedSites {
   /** Whether a key may do this for a name now. A deploy key has no scopes here. */
   may(key: string | undefined, action: Action, label: string): boolean
   /** Whether a statement of this key counts if another edge has stored it. */
-  hasEverActed(key: string | undefined, label: string): boolean
+  hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
   /** Returns the accounts that may act for a name now (registry-contract/names/rights.ts). */
   publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
+  /** Whether two names have the same team, or else the same owner. */
+  belongTogether(first: string, second: string): boolean
   /** Returns the CID of the published version. */
   rootOf(label: string): string | undefined
   /** Returns the site of a host below the suffix, of one of its versions, or of a bound domain. */
@@ -160,7 +162,7 @@ export interface HostedContent {
   store(label: string, root: CID, download: (options: DagOptions) => Promise<void>): Promise<void>
 }
 
-/** The rules by which owners limit their deploy keys and revoke passwords. The methods throw chain/unreachable. */
+/** Judges the credentials of clients. The methods may throw chain/unreachable. */
 export interface Access {
   /** Await it before a client's credential is judged: an absent edge first catches up. Fault net/unreachable. */
   caughtUp(): Promise<void>
@@ -171,8 +173,13 @@ export interface Access {
   confirmRights(): Promise<void>
   /** Notes that a key has acted for a site or a domain of `owner`. */
   noteUse(owner: string, key: string): void
-  /** Returns a function that says whether `account` has the scope at the time of each call. */
-  watchScope(label: string, account: string, scope: Scope): Promise<() => boolean>
+  /**
+   * Awaits `caughtUp`, and returns a function that says whether the key still has the right. Faults: access/denied with
+   * the cause, name/invalid.
+   */
+  require(key: string | undefined, action: Action, label: string): Promise<() => boolean>
+  /** Returns undefined for a text that is no token of a key. Fault access/denied, on an open network for every token. */
+  accountOfToken(text: string): string | undefined
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
   watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>
 }

@@ -58,7 +58,7 @@ export const followingApi = defineRoutes({
     summary:
       'Fetches the version of a source before the site follows it. The grant is for the raw CID of `source`.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     rate: { perS: 2, burst: 40 },
     bytesMax: 16 * 1024,
     body: v.object({ source: text(256), note: v.optional(pinNote) }),

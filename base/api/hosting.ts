@@ -168,7 +168,7 @@ export const hostingApi = defineRoutes({
     path: '/inxt/apps/<name>/commands',
     summary: 'Runs a command in a container. The grant names the SHA-256 of the body, and is accepted once.',
     caller: 'publisher',
-    grant: 'command',
+    action: 'command',
     rate: { perS: 2, burst: 20 },
     bytesMax: 64 * 1024,
     body: v.object({
@@ -188,7 +188,7 @@ export const hostingApi = defineRoutes({
     summary:
       'Returns a ticket for one stream on the channel. The grant names its holder and the SHA-256 of the body.',
     caller: 'publisher',
-    grant: 'command',
+    action: 'command',
     rate: { perS: 2, burst: 20 },
     bytesMax: 64 * 1024,
     body: sessionRequest,

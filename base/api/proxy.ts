@@ -44,6 +44,7 @@ export const proxyApi = defineRoutes({
     summary:
       'Removes cached responses of the origins of a site at all edges, and says which of them confirmed.',
     caller: 'purger',
+    action: 'purge',
     isBelowSites: true,
     rate: { perS: 20, burst: 200 },
     bytesMax: purgeBytesMax,
@@ -65,7 +66,7 @@ export const proxyApi = defineRoutes({
     path: '/inxt/requests/<name>',
     summary: 'Returns the requests for a site at this edge. The edge records them for 15 s after each call.',
     caller: 'publisher',
-    grant: 'logs',
+    action: 'logs',
     query: v.object({
       after: about(
         v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER)),

@@ -45,7 +45,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/missing',
     summary: 'Returns the blocks that the edge lacks, and keeps the other ones for the granted root.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 512 * 1024,
     body: v.object({ cids: v.pipe(v.array(v.string()), v.maxLength(askedCidsMax)) }),
@@ -56,7 +56,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/blocks',
     summary: 'Stores blocks of the granted root.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: uploadBytesMax + lastBlockBytes,
     body: 'application/vnd.ipld.car',
@@ -67,7 +67,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/complete',
     summary: 'Responds when the edge stores all of the granted root, and asks other edges to store it too.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 1024,
     response: v.object({ complete: v.literal(true) }),
@@ -77,7 +77,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/hold',
     summary: 'Starts to fetch the granted root. The edge that received the upload passes the grant on.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 1024,
     response: v.object({ taken: v.literal(true) }),
@@ -87,7 +87,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/preview',
     summary: 'Serves the granted root under its CID for a while, before a name points to it.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 1024,
     response: v.object({ expiresAt: wholeNumber }),
@@ -97,7 +97,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/key',
     summary: 'Delivers the key of the private files of a version, sealed for this edge.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 1024,
     body: 'application/octet-stream',
@@ -108,7 +108,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/key/<id>',
     summary: 'Says whether the edges of the granted name store the key with this id.',
     caller: 'publisher',
-    grant: 'upload',
+    action: 'publish',
     refusal: 'publish/refused',
     response: v.object({ isStored: v.boolean() }),
   },
@@ -142,7 +142,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/usage/<name>',
     summary: 'Returns what a site used of this edge, oldest day first. Days without usage are left out.',
     caller: 'publisher',
-    grant: 'statistics',
+    action: 'statistics',
     query: v.object({
       days: v.optional(v.pipe(numberParameter(1, 400), v.integer()), '30'),
       details: about(
@@ -167,7 +167,7 @@ export const publisherApi = defineRoutes({
     summary:
       'Returns what the functions or the application of a site printed at this edge, oldest line first.',
     caller: 'publisher',
-    grant: 'logs',
+    action: 'logs',
     query: v.object({
       after: about(
         v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0'),
@@ -183,7 +183,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/secrets/<name>',
     summary: 'Lists the names of the secrets of a site. No route returns their values.',
     caller: 'publisher',
-    grant: 'secrets',
+    action: 'secretNames',
     response: v.object({ secrets: v.array(v.object({ key: v.string(), at: nonNegative })) }),
   },
   keyUses: {
@@ -200,9 +200,9 @@ export const publisherApi = defineRoutes({
   setSecret: {
     method: 'POST',
     path: '/inxt/secrets/<name>',
-    summary:
-      'Delivers a secret that is sealed for this edge. The edge accepts it only with the signature of a publisher.',
-    caller: 'anybody',
+    summary: 'Delivers a signed secret that is sealed for this edge.',
+    caller: 'signer',
+    action: 'secrets',
     refusal: 'secret/refused',
     // The check of a signature takes about 2 ms.
     rate: { perS: 10, burst: 50 },

@@ -11,10 +11,12 @@ import type { Infer, Schema } from '../schema.ts'
 export const callers = {
   page: 'Anybody, including the scripts of any web page.',
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
-  publisher: 'The owner of the name or its deploy key, with a signed grant.',
+  publisher: 'A member, an owner or a key that has the right for the site, with a signed grant.',
+  signer: 'A member, an owner or a key that has the right for the site, and has signed the body.',
   member: 'A member of a team, or an owner of names, with a signed grant for one encrypted channel.',
-  purger: 'Whoever has a purge key of the site, as `Authorization: Bearer KEY`.',
-  pinner: 'Whoever has the pinning key of the site, as `Authorization: Bearer KEY`.',
+  purger: 'Whoever sends `Authorization: Bearer KEY` with a purge key, or with a key of a private network.',
+  pinner:
+    'Whoever sends `Authorization: Bearer KEY` with the pinning key, or with a key of a private network.',
   account: 'An account that signs for one encrypted channel.',
   edge: 'A registered edge that proves its key.',
 } as const
@@ -23,11 +25,15 @@ export type Caller = keyof typeof callers
 export type OpenCaller = 'page' | 'anybody'
 
 /** A grant permits one of these. */
-export type GrantPurpose = 'upload' | 'statistics' | 'logs' | 'secrets' | 'values' | 'command'
+export type GrantAction = 'publish' | 'statistics' | 'logs' | 'secretNames' | 'values' | 'command'
 
+/** A route that acts for a site names the action that its caller needs (registry-contract/names/rights.ts). */
 type Access =
-  | { readonly caller: Exclude<Caller, 'publisher'> }
-  | { readonly caller: 'publisher'; readonly grant: GrantPurpose }
+  | { readonly caller: OpenCaller | 'member' | 'account' | 'edge'; readonly action?: undefined }
+  | { readonly caller: 'publisher'; readonly action: GrantAction }
+  | { readonly caller: 'signer'; readonly action: 'secrets' | 'manage' }
+  | { readonly caller: 'purger'; readonly action: 'purge' }
+  | { readonly caller: 'pinner'; readonly action: 'pin' }
 
 type RequestBody =
   | { readonly method: 'GET' | 'DELETE'; readonly body?: undefined; readonly bytesMax?: undefined }

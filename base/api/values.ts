@@ -20,7 +20,7 @@ export const valuesApi = defineRoutes({
     path: '/inxt/values/<name>/list',
     summary: 'Lists the keys in the store of a site, in the order of their bytes.',
     caller: 'publisher',
-    grant: 'values',
+    action: 'values',
     bytesMax: 8 * 1024,
     body: v.object({
       prefix: keyText,
@@ -37,7 +37,7 @@ export const valuesApi = defineRoutes({
     path: '/inxt/values/<name>/get',
     summary: 'Returns a stored value as functions see it.',
     caller: 'publisher',
-    grant: 'values',
+    action: 'values',
     bytesMax: 4 * 1024,
     body: v.object({ key }),
     response: v.object({ value }),
@@ -48,7 +48,7 @@ export const valuesApi = defineRoutes({
     summary:
       'Stores a value, or deletes its key for null. An existing key keeps its metadata and its expiry.',
     caller: 'publisher',
-    grant: 'values',
+    action: 'values',
     bytesMax: 4 * 1024 + 4 * Math.ceil(valueBytesMax / 3),
     body: v.object({ key, value: v.nullable(value) }),
     response: v.object({}),

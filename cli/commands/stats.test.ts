@@ -9,6 +9,7 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Usage, UsageReader } from '../../base/usage.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
+import { accessFor } from '../../daemon/chain/testing-access.ts'
 import { createGrantCheck } from '../../daemon/http/check-grant.ts'
 import { createUsageRoute } from '../../daemon/http/usage-route.ts'
 import type { Content, Routes } from '../../edge/dependencies.ts'
@@ -43,8 +44,7 @@ const honest: Routes = createUsageRoute(
   { usage, trafficDetails: { days: () => [], read: () => [] } },
   createGrantCheck(
     {
-      access: { network: '1:0xaa', watchScope: async () => () => true },
-      publishersOf: label => (label === 'mysite' ? [owner.address.toLowerCase()] : undefined),
+      access: accessFor(label => (label === 'mysite' ? [owner] : undefined)),
       now: () => now,
     },
     { countSignature() {} },
@@ -52,7 +52,10 @@ const honest: Routes = createUsageRoute(
 )
 
 function lying(answer: unknown): Routes {
-  return serve({ ...publisherApi.usage, caller: 'anybody', response: v.unknown() }, () => answer)
+  return serve(
+    { ...publisherApi.usage, caller: 'anybody', action: undefined, response: v.unknown() },
+    () => answer,
+  )
 }
 
 const lie = (unit: string, amount: unknown, day = '2026-12-23'): UsageResponse =>

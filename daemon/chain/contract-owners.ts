@@ -11,15 +11,16 @@ import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
 
 /** A signer who was removed from a contract loses access after this time. */
-const keptMs = 300_000
+const acceptedMs = 5000
+const withoutCodeMs = 300_000
 const checksPerS = { client: 1 / 600, edge: 1 / 120 }
 const burst = { client: 20, edge: 100 }
 
 export class ContractOwners {
   readonly #callView: CallView
   readonly #now: () => number
-  readonly #accepted = new LRUCache<string, true>({ max: 1000, ttl: keptMs })
-  readonly #withoutCode = new LRUCache<string, true>({ max: 10_000, ttl: keptMs })
+  readonly #accepted = new LRUCache<string, true>({ max: 1000, ttl: acceptedMs })
+  readonly #withoutCode = new LRUCache<string, true>({ max: 10_000, ttl: withoutCodeMs })
   readonly #clients = new RateLimiter({ perS: checksPerS.client, burst: burst.client, clientsMax: 1000 })
   readonly #all: TokenBucket
 

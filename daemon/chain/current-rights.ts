@@ -33,6 +33,7 @@ export class CurrentRights {
   readonly #renewals = createSingleFlight<Comparison>()
   #lease = { beganAt: Number.NEGATIVE_INFINITY, date: 0 }
   #hadSilence = false
+  #isBehind = false
   #confirmation: Promise<Comparison> | undefined
 
   constructor(options: CurrentRightsOptions) {
@@ -43,12 +44,14 @@ export class CurrentRights {
   async caughtUp(): Promise<void> {
     for (let tries = 0; this.#ageMs() >= leaseMs; tries++)
       if (tries === triesMax || (await this.#renew()).isBehind) throw behind()
-    this.renewSoon()
+    this.holds()
   }
 
-  /** For open connections, which cannot wait for an answer. */
-  renewSoon(): void {
-    if (this.#ageMs() >= renewMs) this.#renew().catch(withoutFault).catch(this.#options.onBug)
+  /** For open connections, which cannot wait for an answer. It is false once this edge has stayed behind. */
+  holds(): boolean {
+    const ageMs = this.#ageMs()
+    if (ageMs >= renewMs) this.#renew().catch(withoutFault).catch(this.#options.onBug)
+    return ageMs < leaseMs || !this.#isBehind
   }
 
   /** Works like `caughtUp`, but also refuses while silent edges may know of a revocation. */
@@ -83,6 +86,7 @@ export class CurrentRights {
     const lease = { beganAt: clock.now(), date: date() }
     const comparison = await compare(withinMs)
     this.#hadSilence = clock.now() - lease.beganAt >= patienceMs.afterSilence && !comparison.isBehind
+    this.#isBehind = comparison.isBehind
     if (!comparison.isBehind && lease.beganAt > this.#lease.beganAt) this.#lease = lease
     return comparison
   }

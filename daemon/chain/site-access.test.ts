@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { Team } from '../../registry-contract/names/team.ts'
 import {
   allScopes,
   formatScopes,
@@ -20,7 +21,9 @@ function createWorld(restored: ReturnType<SiteAccess['known']> = []) {
     restored,
     network: '1:0x',
     height: () => state.height,
-    publishersOf: () => state.publishers,
+    nameOf: () => ({ owner: state.publishers[0], delegate: state.publishers[1] }),
+    team: () => new Team(),
+    date: Date.now,
     records: {
       read(_, key) {
         state.reads++
@@ -30,8 +33,9 @@ function createWorld(restored: ReturnType<SiteAccess['known']> = []) {
     },
   })
   const scopesOf = async (account: string): Promise<string[]> => {
-    const checks = await Promise.all(allScopes.map(scope => access.watchScope('shop', account, scope)))
-    return allScopes.filter((_, i) => checks[i]!())
+    const actions = allScopes.map(scope => (scope === 'secrets' ? 'secretNames' : scope))
+    const checks = await Promise.allSettled(actions.map(action => access.require(account, action, 'shop')))
+    return allScopes.filter((_, i) => checks[i]!.status === 'fulfilled')
   }
   return { texts, state, access, scopesOf }
 }
@@ -40,13 +44,13 @@ test('a deploy key has the scopes of its record, and all of them without a recor
   const { texts, state, access, scopesOf } = createWorld()
   assert.deepEqual([await scopesOf('owner'), await scopesOf('stranger'), state.reads], [allScopes, [], 0])
   assert.deepEqual(await scopesOf('key'), allScopes)
-  const mayUseValues = await access.watchScope('shop', 'key', 'values')
+  const mayUseValues = await access.require('key', 'values', 'shop')
   for (const scopes of [[], ['logs', 'command']] as const) {
     texts.set(scopesKey('key'), formatScopes(scopes))
     await access.refresh()
     assert.deepEqual([await scopesOf('key'), mayUseValues()], [scopes, false])
   }
-  const mayReadLogs = await access.watchScope('shop', 'key', 'logs')
+  const mayReadLogs = await access.require('key', 'logs', 'shop')
   state.publishers = ['owner', 'next key']
   assert.equal(mayReadLogs(), false)
 })
@@ -69,13 +73,13 @@ test('without the chain, known rules stay and unknown ones permit nothing', asyn
   state.isDown = true
   await assert.rejects(access.refresh(), { code: 'chain/unreachable' })
   assert.equal(isValid(), true)
-  await assert.rejects(access.watchScope('shop', 'key', 'logs'), /cannot read the rules of access of shop/)
+  await assert.rejects(access.require('key', 'logs', 'shop'), /cannot read the rules of access of shop/)
 })
 
 test('a block is confirmed only when its rules are in force', async () => {
   const { texts, state, access } = createWorld()
   assert.equal(access.height, 1)
-  const mayReadLogs = await access.watchScope('shop', 'key', 'logs')
+  const mayReadLogs = await access.require('key', 'logs', 'shop')
   await access.refresh()
   texts.set(scopesKey('key'), formatScopes([]))
   state.height = 2

@@ -1,25 +1,30 @@
-// Decides what the owner and the deploy key of a name may do, by the rules on chain (signed/access-rules.ts).
+// Decides on an edge what a key may do for a site. It gives `may` (registry-contract/names/rights.ts) a chain that is
+// current, and the rules that are text records (signed/access-rules.ts).
 //
 // A rule is read when it is first needed. After that, one request per block shows whether any rule has changed. While
 // the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
+import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
+import { type Action, type Rights, refusalOf, stateOf } from '../../registry-contract/names/rights.ts'
 import {
+  allScopes,
   generationKey,
   parseGeneration,
   parseScopes,
   type Scope,
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
+import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { agreedViews } from './agreed-calls.ts'
@@ -33,11 +38,16 @@ export interface SiteAccessOptions {
   readonly records: TextRecords
   /** Returns the newest block that the edge has read. */
   readonly height?: () => number
-  /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
-  readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
+  /** Returns undefined for an unregistered name. */
+  readonly nameOf: (label: string) => { readonly owner: string; readonly delegate: string } | undefined
+  readonly team: () => Rights
+  /** Returns the system time, because keys expire at a date. */
+  readonly date: () => number
+  /** Only the edges of a private network may be given the token of a key. */
+  readonly isPrivate?: boolean
   readonly contractOwners?: ContractOwners
   /** Without it, the edge counts as current. */
-  readonly current?: Pick<CurrentRights, 'caughtUp' | 'confirm' | 'renewSoon'>
+  readonly current?: Pick<CurrentRights, 'caughtUp' | 'confirm' | 'holds'>
   readonly uses?: KeyUses
   /** An earlier run knew these rules. They apply only while the chain is unreachable. */
   readonly restored?: readonly KnownRule[]
@@ -61,6 +71,7 @@ interface Rule {
 }
 
 const rulesMax = 5000
+const tokensMax = 1000
 /** A request to the endpoint of an open network costs money. */
 const refreshMs = { builtIn: 1000, open: 5000 }
 const saveUsesMs = 60_000
@@ -76,6 +87,8 @@ export class SiteAccess {
       rule.text = undefined
     },
   })
+  /** The keys are hashes of tokens. */
+  readonly #accounts = new LRUCache<string, string>({ max: tokensMax })
   readonly #reads = createSingleFlight<Rule>()
   readonly #restored: Map<string, string>
   #version: string | undefined
@@ -115,16 +128,84 @@ export class SiteAccess {
     this.#options.uses?.note(owner, key)
   }
 
-  /** Returns a function that says whether `account` has the scope at the time of each call. Fault chain/unreachable. */
-  async watchScope(label: string, account: string, scope: Scope): Promise<() => boolean> {
-    const { publishersOf } = this.#options
-    const [owner, ...delegates] = publishersOf(label) ?? []
-    if (!delegates.includes(account) || account === owner) return () => publishersOf(label)?.[0] === account
-    const rule = await this.#rule(label, scopesKey(account))
-    return () =>
-      publishersOf(label)?.includes(account) === true &&
-      rule.text !== undefined &&
-      parseScopes(rule.text).includes(scope)
+  /** Returns when keys were last used for the account, or for a team in which it is a member or a valid key. */
+  usesFor(account: string): { key: string; at: number }[] {
+    const { team, uses, date } = this.#options
+    const isInside = (owner: string): boolean => {
+      const roster = team().rosterOf(owner)
+      if (roster === undefined) return owner === account && !team().isRemoved(account)
+      const key = roster.key(account)
+      return (
+        roster.member(account)?.isRemoved === false || (key !== undefined && stateOf(key, date()) === 'valid')
+      )
+    }
+    return uses?.last(isInside) ?? []
+  }
+
+  /**
+   * Returns a function that says whether the key still has the right. Faults: access/denied with the cause,
+   * name/invalid, net/unreachable, chain/unreachable.
+   */
+  async require(key: string | undefined, action: Action, label: string): Promise<() => boolean> {
+    const { nameOf, team, date, current } = this.#options
+    await this.caughtUp()
+    const first = nameOf(label)
+    if (first === undefined) throw unknownName(label)
+    const refusalWith = (delegateScopes: readonly Scope[], name = nameOf(label)): string | undefined =>
+      name === undefined
+        ? `the name ${label} has expired`
+        : refusalOf(
+            team(),
+            key,
+            action,
+            { label, owner: name.owner, delegate: name.delegate, delegateScopes },
+            date(),
+          )
+    const needsRule = refusalWith([]) !== undefined && refusalWith(allScopes) === undefined
+    const rule = needsRule ? await this.#rule(label, scopesKey(key!)) : undefined
+    const refusal = (): string | undefined =>
+      refusalWith(rule?.text === undefined ? [] : parseScopes(rule.text))
+    const cause = refusal()
+    if (cause !== undefined) {
+      const hint = needsRule ? `Set its scopes with: inxt deploy-key new ${label} --scope SCOPE` : undefined
+      throw new Fault('access/denied', cause, { hint })
+    }
+    this.noteUse(first.owner, key!)
+    return () => {
+      if (current?.holds() === false || refusal() !== undefined) return false
+      this.noteUse(first.owner, key!)
+      return true
+    }
+  }
+
+  /** Returns the owner of a name if that is a contract which accepts a signature that no key of the name made. */
+  async contractSigner(
+    label: string,
+    signed: { readonly text: string; readonly signature: string; readonly signer: string | undefined },
+    client: string,
+  ): Promise<string | undefined> {
+    const { text, signature, signer } = signed
+    const name = this.#options.nameOf(label)
+    if (name === undefined || this.#options.team().rosterOf(name.owner) !== undefined) return undefined
+    if (signer === name.owner || signer === name.delegate) return undefined
+    return (await this.contractOwners?.hasSigned(name.owner, text, signature, client))
+      ? name.owner
+      : undefined
+  }
+
+  /** Returns undefined for a text that is no token of a key. Fault access/denied, which never quotes the text. */
+  accountOfToken(text: string): string | undefined {
+    if (!text.startsWith(keyTokenPrefix)) return undefined
+    if (!this.#options.isPrivate)
+      throw new Fault('access/denied', 'the edges of an open network must not get the token of a key', {
+        meaning: 'The operator of this edge can use the key now.',
+        hint: 'Revoke it with `inxt key revoke`. Give programs what `inxt purge-key`, `inxt pin-key` or `inxt redis` prints.',
+      })
+    const id = hash('sha256', text)
+    const account = this.#accounts.get(id) ?? readKeyToken(text)?.account
+    if (account === undefined) throw new Fault('access/denied', 'the key is incomplete, or was changed')
+    this.#accounts.set(id, account)
+    return account
   }
 
   /** Returns a function that says whether passwords of this generation are still valid. Fault chain/unreachable. */
@@ -152,7 +233,7 @@ export class SiteAccess {
   }
 
   #rule(label: string, key: string): Rule | Promise<Rule> {
-    const id = `${label} ${this.#options.publishersOf(label)?.[0]} ${key}`
+    const id = `${label} ${this.#options.nameOf(label)?.owner} ${key}`
     return (
       this.#rules.get(id) ??
       this.#reads.join(id, async () => {
@@ -184,11 +265,18 @@ export class SiteAccess {
   }
 }
 
+function unknownName(label: string): Fault {
+  return new Fault('name/invalid', `the name ${label} is not registered`, {
+    meaning: unknownNameMeaning,
+    hint: 'If it was registered just now, the edge sees it with the next block: try again.',
+  })
+}
+
 /** Reads the rules from the majority of the edge's endpoints. */
 export async function openSiteAccess(
   { log, stack, folder }: EdgeContext,
   chain: ChainPart,
-  network: Pick<Network, 'publishersOf'>,
+  network: Pick<Network, 'name'>,
 ): Promise<SiteAccess> {
   const { endpoints, records, addresses, follower, builtIn } = chain
   const file = await openStateFile(
@@ -206,12 +294,16 @@ export async function openSiteAccess(
   const access: SiteAccess = new SiteAccess({
     network: networkIdOf(addresses),
     records,
-    publishersOf: network.publishersOf,
+    nameOf: network.name,
+    team: chain.team,
+    date: Date.now,
+    isPrivate: builtIn !== undefined,
     height: () => follower.status().height,
     contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
     current: new CurrentRights({
       compare: patienceMs => compareChain(chain, access, patienceMs),
-      isStrict: () => builtIn !== undefined,
+      // A private network has one team, whatever the owner.
+      isStrict: () => builtIn !== undefined && chain.team().rosterOf('') !== undefined,
       clock: realClock,
       date: Date.now,
       onBug,

@@ -6,6 +6,7 @@ import { hostingApi } from '../../base/api/hosting.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
+import { accessFor } from '../chain/testing-access.ts'
 import { createGrantCheck } from './check-grant.ts'
 
 const [owner, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
@@ -18,9 +19,8 @@ function setUp() {
     self: 'self',
     publishers: createGrantCheck(
       {
-        access: { network: '1:0xaa', watchScope: async () => () => true },
+        access: accessFor(name => [name === 'myapp' ? owner : stranger]),
         now: () => now,
-        publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()],
       },
       { countSignature() {} },
     ),

@@ -1,13 +1,12 @@
-// Checks the grant of a request (registry-contract/signed/upload-grant.ts): its signer must own the name on chain, or
-// be its delegate for the content.
+// Checks the grant of a request (registry-contract/signed/upload-grant.ts): its signer needs the right that the route names.
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import type { GrantPurpose } from '../../base/api/route.ts'
-import { assert, Fault, unknownNameMeaning } from '../../base/fault.ts'
+import type { GrantAction } from '../../base/api/route.ts'
+import { assert, Fault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
-import type { CallerCheck, UncheckedRequest } from '../../edge/serve-route.ts'
+import type { CallerCheck, Permit, UncheckedRequest } from '../../edge/serve-route.ts'
 import {
   allSites,
   commandRoot,
@@ -24,14 +23,12 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
 
 export interface GrantCheckOptions {
-  /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
-  readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
-  readonly access: Pick<SiteAccess, 'network' | 'watchScope' | 'contractOwners'>
+  readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner'>
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
 }
 
-export interface Granted {
+export interface Granted extends Permit {
   readonly grant: Grant
   readonly authorization: string
 }
@@ -43,7 +40,7 @@ export type GrantCheck = CallerCheck<'publisher', Granted>
 const checkedMax = 1000
 
 export function createGrantCheck(
-  { publishersOf, access, now }: GrantCheckOptions,
+  { access, now }: GrantCheckOptions,
   { countSignature }: Pick<ClientLimits, 'countSignature'>,
 ): GrantCheck {
   const signers = new LRUCache<string, string>({ max: checkedMax })
@@ -53,56 +50,49 @@ export function createGrantCheck(
     const authorization = fieldValue(fields, 'authorization')
     const grant = decodeGrant(authorization, now())
     const name = grant.name === allSites ? (params['name'] ?? '') : grant.name
-    const publishers = publishersOf(name)
-    if (publishers === undefined) {
-      throw new Fault('name/invalid', `the name ${name} is not registered`, {
-        meaning: unknownNameMeaning,
-        hint: 'If it was registered just now, the edge sees it with the next block: try again.',
-      })
-    }
-    let signer = signers.get(authorization!)
-    if (signer === undefined) {
-      countSignature(client)
-      signers.set(authorization!, (signer = signerOf(grant) ?? 'nobody'))
-    }
-    const [owner] = publishers
-    const isOfContract = (): Promise<boolean> | undefined =>
-      access.contractOwners?.hasSigned(owner, grantText(grant), grant.signature, client)
-    if (!publishers.includes(signer) && (await isOfContract())) signer = owner
-    if (signer === 'nobody') throw new Fault('access/denied', 'the grant has no valid signature')
-    if (!publishers.includes(signer))
-      throw new Fault('access/denied', `${name} belongs to ${owner}, the grant is signed by ${signer}`)
-    const root = await requiredRoot(route.grant, request, grant)
+    const root = await requiredRoot(route.action, request, grant)
     if (name !== (params['name'] ?? name) || root === undefined)
       throw new Fault('access/denied', 'the grant is for another name or purpose')
-    const { holder } = grant
-    if (holder !== undefined && (holder.network !== access.network || holder.key !== peer))
-      throw new Fault('access/denied', 'the grant is for another network or holder')
-    if (route.grant !== 'upload' && !(await access.watchScope(name, signer, route.grant))()) {
-      throw new Fault('access/denied', `the deploy key of ${name} lacks the scope "${route.grant}"`, {
-        hint: `The owner sets the scopes with: inxt deploy-key new ${name} --scope SCOPE`,
-      })
+    requireHolder(grant, access.network, peer)
+    if (!signers.has(authorization!)) {
+      countSignature(client)
+      signers.set(authorization!, signerOf(grant) ?? '')
     }
-    return { grant: { ...grant, name, root }, authorization: authorization! }
+    const signer = signers.get(authorization!) || undefined
+    const signed = { text: grantText(grant), signature: grant.signature, signer }
+    const account = (await access.contractSigner(name, signed, client)) ?? signer
+    const isValid = await access.require(account, route.action, name)
+    return { grant: { ...grant, name, root }, authorization: authorization!, isValid }
   }
   return { caller: 'publisher', check }
 }
 
-const fixedRoots = { statistics: statisticsRoot, logs: logsRoot, secrets: secretsRoot, values: valuesRoot }
+/** Fault access/denied. */
+export function requireHolder({ holder }: Grant, network: string, peer: string | undefined): void {
+  if (holder !== undefined && (holder.network !== network || holder.key !== peer))
+    throw new Fault('access/denied', 'the grant is for another network or holder')
+}
 
-/** Returns the root of the grant if it fits the purpose of the route. Quotas count by the canonical form of a CID. */
+const fixedRoots = {
+  statistics: statisticsRoot,
+  logs: logsRoot,
+  secretNames: secretsRoot,
+  values: valuesRoot,
+}
+
+/** Returns the root of the grant if it fits the action of the route. Quotas count by the canonical form of a CID. */
 async function requiredRoot(
-  purpose: GrantPurpose,
+  action: GrantAction,
   { bytes }: UncheckedRequest,
   { root }: Grant,
 ): Promise<string | undefined> {
-  if (purpose === 'upload') return formatCid(parseCid(root))
+  if (action === 'publish') return formatCid(parseCid(root))
   const required =
-    purpose === 'command'
+    action === 'command'
       ? commandRoot +
         createHash('sha256')
           .update(await bytes())
           .digest('hex')
-      : fixedRoots[purpose]
+      : fixedRoots[action]
   return root === required ? root : undefined
 }

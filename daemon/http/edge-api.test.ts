@@ -19,6 +19,7 @@ import { createMemoryStore } from '../../content/store/memory-store.ts'
 import type { TestRequest } from '../../edge/testing-routes.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
+import { accessFor } from '../chain/testing-access.ts'
 import { createRoutes } from './edge-api.ts'
 
 const owner = Wallet.createRandom()
@@ -91,8 +92,7 @@ function openEdge() {
     siteBytesMax,
     uploadTtlMs: graceMs,
     blocks: store as unknown as Blocks,
-    access: { network: '1:0xaa', watchScope: async () => () => true },
-    publishersOf: () => [owner.address.toLowerCase(), delegate.address.toLowerCase()],
+    access: accessFor(() => [owner, delegate]),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     status: () => {
       edge.at += statusMs

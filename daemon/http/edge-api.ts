@@ -10,11 +10,13 @@ import { createClientLimits } from './api-rate-limits.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'
+import { createKeyUseRoute, type KeyUseRouteOptions } from './key-use-route.ts'
 import { createLogRoute, type LogRouteOptions } from './log-route.ts'
 import { createUploadRoutes, type UploadsOptions } from './upload-routes.ts'
 import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
 
 export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions {
+  readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
@@ -48,5 +50,6 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...createUploadRoutes(options, granted),
     ...createUsageRoute(options, granted),
     ...createLogRoute(options, granted),
+    ...createKeyUseRoute(options),
   }
 }

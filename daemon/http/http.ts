@@ -96,7 +96,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
-    publishersOf: network.publishersOf,
     access: sources.access,
     preview: sources.preview,
     isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),

@@ -11,6 +11,7 @@ import {
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { SiteLogs } from '../../services/site-logs.ts'
+import { accessFor } from '../chain/testing-access.ts'
 import { createGrantCheck } from './check-grant.ts'
 import { createLogRoute } from './log-route.ts'
 
@@ -21,8 +22,7 @@ test('only a grant for the logs of a site shows them, and only lines that are ne
   const owner = Wallet.createRandom()
   const granted = createGrantCheck(
     {
-      access: { network: '1:0xaa', watchScope: async () => () => true },
-      publishersOf: () => [owner.address.toLowerCase()],
+      access: accessFor(() => [owner]),
       now: () => 0,
     },
     { countSignature() {} },

@@ -15,9 +15,8 @@ import type { ReplicationController } from '../../content/replication/replicatio
 import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { serve } from '../../edge/serve-route.ts'
-import type { Grant } from '../../registry-contract/signed/upload-grant.ts'
-import type { GrantCheck, GrantCheckOptions } from './check-grant.ts'
+import { requireValid, serve } from '../../edge/serve-route.ts'
+import type { GrantCheck, GrantCheckOptions, Granted } from './check-grant.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
 
 export interface UploadsOptions extends GrantCheckOptions {
@@ -74,7 +73,8 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     return { missing: asked.filter((_, i) => sizes[i] === undefined).map(formatCid) }
   })
 
-  const take = serve(publisherApi.blocks, granted, async ({ caller: { grant }, body }) => {
+  const take = serve(publisherApi.blocks, granted, async ({ caller, body }) => {
+    const { grant } = caller
     const root = parseCid(grant.root)
     const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<void> => {
@@ -86,6 +86,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     let writes: Promise<void>[] = []
     let bytes = 0
     for await (const block of blocks) {
+      requireValid(caller, 'publish/refused')
       quota.admit(grant.name, grant.root, block.bytes.length, steadyNow())
       const written = put(block)
       // Reported when it is awaited.
@@ -101,15 +102,16 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     return { stored }
   })
 
-  const complete = serve(publisherApi.complete, granted, async ({ caller: { grant, authorization } }) => {
-    await fetch(grant)
-    options.invite(grant, authorization)
+  const complete = serve(publisherApi.complete, granted, async ({ caller }) => {
+    await fetch(caller)
+    requireValid(caller, 'publish/refused')
+    options.invite(caller.grant, caller.authorization)
     return { complete: true as const }
   })
 
   // It does not wait for the fetch, because publishers count provider records.
-  const hold = serve(publisherApi.hold, granted, ({ caller: { grant } }) => {
-    fetch(grant).catch(withoutFault)
+  const hold = serve(publisherApi.hold, granted, ({ caller }) => {
+    fetch(caller).catch(withoutFault)
     return { taken: true as const }
   })
 
@@ -124,15 +126,12 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
 /**
  * Stores all of a granted root. Its blocks count against the quota of the name while they arrive, and the fetch ends
- * when that is used up. Throws Fault publish/refused at once if it is already; rejects as `holdUploaded`.
+ * when that is used up or the signer loses the right. Throws Fault publish/refused at once if it is already; rejects as `holdUploaded`.
  */
 function createFetch({ replication, steadyNow }: UploadsOptions, quota: UploadQuota) {
   const under = new Map<string, Set<string>>()
-  const hold = (name: string, root: string): Promise<void> =>
-    replication.holdUploaded(parseCid(root), steadyNow(), ({ addedBytes }) =>
-      quota.admitFetched(name, root, addedBytes, steadyNow()),
-    )
-  return ({ name, root }: Grant): Promise<void> => {
+  return (caller: Granted): Promise<void> => {
+    const { name, root } = caller.grant
     quota.admit(name, root, 0, steadyNow())
     const roots = under.get(name) ?? new Set()
     const isFirst = !roots.has(root)
@@ -142,7 +141,11 @@ function createFetch({ replication, steadyNow }: UploadsOptions, quota: UploadQu
       })
     }
     under.set(name, roots.add(root))
-    return hold(name, root).finally(() => {
+    const held = replication.holdUploaded(parseCid(root), steadyNow(), ({ addedBytes }) => {
+      requireValid(caller, 'publish/refused')
+      return quota.admitFetched(name, root, addedBytes, steadyNow())
+    })
+    return held.finally(() => {
       if (isFirst) roots.delete(root)
       if (roots.size === 0) under.delete(name)
     })

@@ -1,4 +1,4 @@
-// GET /inxt/usage/<name>: the statistics of a site. Only its owner and its deploy key may read them, since they tell
+// GET /inxt/usage/<name>: the statistics of a site. They need a grant, since they tell
 // competitors how well the site does.
 
 import { publisherApi } from '../../base/api/publisher.ts'

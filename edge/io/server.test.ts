@@ -128,6 +128,7 @@ describe('uploads', () => {
       ...publisherApi.blocks,
       path: '/inxt/uploads',
       caller: 'anybody',
+      action: undefined,
       bytesMax,
       response: v.unknown(),
     } as const

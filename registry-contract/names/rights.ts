@@ -37,6 +37,8 @@ export interface Target {
   readonly delegateScopes?: readonly Scope[] | undefined
 }
 
+type Site = Target & { readonly label: string }
+
 export type Rights = Pick<Team, 'isRemoved' | 'rosterOf'>
 
 /** No signature has this signer. */
@@ -77,16 +79,34 @@ export function refusalOf(
 /**
  * Whether a key has had rights at some time. It decides only about statements that another edge has stored, and
  * therefore checked when they were made: nobody takes a secret or a record along by leaving.
+ * With `scope`, keys that never had it do not count.
  */
 export function hasEverActed(
   team: Pick<Team, 'rosterOf' | 'ownersOf'>,
   key: string | undefined,
   { owner, delegate, label = '' }: Target,
+  scope?: KeyScope,
 ): boolean {
   if (key === undefined || key === nobody) return false
-  if (key === owner || key === delegate || team.ownersOf(label).includes(key)) return true
   const roster = team.rosterOf(owner)
-  return (roster?.member(key) ?? roster?.key(key) ?? roster?.deployKey(label, key)) !== undefined
+  if (key === owner || team.ownersOf(label).includes(key) || roster?.member(key) !== undefined) return true
+  if (roster?.key(key)?.scopes.some(one => one === (scope ?? one))) return true
+  const isDeployKey = key === delegate || roster?.deployKey(label, key) !== undefined
+  return isDeployKey && (scope === undefined || deployKeyActions.includes(scope))
+}
+
+/** Whether the applications of two sites may reach each other: they have one team, or else one owner. */
+export function belongTogether(
+  team: Pick<Team, 'isRemoved' | 'rosterOf' | 'ownersOf'>,
+  first: Site,
+  second: Site,
+): boolean {
+  const roster = team.rosterOf(first.owner)
+  if (roster !== undefined) return roster === team.rosterOf(second.owner)
+  // The names of a removed member pass to the heir one by one, so one of them may still await its turn.
+  const awaitsTurn = ({ owner }: Site, { label }: Site): boolean =>
+    team.isRemoved(owner) && team.ownersOf(label).includes(owner)
+  return first.owner === second.owner || awaitsTurn(first, second) || awaitsTurn(second, first)
 }
 
 /** Returns "ada" for a member, "the key ci" for a key, and else the address. */

@@ -11,6 +11,13 @@ export function hashOfText(signedText: string): Uint8Array {
   return keccak_256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${text.length}`), text]))
 }
 
+/** The key and the signature are 0x and hexadecimal digits. */
+export function signText(privateKey: string, text: string): string {
+  const secret = Buffer.from(privateKey.slice(2), 'hex')
+  const bytes = secp256k1.sign(hashOfText(text), secret, { prehash: false, format: 'recovered' })
+  return `0x${toHex(bytes.subarray(1))}${(27 + bytes[0]!).toString(16)}`
+}
+
 /** `signature` is 65 bytes as 0x… hexadecimal. Returns the address as 0x… in lower case; undefined if it is invalid. */
 export function signerOfText(signedText: string, signature: string): string | undefined {
   return signerOfHash(hashOfText(signedText), signature)

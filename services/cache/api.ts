@@ -8,9 +8,9 @@ export const storeApi = defineRoutes({
   recover: {
     method: 'POST',
     path: '/inxt/stores/<name>/recovery',
-    summary:
-      'Continues a store without a majority from its newest copy. The edge accepts only the signature of the owner.',
-    caller: 'anybody',
+    summary: 'Continues a store without a majority from its newest copy.',
+    caller: 'signer',
+    action: 'manage',
     // The check of a signature takes about 2 ms.
     rate: { perS: 2, burst: 20 },
     bytesMax: 1024,

@@ -49,7 +49,8 @@ test('a connection ends with the date, the scope of the signer, or a revocation'
     peers: { self: here.edge },
     networkId: here.network,
     access: {
-      watchScope: async (_: string, account: string) => () => account === signer && state.hasScope,
+      accountOfToken: () => undefined,
+      require: async (account: string | undefined) => () => account === signer && state.hasScope,
       watchGeneration: async (_: string, generation: number) => () => generation >= state.generation,
     },
   }

@@ -1,4 +1,4 @@
-// The password by which programs use the values of a site: its terms, signed by the owner or the deploy key (EIP-191).
+// The password by which programs use the values of a site: its terms, signed by whoever may use them (EIP-191).
 // Any edge can check it, and none stores it.
 //
 //   password = end in seconds . generation . "e" for one edge or "a" for all . signature

@@ -36,12 +36,7 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
   })
   stack.defer(others.close)
   const files = siteFiles(sites.getBlock)
-  const secrets = createSiteSecrets(
-    values,
-    createSecretCheck(sites.ownersOf, host.networkId),
-    date,
-    host.tenures,
-  )
+  const secrets = createSiteSecrets(values, createSecretCheck(sites, host.networkId), date, host.tenures)
   const tenureOf = (label: string): string => host.tenures.keyOf(label)
   const schedules = scheduleStore(values, store, tenureOf, date)
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')

@@ -1,12 +1,12 @@
-// The owner of a site sets its secrets, and reads their names. Nobody can read the values here.
+// Sets the secrets of a site, and lists their names. Nobody can read the values here.
 //
-// The owner sends a secret to one edge, encrypted for that edge, which passes it on to the others.
+// A command sends a secret to one edge, encrypted for that edge, which passes it on to the others.
 
 import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { serve } from '../../edge/serve-route.ts'
+import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import { homesMax } from '../cache/replicated-values.ts'
 import type { Host } from '../host.ts'
 import { parseSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
@@ -19,11 +19,7 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
     ...serve(publisherApi.secretNames, host.publishers, async ({ params }) => ({
       secrets: await secrets.list(params.name),
     })),
-    ...serve(publisherApi.setSecret, async ({ params, bytes }) => {
-      const box = await bytes()
-      requireAdmitted(host, params.name)
-      const json = jsonOf(host.peers.open(box, secretsPurpose))
-      requireOwner(host, params.name, json)
+    ...serve(publisherApi.setSecret, secretSigners(host), async ({ params, caller: { json } }) => {
       // Commands of release 49330af7 ask for no copies.
       const wanted = v.is(withCopies, json) ? json.copies : 1
       await secrets.set(params.name, json, Math.min(wanted, homesMax, possibleHomes(host, params.name)))
@@ -32,11 +28,22 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
   }
 }
 
-/** The secrets of former owners stay valid between edges, so only this check keeps them from setting new ones. */
-function requireOwner({ sites }: Host, label: string, json: unknown): void {
-  const secret = parseSecret(json)
-  if (secret !== undefined && signerOfSecret(label, secret) !== sites.publishersOf(label)?.[0])
-    throw new Fault('secret/refused', `the secret was not stored: the owner of ${label} did not sign it`)
+/** Between edges, a secret stays valid when its signer leaves. So only this check keeps that one from setting more. */
+function secretSigners(host: Host): CallerCheck<'signer', Permit & { readonly json: unknown }> {
+  return {
+    caller: 'signer',
+    async check({ params, bytes, route }) {
+      const [label, box] = [params['name']!, await bytes()]
+      requireAdmitted(host, label)
+      const json = jsonOf(host.peers.open(box, secretsPurpose))
+      const secret = parseSecret(json)
+      if (secret === undefined)
+        throw new Fault('secret/refused', 'the secret was not stored: it is malformed')
+      const isValid = await host.access.require(signerOfSecret(label, secret), route.action!, label)
+      await host.access.confirmRights()
+      return { json, isValid }
+    },
+  }
 }
 
 /** Edges that do not answer count too, because a partition must not lower the number of copies. */

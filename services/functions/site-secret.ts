@@ -1,4 +1,4 @@
-// A secret value for the functions of a site, signed by the owner of the name (EIP-191).
+// A secret value for the functions of a site, signed by a member or a key that may set it (EIP-191).
 //
 // Edges pass secrets on to each other. The signature keeps an edge from inventing one, and the time in it from bringing
 // back an older value. That time orders the values of a secret, as base/ordered-time.ts describes.

@@ -24,6 +24,9 @@ function signed(
   return { ...secret, signature: by.signMessageSync(secretText(name, secret)) }
 }
 
+const checkFor = (ownerOf: () => string | undefined) =>
+  createSecretCheck({ ownerOf, hasEverActed: key => key === ownerOf() }, '1:0xaa')
+
 async function network(names: readonly string[], isSigned?: ReturnType<typeof createSecretCheck>) {
   const state = {
     now: 1e12,
@@ -33,7 +36,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
     unwelcome: '',
   }
   const now = (): number => state.now
-  isSigned ??= createSecretCheck(() => (state.owner === undefined ? undefined : [state.owner]), '1:0xaa')
+  isSigned ??= checkFor(() => state.owner)
   const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
   const stores = new Map<string, { disk: ValueStore; store: ValueStore }>()
   for (const [i, name] of names.entries()) {
@@ -163,7 +166,7 @@ test('a site has at most 64 secrets, and removed ones make room', async () => {
 })
 
 test('a secret that was signed for another network is refused', () => {
-  const isSigned = createSecretCheck(() => [owner.address.toLowerCase()], '1:0xaa')
+  const isSigned = checkFor(() => owner.address.toLowerCase())
   const secretFor = (network: string): SiteSecret => {
     const secret = { key: 'KEY', value: 'text', at: 1, network }
     return parseSecret({ ...secret, signature: owner.signMessageSync(secretText('mysite', secret)) })!

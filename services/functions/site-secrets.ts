@@ -45,25 +45,26 @@ const aheadMsMax = 300_000
 /** This many signers are cached, because checking a signature takes a millisecond. */
 const checkedMax = 4096
 
-/** Whether an owner of the name signed a secret; undefined for an expired name, which may be renewed. */
+/** Whether the signer of a secret has had the right; undefined for an expired name, which may be renewed. */
 type Check = (label: string, secret: SiteSecret) => boolean | undefined
 
-/** `ownersOf` returns lower-case addresses: the present owner, and those from whom it inherited the name. */
-export function createSecretCheck(ownersOf: Host['sites']['ownersOf'], network: string): Check {
+export function createSecretCheck(
+  sites: Pick<Host['sites'], 'ownerOf' | 'hasEverActed'>,
+  network: string,
+): Check {
   const signers = new LRUCache<string, string>({ max: checkedMax })
   return (label, secret) => {
     if ((secret.network ?? network) !== network) return false
-    const owners = ownersOf(label)
-    if (owners === undefined) return undefined
+    if (sites.ownerOf(label) === undefined) return undefined
     const text = JSON.stringify([label, secret])
     const signer = signers.get(text) ?? signerOfSecret(label, secret) ?? 'nobody'
     signers.set(text, signer)
-    return owners.includes(signer)
+    return sites.hasEverActed(signer, label, 'secrets')
   }
 }
 
 /**
- * Encrypts the secrets in `store`, and accepts from other edges only what the owner signed. An older value never
+ * Encrypts the secrets in `store`, and accepts from other edges only what `isSigned` accepts. An older value never
  * replaces a newer one, whatever version the other edge states.
  */
 export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned: Check): ValueStore {
@@ -116,7 +117,7 @@ export function secretsInStore({ peers, sites, networkId }: Host): (store: Value
     seal: text => peers.seal(peers.self, text, secretsPurpose),
     open: box => peers.open(box, secretsPurpose),
   }
-  return store => withSecrets(store, seal, createSecretCheck(sites.ownersOf, networkId))
+  return store => withSecrets(store, seal, createSecretCheck(sites, networkId))
 }
 
 /** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */
@@ -267,7 +268,8 @@ export function createSiteSecrets(
     async set(label, json, copies = 1) {
       const secret = parseSecret(json)
       if (secret === undefined) throw refused('it is malformed')
-      if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
+      if (!isSigned(label, secret))
+        throw refused(`its signer has no right to ${label}, or it is for another network`)
       const known = await catchUp(tenures.keyOf(label))
       const space = spaceOf(tenures.keyOf(label), 'secrets')
       const requireCopies = async (

@@ -1,10 +1,10 @@
-// POST /inxt/apps/<name>/commands: runs a command in a container of this machine, for the owner of the application.
+// POST /inxt/apps/<name>/commands: runs a command in a container of this machine.
 
 import { LRUCache } from 'lru-cache'
 import { type CommandResponse, hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { serve } from '../../edge/serve-route.ts'
+import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 
 export interface CommandRouteOptions {
@@ -18,12 +18,15 @@ const usedMax = 10_000
 
 export function commandRoute({ self, publishers, execute }: CommandRouteOptions): Routes {
   const used = new LRUCache<string, true>({ max: usedMax })
-  return serve(hostingApi.command, publishers, ({ params, body, caller: { grant } }) => {
+  return serve(hostingApi.command, publishers, async ({ params, body, caller }) => {
+    const { grant } = caller
     // A signature has several forms, so it cannot identify the grant.
     const id = `${grant.root} ${grant.untilAt}`
     if (used.has(id)) throw new Fault('access/denied', 'the grant was used before')
     if (body.machine !== self) throw new Fault('access/denied', 'the command is for another machine')
     used.set(id, true)
-    return execute(params.name, body.service, body.command)
+    const result = await execute(params.name, body.service, body.command)
+    requireValid(caller)
+    return result
   })
 }

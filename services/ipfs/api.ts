@@ -24,7 +24,12 @@ const pinStatus = v.object({
 })
 
 const optionalText = v.optional(v.string())
-const pinning = { caller: 'pinner', isBelowSites: true, rate: { perS: 10, burst: 50 } } as const
+const pinning = {
+  caller: 'pinner',
+  action: 'pin',
+  isBelowSites: true,
+  rate: { perS: 10, burst: 50 },
+} as const
 const newPin = {
   ...pinning,
   method: 'POST',

@@ -10,11 +10,10 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { requireShortRoot } from '../../content/ipfs/site-root.ts'
 import type { Route, Routes } from '../../edge/dependencies.ts'
 import { statusOfFault } from '../../edge/json-response.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
-import { type CallerCheck, serve } from '../../edge/serve-route.ts'
-import { type PinningKey, pinSource, readToken } from '../../registry-contract/signed/pinning-key.ts'
+import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 import { ipfsApi } from './api.ts'
+import { checkPinners, type Pinner } from './check-pinner.ts'
 import type { FollowedSite } from './followed-site.ts'
 import type { Following } from './following.ts'
 import type { PinNotes } from './pin-notes.ts'
@@ -28,12 +27,6 @@ export interface PinningParts {
   readonly delegates: () => readonly string[]
 }
 
-interface Pinner {
-  readonly site: FollowedSite
-  readonly key: PinningKey
-  readonly permit: string
-}
-
 type PinStatus = ResponseOf<typeof ipfsApi.getPin>
 
 /** Gateways need some minutes to find content that a node has just added. */
@@ -41,26 +34,8 @@ const patienceIntervals = 5
 const originsMax = 6
 
 export function pinningRoutes(host: Host, parts: PinningParts): Routes {
-  const { following, notes } = parts
-  const pinners: CallerCheck<'pinner', Pinner> = {
-    caller: 'pinner',
-    check({ params, fields }) {
-      const name = params['name']!
-      const refuse = (what: string): never => {
-        throw new Fault('access/denied', what, { hint: `Make a new one: inxt pin-key ${name}` })
-      }
-      const token =
-        readToken(fieldValue(fields, 'authorization') ?? '') ?? refuse('The request has no pinning key')
-      const site = following.find(name)
-      if (site?.source !== pinSource(token.key.key))
-        return refuse(
-          `${name} does not follow this key: it was replaced, or the site was published in another way`,
-        )
-      if (!notes.isPermitted(name, { key: token.key.key, permit: token.permit }))
-        refuse(`The account that made this key may no longer publish ${name}`)
-      return { ...token, site }
-    },
-  }
+  const { notes } = parts
+  const pinners = checkPinners(host, parts.following)
 
   const statusOf = (site: FollowedSite): PinStatus | undefined => {
     const { at, pin } = notes.get(site.label, site.source) ?? {}
@@ -90,13 +65,12 @@ export function pinningRoutes(host: Host, parts: PinningParts): Routes {
     })
   }
 
-  const publish = async (
-    { site, key, permit }: Pinner,
-    pin: Pin | undefined,
-  ): Promise<PinStatus | undefined> => {
+  const publish = async (pinner: Pinner, pin: Pin | undefined): Promise<PinStatus | undefined> => {
+    const { site, sign } = pinner
     const name = site.label
-    const at = Math.max(host.date(), (notes.get(name, site.source)?.at ?? 0) + 1)
-    const note = key.signNote({ network: host.networkId, name }, { permit, at, pin })
+    await host.access.confirmRights()
+    requireValid(pinner)
+    const note = sign({ at: Math.max(host.date(), (notes.get(name, site.source)?.at ?? 0) + 1), pin })
     if (!host.isClockRight() || !notes.add(name, note))
       throw new Fault('net/unreachable', 'The clock of this edge is wrong', { hint: 'Use another edge.' })
     site.refresh(true)

@@ -1,9 +1,9 @@
-// Checks the purge key of a request: its signer must own the name, or be its deploy key with the scope `purge`.
+// Checks the purge key of a request, whose signer needs the right to purge, or the token of a key with that right.
 
 import { LRUCache } from 'lru-cache'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
-import type { CallerCheck } from '../../edge/serve-route.ts'
+import type { CallerCheck, Permit } from '../../edge/serve-route.ts'
 import { type PurgeKey, purgeGenerationKey, readPurgeKey } from '../../registry-contract/signed/purge-key.ts'
 import type { Host } from '../host.ts'
 
@@ -12,7 +12,7 @@ const checkedMax = 1000
 
 export function checkPurgeKey(
   host: Pick<Host, 'networkId' | 'access' | 'date'>,
-): CallerCheck<'purger', void> {
+): CallerCheck<'purger', Permit> {
   const { networkId: network, access, date } = host
   const checked = new LRUCache<string, PurgeKey>({ max: checkedMax })
   return {
@@ -20,19 +20,19 @@ export function checkPurgeKey(
     async check({ params, fields }) {
       const name = params['name']!
       const header = fieldValue(fields, 'authorization') ?? ''
+      const account = access.accountOfToken(header.replace(/^bearer +/i, ''))
+      if (account !== undefined) return { isValid: await access.require(account, 'purge', name) }
       const key = checked.get(`${name} ${header}`) ?? readPurgeKey(header, { network, name })
-      const refuse = (what: string, hint = `Make a new one: inxt purge-key ${name}`): never => {
-        throw new Fault('access/denied', what, { hint })
-      }
-      if (!(await access.watchScope(name, key.signer, 'purge'))())
-        refuse(
-          `the purge key is neither from the owner of ${name} nor from a deploy key with the scope "purge"`,
-          `Use the wallet that owns the name, or: inxt deploy-key new ${name} --scope purge`,
-        )
+      const hint = `Make a new one: inxt purge-key ${name}`
+      const isValid = await access.require(key.signer, 'purge', name).catch(error => {
+        if (!isFault(error, 'access/denied') && !isFault(error, 'name/invalid')) throw error
+        throw new Fault('access/denied', `the purge key is not valid: ${error.message}`, { hint })
+      })
       checked.set(`${name} ${header}`, key)
-      if (1000 * key.untilS <= date()) refuse('the purge key has expired')
+      if (1000 * key.untilS <= date()) throw new Fault('access/denied', 'the purge key has expired', { hint })
       if (!(await access.watchGeneration(name, key.generation, purgeGenerationKey))())
-        refuse('the owner has revoked the purge key')
+        throw new Fault('access/denied', 'the owner has revoked the purge key', { hint })
+      return { isValid }
     },
   }
 }

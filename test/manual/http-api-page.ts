@@ -51,7 +51,7 @@ const anchor = (route: RouteDefinition): string =>
 function section(route: RouteDefinition): string {
   const { summary, query, body, bytesMax, response, upgrade, rate } = route
   const facts = [
-    `Caller: ${route.caller}${route.caller === 'publisher' ? `, with a grant for "${route.grant}"` : ''}.`,
+    `Caller: ${route.caller}${route.action === undefined ? '' : `, with the right "${route.action}"`}.`,
     rate && `Rate limit: ${rate.perS} requests per second, ${rate.burst} at once.`,
     body && `Body: ${typeof body === 'string' ? `\`${body}\`, ` : ''}at most ${sizeText(bytesMax!)}.`,
     typeof response === 'string' && `Response: \`${response}\`.`,

@@ -43,21 +43,27 @@ export async function openRedis(host: Host, attach: ConnectionOptions['attach'])
   }
 }
 
-/** Returns a function that says whether the password is still valid. Fault chain/unreachable. */
+/** Returns a function that says whether the password is still valid. Faults: chain/unreachable, net/unreachable. */
 export async function authenticate(
   host: Pick<Host, 'date' | 'networkId'> & {
-    readonly access: Pick<Host['access'], 'watchScope' | 'watchGeneration'>
+    readonly access: Pick<Host['access'], 'accountOfToken' | 'require' | 'watchGeneration'>
     readonly peers: Pick<Host['peers'], 'self'>
   },
   site: string,
   password: string,
 ): Promise<(() => boolean) | undefined> {
   const { access, networkId, peers, date } = host
-  const found = decodePassword(site, password, { network: networkId, edge: peers.self })
-  if (found === undefined || found.untilAt <= date()) return undefined
-  const hasScope = await access.watchScope(site, found.signer, 'values')
-  if (!hasScope()) return undefined
-  const isCurrent = await access.watchGeneration(site, found.generation)
-  const isValid = (): boolean => found.untilAt > date() && hasScope() && isCurrent()
-  return isValid() ? isValid : undefined
+  try {
+    const account = access.accountOfToken(password)
+    if (account !== undefined) return await access.require(account, 'values', site)
+    const found = decodePassword(site, password, { network: networkId, edge: peers.self })
+    if (found === undefined || found.untilAt <= date()) return undefined
+    const hasRight = await access.require(found.signer, 'values', site)
+    const isCurrent = await access.watchGeneration(site, found.generation)
+    const isValid = (): boolean => found.untilAt > date() && isCurrent() && hasRight()
+    return isValid() ? isValid : undefined
+  } catch (error) {
+    if (isFault(error, 'access/denied') || isFault(error, 'name/invalid')) return undefined
+    throw error
+  }
 }

@@ -1,11 +1,13 @@
 // Connects the stores of sites (leader/) with the disk, the engines and the channel of an edge.
 
+import { fromUtf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { FairShare } from '../../../base/limits/fair-share.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import { parseJson } from '../../../base/schema.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
-import { serve } from '../../../edge/serve-route.ts'
+import { type CallerCheck, type Permit, serve } from '../../../edge/serve-route.ts'
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api.ts'
@@ -131,15 +133,32 @@ function followZones(
   })
 }
 
-function recoveryRoute({ networkId, sites, tenures, addresses, date }: Host, stores: SiteStores): Routes {
-  return serve(storeApi.recover, async ({ params: { name }, body: { at, signature } }) => {
-    const owner = sites.publishersOf(name)?.[0]
-    const isSigned = (address: string): boolean =>
-      signerOfText(recoveryText(networkId, name, address, at), signature) === owner
-    if (owner === undefined || !addresses.announced.some(isSigned))
-      throw new Fault('access/denied', `the owner of ${name} did not sign the request for this edge`)
-    if (Math.abs(date() - at) > skewMsMax)
-      throw new Fault('access/denied', 'the request was not signed just now: is one of the two clocks wrong?')
-    return { outcome: await stores.recover(tenures.keyOf(name)) }
-  })
+function recoveryRoute(host: Host, stores: SiteStores): Routes {
+  const { networkId, sites, access, tenures, addresses, date } = host
+  const signers: CallerCheck<'signer', Permit> = {
+    caller: 'signer',
+    async check({ params, bytes, route }) {
+      const [name, text] = [params['name']!, fromUtf8(await bytes()) ?? '']
+      const { at, signature } = parseJson(
+        storeApi.recover.body,
+        text,
+        'bytes/malformed',
+        'the body of the request',
+      )
+      if (Math.abs(date() - at) > skewMsMax)
+        throw new Fault(
+          'access/denied',
+          'the request was not signed just now: is one of the two clocks wrong?',
+        )
+      // The text names one address of this edge. With any other, the signature yields an account that nobody has.
+      const accounts = addresses.announced.map(address =>
+        signerOfText(recoveryText(networkId, name, address, at), signature),
+      )
+      const signer = accounts.find(account => sites.hasEverActed(account, name)) ?? accounts[0]
+      return { isValid: await access.require(signer, route.action!, name) }
+    },
+  }
+  return serve(storeApi.recover, signers, async ({ params }) => ({
+    outcome: await stores.recover(tenures.keyOf(params.name)),
+  }))
 }

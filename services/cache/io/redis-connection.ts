@@ -40,7 +40,8 @@ const noAuthentication = { error: 'NOAUTH Authentication required.' }
 const wrongPassword = {
   error:
     'WRONGPASS invalid username-password pair or user is disabled. The user is the name of the site. ' +
-    'A password is valid at one edge, and expires: `inxt redis` prints new ones.',
+    'A password is valid at one edge, and expires: `inxt redis` prints new ones. ' +
+    'Only a private network takes a key as the password, with the scope "values".',
 }
 
 interface Site {

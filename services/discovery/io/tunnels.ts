@@ -13,11 +13,13 @@ import { withoutEdgeFields } from '../../../edge/proxy/edge-fields.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers, Service } from '../../host.ts'
+import { closeWithoutRight } from '../../io/close-without-right.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
 import { isAllowed } from '../access-lists.ts'
 import { discoveryApi, tcpTunnelName } from '../api.ts'
 import type { Catalogue } from '../choose-instances.ts'
+import type { RegisteredInstance } from '../read-registration.ts'
 import { TunnelConnections } from '../tunnel-connections.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 
@@ -60,10 +62,13 @@ export function openTunnels(
     const carried = [...clients.keys(), ...tcp.hosts]
     if (!carried.includes(host) && carried.length >= settings['discovery.carriedMax'])
       throw new Fault('net/limited', 'this edge has reached its limit of forwarded services')
-    const { outside, secure } = accept(host, authorization)
+    const { key, service } = accept(host, authorization)
+    const isValid = await edge.access.require(service.signer, 'services', service.site)
     const port = registered(host).find(({ port }) => host.startsWith(tcpTunnelName('', port)))?.port
     if (port === undefined) clientOf(host)
     else await tcp.open(host, port)
+    const { outside, secure } = acceptConnection(key)
+    closeWithoutRight(clock, isValid, secure)
     secure.once('secure', () => {
       count(host, 1)
       secure.once('close', () => count(host, -1))
@@ -126,13 +131,16 @@ function refuse(what: string): () => Promise<IngressResponse> {
 function acceptConnections(
   { self, open, verify: isValid }: Peers,
   registered: Catalogue['tunnelled'],
-): (host: string, authorization: string) => ReturnType<typeof acceptConnection> {
+): (
+  host: string,
+  authorization: string,
+) => { readonly key: Uint8Array; readonly service: RegisteredInstance } {
   return (host, authorization) => {
-    const isPublisher = (peer: string) => registered(host).some(one => one.publisher === peer)
+    const serviceOf = (peer: string) => registered(host).find(one => one.publisher === peer)
     const verify: ChannelKeys['verify'] = (peer, bytes, signature) =>
-      isPublisher(peer) && isValid(peer, bytes, signature)
-    const { key } = acceptChannel({ self, open, verify, now: Date.now }, authorization, host)
-    return acceptConnection(key)
+      serviceOf(peer) !== undefined && isValid(peer, bytes, signature)
+    const { key, from } = acceptChannel({ self, open, verify, now: Date.now }, authorization, host)
+    return { key, service: serviceOf(from)! }
   }
 }
 

@@ -67,7 +67,7 @@ export function linksOf(
   )
 }
 
-/** Connects to the nearest machine that runs `to`, if both have the same owner. */
+/** Connects to the nearest machine that runs `to`, if both have the same owner or team. */
 export async function connectApplications(
   host: Host,
   { find, states, socketOf }: Pick<AppOriginOptions, 'find' | 'states' | 'socketOf'>,
@@ -76,7 +76,7 @@ export async function connectApplications(
 ): Promise<Duplex> {
   const { sites, peers, settings } = host
   const connectMs = settings['origin.connectMs']
-  if (!haveOneOwner(sites, from, to) && !haveOneOwner(sites, to, from))
+  if (!sites.belongTogether(from, to))
     throw new Fault('access/denied', `${to} does not belong to the owner of ${from}`)
   const socket = socketOf(to)
   if (socket !== undefined) return connectLocally(socket)
@@ -88,14 +88,6 @@ export async function connectApplications(
   const [nearest] = peers.nearest(running(), 1)
   if (nearest === undefined) throw new Fault('app/failed', `no machine runs ${to} at the moment`)
   return connectToApplication(host, nearest.peer, to, connectMs)
-}
-
-/** The names of a removed member pass to the heir one by one, so `first` may still await its turn. */
-function haveOneOwner(sites: Host['sites'], first: string, second: string): boolean {
-  const [owner, owners = []] = [sites.ownersOf(first)?.at(-1), sites.ownersOf(second)]
-  if (owner === undefined) return false
-  const isRemoved = !sites.publishersOf(first)?.includes(owner)
-  return isRemoved ? owners.includes(owner) : owner === owners.at(-1)
 }
 
 /** The returned function ends the server and its connections. */

@@ -9,8 +9,9 @@ import { hostingApi, type SessionRequest } from '../../../base/api/hosting.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
-import { serve } from '../../../edge/serve-route.ts'
+import { type Permit, requireValid, serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
+import { closeWithoutRight } from '../../io/close-without-right.ts'
 import { encodeFrame, kinds, readFrames, sessionService } from '../session-frames.ts'
 import { write } from './write-stream.ts'
 
@@ -29,29 +30,36 @@ export type PrepareSession = (
   task: SessionRequest['task'],
 ) => (session: Session) => Promise<number>
 
+interface Ticket extends Permit {
+  readonly run: ReturnType<PrepareSession>
+}
+
 const ticketsMax = 1000
 const ticketMs = 60_000
 
-export function sessionRoutes({ peers, publishers, log }: Host, prepare: PrepareSession): Routes {
-  const tickets = new LRUCache<string, ReturnType<PrepareSession>>({ max: ticketsMax, ttl: ticketMs })
+export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: PrepareSession): Routes {
+  const tickets = new LRUCache<string, Ticket>({ max: ticketsMax, ttl: ticketMs })
   peers.channel.listen(sessionService, {
     isPublic: true,
     accept({ peer }, ticket) {
-      const run = tickets.get(`${peer} ${ticket}`)
-      if (run === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
+      const found = tickets.get(`${peer} ${ticket}`)
+      if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
       tickets.delete(`${peer} ${ticket}`)
-      return stream =>
-        void runSession(stream, run).catch(err => {
+      requireValid(found)
+      return stream => {
+        closeWithoutRight(clock, found.isValid, stream)
+        void runSession(stream, found.run).catch(err => {
           if (!stream.destroyed) log.error({ err }, 'a session of an application failed because of a bug')
           stream.destroy()
         })
+      }
     },
   })
-  return serve(hostingApi.session, publishers, ({ params, body, caller: { grant } }) => {
+  return serve(hostingApi.session, publishers, ({ params, body, caller: { grant, isValid } }) => {
     if (grant.holder === undefined || body.machine !== peers.self)
       throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
     const ticket = randomUUID()
-    tickets.set(`${grant.holder.key} ${ticket}`, prepare(params.name, body.task))
+    tickets.set(`${grant.holder.key} ${ticket}`, { isValid, run: prepare(params.name, body.task) })
     return { ticket }
   })
 }

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { delay } from '../../../base/io/clock.ts'
+import { unwritten } from '../../../base/io/file.ts'
+import { type TestEdge, TestNetwork } from './testing-network.ts'
+
+test('an edge is sure of its chain unless two silent edges may have confirmed a block', async t => {
+  await using network = await TestNetwork.found()
+  const a = network.edges[0]!
+  const [b, c] = [await network.addEdge(a), await network.addEdge(a)]
+  const endsAt = performance.now() + 60_000
+  while (network.edges.some(({ copy, replica }) => copy.tip.hash !== a.copy.tip.hash || replica.obstacle())) {
+    assert.ok(performance.now() < endsAt, 'the copies are equal')
+    await delay(10)
+  }
+  const cutOff = (edge?: TestEdge): void => {
+    network.isCut = (from, to) => from === edge || to === edge
+  }
+  const compare = async ({ replica }: TestEdge, patienceMs = 30_000) => {
+    const { isBehind, unheard } = await replica.compare(patienceMs)
+    return isBehind ? 'behind' : unheard.map(({ address }) => address).sort()
+  }
+  const change = async (digit: string): Promise<void> => {
+    const to = network.addresses.contracts.NameRegistrar.address
+    await (await a.wallet()).send({ to, data: `0xf14fcbc8${digit.repeat(64)}` }) // commit(bytes32)
+  }
+  for (const edge of [a, b, c]) assert.deepEqual(await compare(edge), [])
+
+  cutOff(c)
+  await change('1')
+  assert.deepEqual([await compare(a), await compare(b), await compare(c)], [[], [], [a.address, b.address]])
+
+  // Without the sequencer, the only other witness has every confirmed block.
+  cutOff(a)
+  assert.deepEqual(await compare(c), [])
+  assert.equal(c.copy.tip.hash, a.copy.tip.hash)
+  assert.deepEqual(await compare(a), [b.address, c.address])
+
+  t.mock.method(c.ledger, 'adopt', () => Promise.reject(unwritten('blocks', { code: 'ENOSPC' })))
+  cutOff()
+  await change('2')
+  while ((await compare(c, 500)) !== 'behind')
+    assert.ok(performance.now() < endsAt, 'a full disk stays behind')
+})
