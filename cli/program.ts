@@ -11,6 +11,7 @@ import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHosting } from './program/hosting.ts'
 import { addIpfs } from './program/ipfs.ts'
+import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addDeployment, addNetworks } from './program/networks.ts'
 import { example, groupItems } from './program/options.ts'
@@ -64,6 +65,7 @@ program.commandsGroup('Sites:')
 addPublishing(program)
 addProxy(program)
 addIpfs(program)
+addKeys(program)
 
 program.commandsGroup('Functions of a site:')
 addFunctions(program)

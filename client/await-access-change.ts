@@ -4,6 +4,9 @@ import { edgeApi } from '../base/api/edge.ts'
 import { withoutFault } from '../base/fault.ts'
 import { delay } from '../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import type { Steps } from './progress.ts'
+import { edgesInRegistry } from './registry-from-edges.ts'
+import type { OpenChain } from './wallet/chain-access.ts'
 
 const pollMs = 200
 const timeoutMs = 3000
@@ -28,4 +31,21 @@ export async function awaitAccessChange(
   }
   const confirmed = await Promise.all(edges.map(confirms))
   return edges.filter((_, i) => !confirmed[i]).map(({ address }) => address)
+}
+
+export interface AppliedChange {
+  readonly block: number
+  /** The former rights may apply at these addresses until their edges have read the block. */
+  readonly unconfirmedEdges: readonly string[]
+}
+
+/** Waits for all registered edges. The transaction cannot be undone, so a late edge is no error. */
+export async function confirmAtEdges(chain: OpenChain, block: number, steps: Steps): Promise<AppliedChange> {
+  const edges = (await edgesInRegistry(chain).catch(withoutFault)) ?? chain.edges
+  if (edges.length === 0) return { block, unconfirmedEdges: [] }
+  return steps.step('the edges apply the change', async rename => {
+    const unconfirmedEdges = await awaitAccessChange(edges, block)
+    rename(`${edges.length - unconfirmedEdges.length} of ${edges.length} edges have applied the change`)
+    return { block, unconfirmedEdges }
+  })
 }

@@ -10,8 +10,8 @@ import type { OpenChain } from './wallet/chain-access.ts'
 export async function lastPublication(
   { rpc, addresses, edges }: OpenChain,
   name: string,
-): Promise<{ readonly by: string; readonly root: string | undefined } | undefined> {
+): Promise<{ readonly by: string; readonly at: number; readonly root: string | undefined } | undefined> {
   const node = childNode(addresses.suffixNode, name)
   const [last] = await contentHistory(rpc, addresses, node, 1, why => changeBlocksOf({ edges }, name, why))
-  return last && { by: last.sender.toLowerCase(), root: cidOf(last.contenthash) }
+  return last && { by: last.sender.toLowerCase(), at: last.blockAt, root: cidOf(last.contenthash) }
 }

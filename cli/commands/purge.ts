@@ -3,11 +3,10 @@
 import { type Purge, purgedUrl } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
-import { readGeneration } from '../../client/key-generation.ts'
+import { nextGeneration } from '../../client/key-generation.ts'
 import { createPurgeKey, purgeCache, requirePurge } from '../../client/proxy/purge-cache.ts'
 import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
-import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import { markFailed } from '../command-caller.ts'
 import { sendConfirmed } from '../cost-confirmation.ts'
@@ -107,8 +106,7 @@ export async function purgeKey(typed: string | undefined, options: KeyOptions): 
 async function revoke(chain: OpenChain, name: string, options: KeyOptions): Promise<void> {
   const wallet = await chain.openWallet()
   await requireRight(chain, wallet.address, 'manage', name)
-  const generation = (await readGeneration(chain, name, purgeGenerationKey)) + 1
-  const call = setTextCall(chain.addresses, name, purgeGenerationKey, `${generation}`)
+  const { generation, call } = await nextGeneration(chain, name, purgeGenerationKey)
   await sendConfirmed(wallet, `revoke all purge keys of ${name}`, call, options)
   if (options.json) return printJson({ name, generation })
   createTerminal().line(

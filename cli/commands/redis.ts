@@ -5,14 +5,13 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readAdmission } from '../../client/edges-of-site.ts'
 import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
-import { readGeneration } from '../../client/key-generation.ts'
+import { nextGeneration, readGeneration } from '../../client/key-generation.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../services/cache/redis-password.ts'
 import { sendConfirmed } from '../cost-confirmation.ts'
@@ -98,8 +97,7 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
 async function revoke(chain: OpenChain, name: string, options: RedisOptions): Promise<void> {
   const wallet = await chain.openWallet()
   await requireRight(chain, wallet.address, 'manage', name)
-  const generation = (await readGeneration(chain, name, generationKey)) + 1
-  const call = setTextCall(chain.addresses, name, generationKey, `${generation}`)
+  const { generation, call } = await nextGeneration(chain, name, generationKey)
   await sendConfirmed(wallet, `revoke all Redis passwords of ${name}`, call, options)
   if (options.json) return printJson({ name, generation })
   const terminal = createTerminal()

@@ -22,7 +22,7 @@ export function addFunctions(program: Command): void {
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 
   example(spending(program.command('redis')), 'inxt redis mysite --days 30')
-    .description('print the addresses at which Redis clients reach the store of a site')
+    .description('print the addresses at which Redis clients reach the store of a site; see also `inxt key`')
     .argument(...siteWords)
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)

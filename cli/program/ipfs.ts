@@ -15,7 +15,9 @@ export function addIpfs(program: Command): void {
     .action(async (name, source, options) => (await following()).follow(name, source, options))
 
   example(publishing(program.command('pin-key')), 'inxt pin-key mysite')
-    .description('print a key with which IPFS tools publish one site through the Pinning Service API')
+    .description(
+      'print a key with which IPFS tools publish one site through the Pinning Service API; see also `inxt key`',
+    )
     .argument(...siteWords)
     .action(async (name, options) => (await following()).pinKey(name, options))
 }

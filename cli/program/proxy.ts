@@ -47,7 +47,9 @@ export function addProxy(program: Command): void {
     .action(async (site, urls, options) => (await purges()).purge(site, urls, options))
 
   example(spending(program.command('purge-key')), 'inxt purge-key mysite')
-    .description('print a key with which an application can purge one site by an HTTP call')
+    .description(
+      'print a key with which an application can purge one site by an HTTP call; see also `inxt key`',
+    )
     .argument(...siteWords)
     .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
     .option('--revoke', 'make all earlier purge keys of the site invalid, by a transaction', false)

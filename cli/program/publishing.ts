@@ -173,7 +173,7 @@ function addReceipts(program: Command): void {
 function addDeployKeys(program: Command): void {
   const key = program
     .command('deploy-key')
-    .description('manage keys that let a build server publish one name')
+    .description('manage the one key that can publish a name; teams use `inxt key`')
 
   example(spending(key.command('new')), 'inxt deploy-key new mysite')
     .description('make a key that can publish one name, or change the scopes of the present key')

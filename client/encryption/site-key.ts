@@ -6,7 +6,7 @@ export interface SiteKey {
   readonly key: Uint8Array
   /** Browsers need the salt to compute the key from a passphrase. */
   readonly salt?: Uint8Array
-  /** The publisher has named a link with this key. Commands do not print it, because build servers keep their output. */
+  /** The key is from a link. Commands do not print it, because build servers keep their output. */
   readonly isFromLink?: true
   /** Only a key that was made just now has this. It is called when the publication has passed its checks. */
   readonly store?: () => Promise<void>

@@ -68,6 +68,10 @@ export function followsText(contenthash: string): string | undefined {
   return source && `follows ${sourceText(source)}`
 }
 
+export function followsPins(contenthash: string): boolean {
+  return isPinSource(followedSource(contenthash) ?? '')
+}
+
 /** Returns undefined for an empty hash (`0x`), and for other bytes that edges do not serve. */
 export function cidOf(contenthash: string): string | undefined {
   try {

@@ -149,7 +149,8 @@ export async function blockHash(rpc: Rpc, number: number): Promise<string | unde
   return hash === undefined ? undefined : parseData(hash, 'block hash', { bytes: 32 })
 }
 
-async function blockTime(rpc: Rpc, number: number): Promise<number> {
+/** Returns ms since the epoch, or 0 if the endpoint does not tell. */
+export async function blockTime(rpc: Rpc, number: number): Promise<number> {
   const block = await rpc.call('eth_getBlockByNumber', [quantity(number), false])
   const { timestamp } = (block ?? {}) as { timestamp?: unknown }
   return timestamp === undefined ? 0 : parseQuantity(timestamp, 'time') * 1000

@@ -5,12 +5,12 @@ import assert from 'node:assert/strict'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
-import { parse } from 'yaml'
 import type { CheckResult } from '../../client/check-result.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type Publication, publishFolder } from '../../client/publish/publish.ts'
 import type { SiteVersion } from '../../client/publish/version-history.ts'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
+import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
 import { projectRoot, type Ran, ran, until } from './devnet.ts'
 import { fetchSite } from './reader.ts'
@@ -112,19 +112,14 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
 
   test('a deploy key publishes from a build server, until it is revoked', async () => {
     await write('four')
-    for (const command of await manual('From a build server')) await succeed(command)
+    for (const command of await commandsIn('publishing/keys.md', 'Deploy keys')) await succeed(command)
     await serves('four')
 
     await write('five')
-    const text = await readFile(join(projectRoot, 'docs', 'publishing.md'), 'utf8')
-    const workflow = parse(/^```yaml\n(.*?)^```/ms.exec(text)![1]!)
-    const key = '"$(cat mysite.deploy-key.json)"'
-    const given = `INXT_NETWORK=${workflow.jobs.publish.env.INXT_NETWORK} RUNNER_TEMP=. INXT_DEPLOY_KEY=${key}`
-    const steps: { run?: string }[] = workflow.jobs.publish.steps
-    for (const { run: line = 'true' } of steps) {
-      const here = line.replace(/^npm install .*/, 'true').replace(/https:\S+/, shared.data)
-      await succeed(`export ${given}; ${here}`)
-    }
+    await succeed(`inxt network add ${shared.data} --name example`)
+    await succeed(
+      'INXT_NETWORK=example inxt publish ./mysite mysite --wallet mysite.deploy-key.json --yes --json',
+    )
     await serves('five')
 
     await succeed('inxt deploy-key revoke mysite --yes')

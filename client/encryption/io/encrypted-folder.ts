@@ -107,7 +107,7 @@ async function readScript(name: string): Promise<string> {
   }
 }
 
-/** The file has a passphrase, or a link of the site. Faults: input/invalid for an unsuitable passphrase, config/unreadable. */
+/** The file has a passphrase or a link. Faults: input/invalid for an unsuitable passphrase, config/unreadable. */
 export async function readSiteKey(
   host: string,
   passphraseFile: string | undefined,

@@ -2,7 +2,7 @@
 // `{ "mnemonic": …, "account": n }` or `{ "privateKey": "0x…" }`.
 //
 // An unencrypted key is accepted only for development chains and private networks, where it holds no money. For any
-// other chain the result is an error instead of a possible loss. The token of a key for programs is accepted everywhere.
+// other chain the result is an error instead of a possible loss. The token of a key is accepted everywhere.
 
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'

@@ -1,0 +1,161 @@
+// `inxt key new|list|revoke`: the keys that programs use in place of a member.
+
+import { Fault } from '../../base/fault.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import type { KeySession } from '../../client/keys/key-team.ts'
+import { type ListedKey, listKeys } from '../../client/keys/list-keys.ts'
+import {
+  type KeyTerms,
+  type NewKey,
+  newKey,
+  parseKeyScopes,
+  requireTerms,
+} from '../../client/keys/new-key.ts'
+import { revokeKey } from '../../client/keys/revoke-key.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { keyScopeTexts } from '../../registry-contract/names/team-change.ts'
+import { sendConfirmed } from '../cost-confirmation.ts'
+import { type AccountOptions, openChainFor } from '../open-chain.ts'
+import { readProject, siteLabel } from '../project.ts'
+import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
+import { warnOfLateEdges } from './confirm-access-change.ts'
+import { counted, listed, timeText } from './publication-options.ts'
+import type { SendingOptions } from './wallet/send-steps.ts'
+
+interface NewOptions extends SendingOptions {
+  readonly site: readonly string[]
+  readonly allSites: boolean
+  readonly domain: readonly string[]
+  readonly scope: readonly string[]
+  readonly expires?: number
+}
+
+async function sessionOf(chain: OpenChain, options: SendingOptions): Promise<KeySession> {
+  const wallet = await chain.openWallet()
+  const { onProgress } = resultTerminal(options)
+  return { chain, wallet, onProgress, send: (what, call) => sendConfirmed(wallet, what, call, options) }
+}
+
+export async function keyNew(name: string, options: NewOptions): Promise<void> {
+  const terms = requireTerms(await termsOf(name, options))
+  await using chain = await openChainFor(options)
+  const made = await newKey(await sessionOf(chain, options), terms)
+  warnOfLateEdges(made)
+  for (const warning of made.warnings) printWarning(warning)
+  if (options.json) return printJson(made)
+  const { line, paint } = createTerminal()
+  line(`\n  ${paint('cyan', made.token)}\n`)
+  line('  This is the only time that the token is shown. Store it as the secret INXT_KEY.')
+  const until = made.untilAt === null ? 'until it is revoked' : `until ${timeText(made.untilAt)}`
+  line(`  For ${reachText(made)}, ${until}, the key ${name} can:`)
+  for (const scope of made.scopes) line(`  - ${keyScopeTexts[scope]}`)
+  line()
+  for (const text of usesOf(made, chain)) line(`  ${text}`)
+  line(`  \`inxt key revoke ${name}\` ends it.\n`)
+}
+
+async function termsOf(name: string, options: NewOptions): Promise<KeyTerms> {
+  const { allSites, scope, expires: untilAt = null } = options
+  const [typed, domains] = [options.site, options.domain].map(list =>
+    list.flatMap(text => text.split(',')),
+  ) as [string[], string[]]
+  if (allSites && typed.length > 0) throw new Fault('input/invalid', '--all-sites takes no --site')
+  const ofProject = allSites || typed.length + domains.length > 0 ? undefined : (await readProject()).name
+  const labels = await Promise.all((ofProject === undefined ? typed : [ofProject]).map(siteLabel))
+  const usual = [
+    ...(allSites || labels.length > 0 || domains.length === 0 ? ['publish'] : []),
+    ...(domains.length > 0 ? ['dns'] : []),
+  ]
+  const scopes = parseKeyScopes(scope.length > 0 ? scope : usual)
+  return { name, sites: allSites ? 'all' : labels, domains, scopes, untilAt }
+}
+
+function usesOf({ sites, domains, scopes, tsig }: NewKey, { addresses }: OpenChain): string[] {
+  const site = (sites === 'all' ? undefined : sites[0]) ?? 'SITE'
+  const purgeUrl = `https://${site}.${addresses.suffix}/.well-known/inxt/purge/${site}`
+  // The edges of an open network are strangers, who must never get the token.
+  const isPrivate = addresses.builtIn !== undefined
+  const uses = {
+    publish: [
+      `INXT_KEY=… inxt publish FOLDER ${site}`,
+      'Code that it publishes can read the secrets and stored values of the site.',
+    ],
+    purge: isPrivate
+      ? [`curl -H "Authorization: Bearer $INXT_KEY" --json '{"urls": ["/"]}' ${purgeUrl}`]
+      : [`INXT_KEY=… inxt purge ${site} /`],
+    values: [
+      isPrivate
+        ? `Redis takes ${site} as the user, and the token as the password.`
+        : `INXT_KEY=… inxt redis ${site}`,
+    ],
+    pin: isPrivate
+      ? [`After \`inxt pin-key ${site}\`, the pinning service of the site takes the token too.`]
+      : [`INXT_KEY=… inxt pin-key ${site}`],
+    dns: [
+      `INXT_KEY=… inxt dns list ${domains[0] ?? 'DOMAIN'}`,
+      ...(tsig
+        ? [`For RFC 2136, the TSIG key is ${tsig.name}, with ${tsig.algorithm} and the secret ${tsig.secret}`]
+        : []),
+    ],
+  }
+  return Object.entries(uses).flatMap(([scope, lines]) => (scopes.some(one => one === scope) ? lines : []))
+}
+
+function reachText({ sites, domains }: Pick<ListedKey, 'sites' | 'domains'>): string {
+  return listed([...(sites === 'all' ? ['all sites'] : sites), ...domains])
+}
+
+export async function keyList(
+  options: AccountOptions & { readonly json: boolean; readonly site?: string; readonly all: boolean },
+): Promise<void> {
+  const site = options.site === undefined ? undefined : await siteLabel(options.site)
+  await using chain = await openChainFor(options)
+  const list = await listKeys({ chain, wallet: await chain.openWallet() }, { site, hasEnded: options.all })
+  for (const warning of list.warnings) printWarning(warning)
+  if (options.json) return printJson(list)
+  const { line, table } = createTerminal()
+  line()
+  if (list.keys.length === 0)
+    line(`  There are no keys. Make one: inxt key new NAME --site ${site ?? 'SITE'}`)
+  else table(['key', 'for', 'scopes', 'expires', 'made by', 'made', 'last used'], list.keys.map(rowOf))
+  const ends = ['purge', 'redis'].map(kind => `\`inxt key revoke ${kind}:${site ?? 'SITE'}\``).join(' and ')
+  line(`\n  Purge keys and Redis passwords are stored nowhere. ${ends} end them.`)
+  const { purge = 0, redis = 0 } = list.revocations ?? {}
+  if (purge + redis > 0)
+    line(
+      `  The purge keys were revoked ${counted(purge, 'time')}, and the passwords ${counted(redis, 'time')}.`,
+    )
+  line()
+}
+
+function rowOf(key: ListedKey): string[] {
+  const { name, account, scopes, state, untilAt, madeBy, madeAt, usedAt } = key
+  return [
+    name,
+    reachText(key),
+    scopes.join(','),
+    state === 'valid' ? (untilAt === null ? 'never' : timeText(untilAt)) : state,
+    madeBy ?? '',
+    madeAt === null ? '' : timeText(madeAt),
+    usedAt === null ? (account === null ? 'not recorded' : 'never') : timeText(usedAt),
+  ].map(printableText)
+}
+
+export async function keyRevoke(name: string, options: SendingOptions): Promise<void> {
+  await using chain = await openChainFor(options)
+  const revoked = await revokeKey(await sessionOf(chain, options), name)
+  warnOfLateEdges(revoked)
+  for (const { site, cid, follows } of revoked.liveVersions)
+    printWarning(
+      cid === null
+        ? `${site} still ${follows}, and this key may have chosen its version. To end this: inxt follow ${site} --stop`
+        : `This key published the live version of ${site}, ${cid}, which goes on reading the secrets. ` +
+            'If you distrust the key, publish or roll back before you replace them.',
+    )
+  for (const site of revoked.unreadSites)
+    printWarning(`It is unknown who published the live version of ${site}. Check \`inxt history ${site}\`.`)
+  if (options.json) return printJson(revoked)
+  createTerminal().line(
+    `\n  ${name} ${revoked.isChanged ? 'is revoked' : 'is not in use, so nothing was changed'}.\n`,
+  )
+}

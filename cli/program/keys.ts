@@ -1,0 +1,49 @@
+// The commands for the keys of programs.
+
+import { type Command, InvalidArgumentError } from 'commander'
+import { durationMs } from '../commands/service/parse-duration.ts'
+import { example, onChain, repeatable, spending, withWallet, yesOption } from './options.ts'
+
+const keys = () => import('../commands/key.ts')
+
+/** Returns ms since the epoch. A day begins at midnight in UTC. */
+export function expiryOf(text: string): number {
+  if (/^[1-9]\d{0,4}[smhd]$/.test(text)) return Date.now() + durationMs(text)
+  const day = new Date(text)
+  if (/^\d{4}-\d\d-\d\d$/.test(text) && day.toJSON()?.startsWith(text)) return day.getTime()
+  throw new InvalidArgumentError('It must be a duration such as 12h or 90d, or a day such as 2030-12-31.')
+}
+
+export function addKeys(program: Command): void {
+  const key = program.command('key').description('manage the keys of build servers and other programs')
+
+  example(
+    withWallet(onChain(key.command('new'))).option(...yesOption),
+    'inxt key new ci --site mysite --expires 365d',
+  )
+    .description('make a key, and print its token for the variable INXT_KEY')
+    .argument('<name>', 'name of the key')
+    .option(...repeatable('--site <name>', 'site, with its domains (default: the one in inxt.json)'))
+    .option('--all-sites', 'all present and future sites', false)
+    .option(...repeatable('--domain <domain>', 'domain whose DNS records the key can change'))
+    .option(
+      ...repeatable(
+        '--scope <scope>',
+        'publish, previews, logs, statistics, secrets, values, command, purge, pin, services, dns or all ' +
+          '(default: publish for sites, dns for domains)',
+      ),
+    )
+    .option('--expires <when>', 'duration such as 90d, or day such as 2030-12-31 (default: never)', expiryOf)
+    .action(async (name, options) => (await keys()).keyNew(name, options))
+
+  example(withWallet(onChain(key.command('list'))), 'inxt key list')
+    .description('list keys of all kinds, with their rights, their maker and their last use')
+    .option('--site <name>', 'list only the keys for this site and its domains')
+    .option('--all', 'also list keys that are expired or revoked', false)
+    .action(async options => (await keys()).keyList(options))
+
+  example(spending(key.command('revoke')), 'inxt key revoke ci')
+    .description('revoke a key on all edges, and name the live versions that it has published')
+    .argument('<name>', 'name in `inxt key list`, purge:SITE or redis:SITE')
+    .action(async (name, options) => (await keys()).keyRevoke(name, options))
+}

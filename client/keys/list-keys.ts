@@ -1,0 +1,187 @@
+// One list of the keys of a team, and of the keys of single sites and domains.
+
+import { isFault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import type { Roster, TeamKey } from '../../registry-contract/names/roster.ts'
+import type { Sites } from '../../registry-contract/names/team-change.ts'
+import { generationKey } from '../../registry-contract/signed/access-rules.ts'
+import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { listDnsKeys } from '../domains/list-domains.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { readGeneration } from '../key-generation.ts'
+import { lastUses } from '../key-use.ts'
+import { lastPublication } from '../live-publisher.ts'
+import { type OwnSite, ownSites } from '../own-sites.ts'
+import { inBatches } from '../payments/paid-edges.ts'
+import { followsPins } from '../publish/point-name.ts'
+import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
+import { readRights, scopesOf } from '../rights.ts'
+import { formatKeyName, type KeyName } from './key-names.ts'
+import { findKeyTeam, type KeySession } from './key-team.ts'
+import { lastTransactionAt } from './last-transaction.ts'
+
+/** Times are in ms since the epoch. What nobody has recorded is null. */
+export interface ListedKey {
+  /** `revokeKey` takes it. */
+  readonly name: string
+  readonly kind: Exclude<KeyName['kind'], 'purge' | 'redis'>
+  readonly account: string | null
+  readonly sites: Sites
+  readonly domains: readonly string[]
+  /** A DNS key has the types and names of the records that it may change. */
+  readonly scopes: readonly string[]
+  readonly state: 'valid' | 'expired' | 'revoked'
+  readonly untilAt: number | null
+  /** This is the name of a member, or else an address. */
+  readonly madeBy: string | null
+  readonly madeAt: number | null
+  readonly usedAt: number | null
+}
+
+export interface KeyList {
+  readonly keys: readonly ListedKey[]
+  /** Purge keys and Redis passwords are signatures that nobody stores. The chain counts their revocations. */
+  readonly revocations?: { readonly purge: number; readonly redis: number }
+  /** Each text names something that could not be read. */
+  readonly warnings: readonly string[]
+}
+
+export interface KeyFilter {
+  /** Only the keys for this site and its domains are listed. */
+  readonly site?: string | undefined
+  /** Keys that are expired or revoked are listed too. */
+  readonly hasEnded?: boolean | undefined
+}
+
+const unknown = {
+  account: null,
+  domains: [],
+  state: 'valid',
+  untilAt: null,
+  madeBy: null,
+  madeAt: null,
+  usedAt: null,
+} as const
+
+/** Keys of single sites and domains are listed for those that the wallet has a right to. Faults: wallet/*, chain/*. */
+export async function listKeys(session: KeySession, { site, hasEnded }: KeyFilter = {}): Promise<KeyList> {
+  const { chain, wallet } = session
+  const [keyTeam, all] = await Promise.all([findKeyTeam(session), ownSites(chain, wallet.address)])
+  const roster = keyTeam?.roster
+  const sites = all.filter(({ name }) => site === undefined || name === site)
+  const isForSite = (key: TeamKey): boolean =>
+    site === undefined ||
+    key.sites === 'all' ||
+    key.sites.includes(site) ||
+    key.domains.some(domain => sites[0]?.domains.includes(domain))
+  const warnings: string[] = []
+  const found = [
+    ...(roster?.keys() ?? []).filter(isForSite).map(key => teamKey(roster!, key)),
+    ...(await inBatches(sites, one => siteKeys(session, one))).flat(),
+    ...(await dnsKeys(session, roster, sites, warnings)),
+  ]
+  const shown = found.filter(({ state }) => hasEnded || state === 'valid')
+  const keys = await withUses(session, shown, warnings)
+  if (site === undefined) return { keys, warnings }
+  const [purge, redis] = await Promise.all([
+    readGeneration(chain, site, purgeGenerationKey),
+    readGeneration(chain, site, generationKey),
+  ])
+  return { keys, revocations: { purge, redis }, warnings }
+}
+
+function teamKey(roster: Roster, key: TeamKey): ListedKey {
+  const { name, account, sites, domains, scopes, untilAt = null, madeAt = null } = key
+  const [state, madeBy] = [stateOf(key, Date.now()), nameOf(roster, key.madeBy)]
+  return { name, kind: 'key', account, sites, domains, scopes, state, untilAt, madeBy, madeAt, usedAt: null }
+}
+
+async function siteKeys({ chain }: KeySession, { name: site }: OwnSite): Promise<ListedKey[]> {
+  const { delegate, contenthash } = await readName(chain.reader, chain.addresses, site)
+  if (delegate === zeroAddress && !followsPins(contenthash)) return []
+  const rights = await readRights(chain, site)
+  const keyOf = (kind: 'deploy' | 'pin', maker: string | undefined, isValid: boolean) => ({
+    name: formatKeyName({ kind, site }),
+    kind,
+    ...unknown,
+    sites: [site],
+    state: isValid ? ('valid' as const) : ('revoked' as const),
+    madeBy: maker === undefined ? null : rights.nameOf(maker),
+  })
+  const keys: ListedKey[] = []
+  if (delegate !== zeroAddress) {
+    const { madeBy, madeAt = null } = rights.roster?.deployKey(site, delegate) ?? {
+      madeBy: rights.record.owner,
+    }
+    const scopes = ['publish', ...(await scopesOf(chain, site, delegate))]
+    const isValid = rights.roster?.deployKey(site, delegate)?.isRevoked !== true
+    keys.push({ ...keyOf('deploy', madeBy, isValid), account: delegate, scopes, madeAt })
+  }
+  if (followsPins(contenthash)) {
+    const { by, at = null } = (await lastPublication(chain, site)) ?? {}
+    const isValid = by === undefined || rights.refusal(by, 'pin') === undefined
+    keys.push({ ...keyOf('pin', by, isValid), scopes: ['pin'], madeAt: at })
+  }
+  return keys
+}
+
+async function dnsKeys(
+  { chain }: KeySession,
+  roster: Roster | undefined,
+  sites: readonly OwnSite[],
+  warnings: string[],
+): Promise<ListedKey[]> {
+  const wanted = sites.flatMap(({ name, domains }) => domains.map(domain => ({ name, domain })))
+  const claims = await inBatches(wanted, async ({ name, domain }) =>
+    (await listClaims(chain, domain)).flatMap(({ claim, label }) => (label === name ? claim : [])),
+  )
+  if (claims.length === 0) return []
+  const { keys, unread } = await listDnsKeys(chain, claims.flat())
+  warnings.push(...unread.map(domain => `the DNS keys of ${domain} could not be read`))
+  return keys.map(({ domain, name, names, types, maker, madeAt, isValid }) => ({
+    name: formatKeyName({ kind: 'dns', domain, name }),
+    kind: 'dns',
+    ...unknown,
+    sites: [],
+    domains: [domain],
+    scopes: [names.length === 0 ? 'dns: read only' : `dns: ${types.join(' ')} of ${names.join(' ')}`],
+    state: isValid ? 'valid' : 'revoked',
+    madeBy: nameOf(roster, maker),
+    madeAt,
+  }))
+}
+
+/** Every publication shows the key to edges too, so the chain is searched only if they know of no use. */
+async function withUses(
+  session: KeySession,
+  keys: readonly ListedKey[],
+  warnings: string[],
+): Promise<ListedKey[]> {
+  const { rpc, addresses } = session.chain
+  const warn = (what: string) => (error: unknown) => {
+    if (!isFault(error)) throw error
+    warnings.push(`${what}: ${error.message}`)
+    return undefined
+  }
+  if (keys.every(({ account }) => account === null)) return [...keys]
+  const uses = await usesAtEdges(session, warnings).catch(warn('no edge has told when keys were used'))
+  return inBatches(keys, async key => {
+    if (key.account === null) return key
+    const usedAt =
+      uses?.get(key.account) ??
+      (await lastTransactionAt(rpc, key.account, addresses.deployedAtBlock).catch(
+        warn(`the last transaction of ${key.name} is unknown`),
+      ))
+    return { ...key, usedAt: usedAt ?? null }
+  })
+}
+
+async function usesAtEdges({ chain, wallet }: KeySession, warnings: string[]): Promise<Map<string, number>> {
+  await using channel = await PrivateEdges.open(chain)
+  const way = await channel.wayTo(await edgesInRegistry(chain), text => warnings.push(text))
+  const onMissing = (address: string, why: string): void =>
+    void warnings.push(`a key may have been used later at ${address}: ${why}`)
+  return await lastUses({ wallet, ...way, now: Date.now(), onMissing })
+}

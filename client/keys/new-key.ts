@@ -1,0 +1,126 @@
+// Makes a key for programs. The chain stores its account and its rights, and only the caller gets its token.
+
+import { Fault, isFault } from '../../base/fault.ts'
+import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { refusalOf } from '../../registry-contract/names/rights.ts'
+import { isKeyName, type KeyScope, keyScopes, type Sites } from '../../registry-contract/names/team-change.ts'
+import { newKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import type { AppliedChange } from '../await-access-change.ts'
+import { setUpTsig } from '../domains/tsig-of-key.ts'
+import { type KeySession, type KeyTeam, requireKeyTeam, sendChange } from './key-team.ts'
+
+export interface KeyTerms {
+  readonly name: string
+  /** The key covers these sites with their domains. */
+  readonly sites: Sites
+  /** The scope dns covers these domains too. */
+  readonly domains: readonly string[]
+  readonly scopes: readonly KeyScope[]
+  /** The key is void from this time on, in ms since the epoch. */
+  readonly untilAt: number | null
+}
+
+export interface NewKey extends KeyTerms, AppliedChange {
+  readonly account: string
+  /** It is stored nowhere. */
+  readonly token: string
+  /** Only a key with the scope dns has it. */
+  readonly tsig?: Awaited<ReturnType<typeof setUpTsig>>
+  /** Each text names something that the key cannot do yet. */
+  readonly warnings: readonly string[]
+}
+
+/** Faults: input/invalid, name/invalid, access/denied, wallet/*, chain/*. */
+export async function newKey(session: KeySession, typed: KeyTerms): Promise<NewKey> {
+  const { chain } = session
+  const terms = requireTerms(typed)
+  const { name, sites, domains, scopes, untilAt } = terms
+  const keyTeam = await requireKeyTeam(session)
+  const token = newKeyToken(
+    chain.addresses.suffix,
+    isEdgeUrls(chain.rpc.url) ? parseEdgeUrls(chain.rpc.url) : [],
+  )
+  const { account, privateKey } = readKeyToken(token)!
+  const change = {
+    kind: 'key',
+    account,
+    name,
+    sites,
+    domains,
+    scopes,
+    ...(untilAt !== null && { untilAt }),
+  } as const
+  const warnings = warningsOf(keyTeam, session.wallet.address.toLowerCase(), terms)
+  const applied = await sendChange(session, `make the key ${name}`, keyTeam.callFor(change))
+  const made = { ...terms, account, token, ...applied, warnings }
+  if (!scopes.includes('dns')) return made
+  // The key exists by now, so the caller must get its token whatever happens.
+  try {
+    return { ...made, tsig: await setUpTsig(chain, { privateKey }) }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { ...made, warnings: [...warnings, `the key does not work for RFC 2136: ${error.message}`] }
+  }
+}
+
+/** Reads scopes that may be separated by commas. Fault input/invalid. */
+export function parseKeyScopes(typed: readonly string[]): readonly KeyScope[] {
+  const words = typed.flatMap(text => text.split(','))
+  const unknown = words.find(word => !['all', ...keyScopes].includes(word))
+  if (unknown === undefined) return keyScopes.filter(scope => words.includes(scope) || words.includes('all'))
+  throw new Fault('input/invalid', `there is no scope ${JSON.stringify(unknown.slice(0, 40))}`, {
+    hint: `The scopes are ${keyScopes.join(', ')} and all.`,
+  })
+}
+
+/** Returns the terms without repetitions. Faults: input/invalid, name/invalid. */
+export function requireTerms({ name, sites, domains, scopes, untilAt }: KeyTerms): KeyTerms {
+  const refuse = (what: string, hint: string): never => {
+    throw new Fault('input/invalid', what, { hint })
+  }
+  if (!isKeyName(name))
+    refuse(
+      `${JSON.stringify(name.slice(0, 60))} cannot be the name of a key`,
+      'Use up to 40 characters of a-z, 0-9 and "-", such as github-actions.',
+    )
+  const hasSites = sites === 'all' || sites.length > 0
+  const forSites = scopes.find(scope => scope !== 'dns')
+  if (!hasSites && (domains.length === 0 || forSites !== undefined))
+    refuse(
+      `the scope ${forSites ?? 'dns'} needs a site${forSites ? '' : ' or a domain'}`,
+      `Add --site NAME or --all-sites${forSites ? '' : ', or --domain DOMAIN'}.`,
+    )
+  if (domains.length > 0 && !scopes.includes('dns'))
+    refuse('only the scope dns applies to a domain', 'Add --scope dns, or leave the domain out.')
+  if (untilAt !== null && untilAt <= Date.now())
+    refuse('the key would have expired already', 'Give a later day, or a duration such as 90d.')
+  return {
+    name,
+    sites: sites === 'all' ? sites : [...new Set(sites)],
+    domains: [...new Set(domains.map(requireDomain))],
+    scopes: [...new Set(scopes)],
+    untilAt,
+  }
+}
+
+/** A name that is unknown may be a typing error. The chain checks the maker's right to sites, but not to domains. */
+function warningsOf({ team }: KeyTeam, maker: string, { sites, domains }: KeyTerms): string[] {
+  const unregistered = sites === 'all' ? [] : sites.filter(label => team.ownersOf(label).length === 0)
+  const problemOf = (domain: string): string | undefined => {
+    const claim = team.claims().find(({ name }) => name === domain)
+    if (claim === undefined) return `the team has not claimed ${domain} yet`
+    const refusal = refusalOf(
+      team,
+      maker,
+      'dns',
+      { domain, label: team.labelOf(claim.site), owner: claim.owner },
+      Date.now(),
+    )
+    return refusal && `the key cannot change ${domain}, because ${refusal}`
+  }
+  return [
+    ...unregistered.map(label => `the name ${label} is not registered yet`),
+    ...domains.flatMap(domain => problemOf(domain) ?? []),
+  ]
+}
