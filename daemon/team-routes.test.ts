@@ -1,7 +1,7 @@
 // The routes and connections of an edge, with the real check of credentials over a team in memory.
 
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { type Duplex, duplexPair } from 'node:stream'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
@@ -18,7 +18,7 @@ import { callRoute } from '../edge/testing-routes.ts'
 import { belongTogether, hasEverActed } from '../registry-contract/names/rights.ts'
 import { Team } from '../registry-contract/names/team.ts'
 import type { KeyScope, TeamChange } from '../registry-contract/names/team-change.ts'
-import { newKeyToken, readKeyToken } from '../registry-contract/signed/key-token.ts'
+import { formatKeyToken, readKeyToken } from '../registry-contract/signed/key-token.ts'
 import { pinSource, signerOfPin } from '../registry-contract/signed/pinning-key.ts'
 import { encodePurgeKey, purgeKeyText } from '../registry-contract/signed/purge-key.ts'
 import { commandRoot, keyUseRoot, logsRoot, valuesRoot } from '../registry-contract/signed/upload-grant.ts'
@@ -86,7 +86,7 @@ function createEdge(isPrivate = true) {
     },
   } as unknown as Host
   const newKey = (scopes: KeyScope[], untilAt?: number) => {
-    const token = newKeyToken('cdn.test')
+    const token = formatKeyToken(randomBytes(32), 'cdn.test')
     const { account, privateKey } = readKeyToken(token)!
     change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes, untilAt }, publisher)
     return { token, account, wallet: new Wallet(privateKey) }

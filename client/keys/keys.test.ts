@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
-import { newKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { formatKeyName, parseKeyName } from './key-names.ts'
 import { lastTransactionAt } from './last-transaction.ts'
 import { type KeyTerms, parseKeyScopes, requireTerms } from './new-key.ts'
@@ -14,17 +15,23 @@ test('a token names its network and up to three edges, also with the longest suf
     peerKey: `0x${`0${i}`.repeat(32)}`,
   }))
   const suffix = `${'a'.repeat(59)}.`.repeat(3).slice(0, 179).concat('b')
-  const token = newKeyToken(suffix, edges)
+  const token = formatKeyToken(randomBytes(32), suffix, edges)
   assert.partialDeepStrictEqual(readKeyToken(token), { suffix })
   assert.deepEqual(readKeyToken(token)?.edges, edges.slice(0, 3))
-  assert.deepEqual(readKeyToken(newKeyToken('inxt'))?.edges, [])
+  assert.deepEqual(readKeyToken(formatKeyToken(randomBytes(32), 'inxt'))?.edges, [])
   assert.equal(readKeyToken(token.slice(0, -4)), undefined)
 })
 
 test('every kind of key has a name, and a token in its place is not quoted', () => {
   for (const name of ['ci', 'deploy:shop', 'pin:shop', 'purge:shop', 'redis:shop', 'dns:example.org/acme'])
     assert.equal(formatKeyName(parseKeyName(name)), name)
-  for (const text of ['', 'deploy:', 'other:shop', 'dns:example.org', newKeyToken('inxt')])
+  for (const text of [
+    '',
+    'deploy:',
+    'other:shop',
+    'dns:example.org',
+    formatKeyToken(randomBytes(32), 'inxt'),
+  ])
     assert.throws(
       () => parseKeyName(text),
       error => isFault(error, 'input/invalid') && error.message === 'this is not the name of a key',

@@ -1,11 +1,12 @@
 // Makes a key for programs. The chain stores its account and its rights, and only the caller gets its token.
 
+import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
 import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { isKeyName, type KeyScope, keyScopes, type Sites } from '../../registry-contract/names/team-change.ts'
-import { newKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { AppliedChange } from '../await-access-change.ts'
 import { setUpTsig } from '../domains/tsig-of-key.ts'
 import { type KeySession, type KeyTeam, requireKeyTeam, sendChange } from './key-team.ts'
@@ -37,7 +38,8 @@ export async function newKey(session: KeySession, typed: KeyTerms): Promise<NewK
   const terms = requireTerms(typed)
   const { name, sites, domains, scopes, untilAt } = terms
   const keyTeam = await requireKeyTeam(session)
-  const token = newKeyToken(
+  const token = formatKeyToken(
+    randomBytes(32),
     chain.addresses.suffix,
     isEdgeUrls(chain.rpc.url) ? parseEdgeUrls(chain.rpc.url) : [],
   )

@@ -5,7 +5,7 @@
 // The edges let a build server find and verify a private network without DNS and certificates.
 // The prefix lets scanners of repositories find a leaked key.
 
-import { hash, randomBytes } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { toHex } from '../../base/bytes.ts'
@@ -27,9 +27,10 @@ const edgesMax = 3
 
 const checksumOf = (body: Buffer): Buffer => hash('sha256', body, 'buffer').subarray(0, 4)
 
-export function newKeyToken(suffix: string, edges: readonly ChainPeer[] = []): string {
+/** `secret` has 32 random bytes. */
+export function formatKeyToken(secret: Uint8Array, suffix: string, edges: readonly ChainPeer[] = []): string {
   const named = edges.length === 0 ? [] : [Buffer.of(0), ...edges.slice(0, edgesMax).map(encodePeer)]
-  const body = Buffer.concat([randomBytes(32), Buffer.from(suffix), ...named])
+  const body = Buffer.concat([secret, Buffer.from(suffix), ...named])
   return keyTokenPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
 }
 
