@@ -46,6 +46,7 @@ export interface HostParts {
   readonly certificates: Host['certificates']
   readonly origins: OriginRules
   readonly tenures: Host['tenures']
+  readonly statements: Host['statements']
   /** Returns the site that a domain is bound to. */
   readonly labelOf: (host: string) => string | undefined
   /** Returns the zones that DNS answers from. */
@@ -74,6 +75,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     sites,
     content: hostedContent(context, parts),
     tenures: parts.tenures,
+    statements: parts.statements,
     peers: createPeers(parts),
     publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
     access: parts.access,

@@ -53,6 +53,7 @@ import { markFolder } from './io/folder-format.ts'
 import { createLoadMeter } from './io/measure-load.ts'
 import { openPortMapping } from './io/port-mapping.ts'
 import { createNetwork } from './live-network.ts'
+import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
 import { openPayments } from './payments/payments.ts'
 import { observePorts } from './reachability/io/check-other-edges.ts'
@@ -166,6 +167,7 @@ async function joinNetwork(context: ServiceContext) {
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   const followed = await openFollowedRoots(context, chain.follower.registry)
   const network = createNetwork(events, chain, overlay, followed)
+  const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))
   chain.turns?.connect(network)
   const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
@@ -186,16 +188,14 @@ async function joinNetwork(context: ServiceContext) {
   })
   loads = clients.loads
   const access = await openSiteAccess(context, chain, network)
-  return { events, chain, overlay, network, reputation, content, health, clients, access }
+  return { events, chain, overlay, network, reputation, content, health, clients, access, statements }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(
-  context: ServiceContext,
-  { events, chain, network, content, clients, access }: Core,
-) {
+async function openNaming(context: ServiceContext, core: Core) {
+  const { events, chain, network, content, clients, access } = core
   const previews = await openPreviews(context, network, () => events.emit('network'))
-  const otherVersions = await openKeptVersions(context, network, content, chain)
+  const otherVersions = await openKeptVersions(context, core)
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
   let serviceRecords: Names['service']
@@ -299,6 +299,7 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
   })
   const services = await openServices(host)
   await tenures.endMigration()
+  core.statements.start(host.isClockRight)
   naming.addRecordsOf(services)
   return { ...admission, payments, origins, services, tenures, countryOfClient, logs: host.sites.logs }
 }

@@ -22,7 +22,7 @@ export async function openServices(host: Host): Promise<Service> {
     openFunctions(host, cache),
     await openDiscovery(host),
     await openHosting(host, cache.acceptClient),
-    openHandover(host),
+    await openHandover(host),
     openProxyService(host),
     await openIpfs(host, ensResolver(host)),
   ]

@@ -32,6 +32,7 @@ import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { SiteLogs } from './site-logs.ts'
+import type { StatementExchange } from './statement-exchange.ts'
 import type { Tenures } from './tenures.ts'
 
 /** An edge offers this to its services. */
@@ -66,6 +67,8 @@ export interface Host {
   readonly content: HostedContent
   /** A service stores the data of a site under `tenures.keyOf(label)`, never under the label. */
   readonly tenures: Tenures
+  /** A service opens its kind of signed statements here. The edge stores them and shares them with the others. */
+  readonly statements: Pick<StatementExchange, 'open'>
   readonly peers: Peers
   /** Checks the caller of a route for publishers: pass it to `serve`. */
   readonly publishers: CallerCheck<'publisher', Permit & { readonly grant: Grant }>

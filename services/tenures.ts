@@ -98,14 +98,17 @@ export class Tenures {
     for (const label of labels) if (this.#records.get(label)?.offer !== undefined) this.keyOf(label)
   }
 
-  /** Stores an offer of the present owner. Returns false if that owner has signed a later one. */
+  /** Stores an offer, or carries it out if the name has been sold since. Returns false if a later one is stored. */
   async offer(label: string, offer: HandoverOffer): Promise<boolean> {
     this.keyOf(label) // an offer to this owner may be due
     const record = this.#records.get(label) ?? { label, keys: {} }
+    const owner = this.ownerOf(label)
+    if (offer.from !== owner && record.offer?.from === owner) return false
     const before = record.offer?.from === offer.from ? record.offer.at : 0
     // An offer that is further ahead was stored while the clocks were wrong.
     if (before > offer.at && before <= this.#options.date() + offerSkewMsMax) return false
     this.#records.set(label, { ...record, offer })
+    this.keyOf(label)
     await this.#save()
     return true
   }

@@ -1,14 +1,20 @@
 // Edges in memory for the tests of services: one virtual clock, one table of names, and a `Host` for each edge.
 
 import assert from 'node:assert/strict'
+import { Fault } from '../base/fault.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
+import { seededRandom } from '../base/random.ts'
+import { parseJson } from '../base/schema.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
+import { UnknownServiceFault } from '../overlay/io/peer-channel.ts'
 import { testKey } from '../overlay/testing-peers.ts'
 import type { Host, HostedSites, Peer, Peers } from './host.ts'
 import { SiteLogs } from './site-logs.ts'
+import { StatementExchange, statementMessages, tickMs } from './statement-exchange.ts'
+import { StatementTable } from './statement-table.ts'
 import { type TenureRecord, Tenures } from './tenures.ts'
 import { TestClock } from './testing-clock.ts'
 
@@ -48,6 +54,11 @@ export class TestNetwork {
   >()
   /** The state files of an edge survive a restart. */
   readonly #files = new Map<string, unknown>()
+  readonly #exchanges = new Map<string, StatementExchange>()
+  /** The messages between the tables of statements, as JSON. */
+  readonly messages: string[] = []
+  /** It is true for a private network. */
+  trustsEdges = false
 
   static peerOf(number: number): string {
     return testKey(number).id
@@ -69,6 +80,11 @@ export class TestNetwork {
     this.changed()
     const members = (): readonly Peer[] => this.#members
     const onBug = (error: unknown): void => void this.errors.push(error)
+    const openStateFile: Host['openStateFile'] = async (name, { parse, text }) => {
+      const write = (): void => void this.#files.set(`${self} ${name}`, JSON.parse(text()))
+      const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
+      return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
+    }
     return only<Host>({
       settings: { ...settingsFrom([]), ...options.settings },
       onReload() {},
@@ -81,11 +97,8 @@ export class TestNetwork {
       isClockRight: () => true,
       stack,
       every: (intervalMs, _, task) => stack.defer(startInterval(intervalMs, task, onBug, clock)),
-      openStateFile: async (name, { parse, text }) => {
-        const write = (): void => void this.#files.set(`${self} ${name}`, JSON.parse(text()))
-        const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
-        return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
-      },
+      openStateFile,
+      statements: { open: kind => this.#exchangeOf(self, stack, openStateFile).open(kind) },
       tenures: new Tenures({
         lastOwnerOf: label => owners.get(label),
         date: clock.now,
@@ -118,6 +131,43 @@ export class TestNetwork {
         ...options.peers,
       }),
     })
+  }
+
+  /** An edge that has opened no kind of statements is like one of a release without the table. */
+  #exchangeOf(self: string, stack: AsyncDisposableStack, open: Host['openStateFile']): StatementExchange {
+    const known = this.#exchanges.get(self)
+    if (known !== undefined) return known
+    const { clock, messages } = this
+    const onBug = (error: unknown): void => void this.errors.push(error)
+    const carry = <S extends typeof statementMessages.request | typeof statementMessages.response>(
+      schema: S,
+      message: unknown,
+    ) => {
+      messages.push(JSON.stringify(message))
+      return parseJson(schema, messages.at(-1)!, 'bytes/malformed', 'a message')
+    }
+    const files = { open, async read() {}, async remove() {} }
+    const exchange = new StatementExchange({
+      table: new StatementTable({ files, isRegistered: label => this.owners.has(label) }),
+      peers: { self, members: () => this.#members, nearest: (edges, countMax) => edges.slice(0, countMax) },
+      ask: async (peer, request) => {
+        if (!this.isAlive(peer)) throw new Fault('net/unreachable', 'the edge is off')
+        const other = this.#exchanges.get(peer)
+        if (other === undefined) throw new UnknownServiceFault('net/unreachable', 'the edge has no table')
+        return carry(
+          statementMessages.response,
+          await other.answer(carry(statementMessages.request, request), self),
+        )
+      },
+      trustsEdges: this.trustsEdges,
+      clock,
+      random: seededRandom(this.#members.length),
+      onBug,
+    })
+    this.#exchanges.set(self, exchange)
+    stack.defer(() => void this.#exchanges.delete(self))
+    stack.defer(startInterval(tickMs, () => exchange.tick(), onBug, clock))
+    return exchange
   }
 
   /** Stops an edge. The others notice it at once. */

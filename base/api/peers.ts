@@ -49,16 +49,6 @@ export const peerApi = defineRoutes({
     rate: { perS: 2, burst: 20 },
     response: v.object({ sites: v.pipe(v.array(label), v.maxLength(listedMax)) }),
   },
-  noteDigests: {
-    method: 'GET',
-    path: '/inxt/notes',
-    summary: 'Lists the names with previews or kept versions, each with a digest of its notes.',
-    caller: 'anybody',
-    rate: { perS: 2, burst: 20 },
-    response: v.object({
-      names: v.pipe(v.array(v.tuple([v.pipe(v.string(), v.maxLength(255)), v.string()])), v.maxLength(5000)),
-    }),
-  },
   supply: {
     method: 'GET',
     path: '/inxt/supply',

@@ -13,6 +13,9 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
+import { Team } from '../../registry-contract/names/team.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { lastPublication } from '../live-publisher.ts'
@@ -75,16 +78,25 @@ async function signedNotes(
     answers.flatMap(answer => answer?.notes ?? []).map(note => [JSON.stringify(note), note]),
   )
   if (notes.size === 0) return []
-  const { owner, delegate } = await readName(chain.reader, chain.addresses, name)
+  const [{ owner, delegate }, team = new Team()] = await Promise.all([
+    readName(chain.reader, chain.addresses, name),
+    readTeam(chain.rpc, chain.addresses),
+  ])
+  const target = { label: name, owner, delegate }
   const signed = [...notes.values()].map(note => ({
     note,
     by: signerOfNote(networkIdOf(chain.addresses), name, note),
   }))
-  const publishers = new Set<string | undefined>([owner, delegate])
+  // The list of kept versions outlasts the rights of its signer, and a preview does not.
+  const isOfPublisher = ({ note, by }: (typeof signed)[number]): boolean =>
+    note.isPreview ? may(team, by, 'publish', target, Date.now()) : hasEverActed(team, by, target, 'publish')
   // A deploy key that has been replaced may have published the live version.
-  if (signed.some(({ by }) => !publishers.has(by)))
-    publishers.add((await lastPublication(chain, name))?.by ?? '')
-  return signed.flatMap(({ note, by }) => (publishers.has(by) ? note : [])).sort((a, b) => b.at - a.at)
+  const lastBy = signed.every(isOfPublisher) ? undefined : (await lastPublication(chain, name))?.by
+  return signed
+    .flatMap(one =>
+      isOfPublisher(one) || (lastBy && one.by === lastBy && !one.note.isPreview) ? one.note : [],
+    )
+    .sort((a, b) => b.at - a.at)
 }
 
 export interface NextLiveVersion {

@@ -5,19 +5,18 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Network } from '../live-network.ts'
-import type { NoteComparison } from './compare-notes.ts'
+import type { StatementPart } from '../open-statements.ts'
 import type { ContentPart } from './content.ts'
 import type { KeptVersions } from './kept-versions.ts'
 
 interface Parts extends Pick<ContentPart, 'pinnedSites' | 'replication'> {
   readonly network: Pick<Network, 'named'>
   readonly kept: KeptVersions
-  readonly comparison: NoteComparison
+  readonly statements: Pick<StatementPart, 'compareSoon'>
 }
 
-export function copyRoutes({ network, pinnedSites, replication, kept, comparison }: Parts): Routes {
+export function copyRoutes({ network, pinnedSites, replication, kept, statements }: Parts): Routes {
   return {
-    ...serve(peerApi.noteDigests, () => ({ names: comparison.digests() })),
     ...serve(peerApi.copies, () => {
       const sites = new Map<string, string>()
       for (const label of kept.labels())
@@ -29,7 +28,7 @@ export function copyRoutes({ network, pinnedSites, replication, kept, comparison
     ...serve(peerApi.storeCopies, ({ body: { roots } }) => {
       for (const root of roots) {
         if (network.named.has(root)) replication.siteRequested(root)
-        else comparison.forget()
+        else statements.compareSoon()
       }
       return {}
     }),

@@ -8,8 +8,11 @@ import { Fault } from '../../base/fault.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
 import { versionLabel } from '../../edge/sites/version-hosts.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
+import type { SharedStatements } from '../../services/statement-exchange.ts'
+import { TestNetwork } from '../../services/testing-host.ts'
 import { KeptVersions } from './kept-versions.ts'
-import { createLiveCheck } from './live-history.ts'
+import { LiveHistory } from './live-history.ts'
+import { noteKind, type StoredNote, trimNotes } from './note-statements.ts'
 
 const [owner, builder] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
 const accountOf = ({ address }: Wallet): string => address.toLowerCase()
@@ -21,38 +24,39 @@ function noteOf(by: Wallet, isPreview: boolean, ...roots: string[]): VersionNote
   return { ...note, signature: by.signMessageSync(noteText('test', 'shop', note)) }
 }
 
-function start() {
-  const name = {
-    owner: accountOf(owner),
-    owners: [accountOf(owner)],
-    publishers: [owner, builder].map(accountOf),
-    root: live,
-  }
+/** An edge of a private network. `startEdge` adds another one. */
+async function start(now = () => 2000, previewTtlMs = 60_000) {
+  const name = { owner: accountOf(owner), publishers: [owner, builder].map(accountOf), root: live }
   const chain = { senders: new Map<string, string[]>(), sequence: 1, reads: 0, isDown: false, now: 0 }
-  const kept = new KeptVersions({
-    network: 'test',
-    nameOf: () => name,
-    wasLive: createLiveCheck({
+  const network = Object.assign(new TestNetwork(), { trustsEdges: true })
+  const mayPublish = (account: string): boolean => name.publishers.includes(account)
+  const hasEverActed = (account: string): boolean => [owner, builder].map(accountOf).includes(account)
+  const rules = { network: 'test', nameOf: () => name, mayPublish, hasEverActed, previewTtlMs, now }
+  const startEdge = async (number: number, before?: LiveHistory) => {
+    const history = new LiveHistory({
       async read(_, root) {
         chain.reads++
         if (chain.isDown) throw new Fault('chain/unreachable', 'down')
         return chain.senders.get(root) ?? []
       },
       sequenceOf: () => chain.sequence,
-      isTrusted: (_, account) => name.publishers.includes(account),
+      isTrusted: (_, account) => mayPublish(account),
       now: () => chain.now,
-    }),
-    previewTtlMs: 60_000,
-    bytesMax: 1000,
-    sizeOf: () => 1,
-    now: () => 2000,
-  })
-  const find = (root: string) => kept.find('shop', versionLabel(root, 'shop')!)
-  return { name, chain, kept, find, revoke: () => name.publishers.pop() }
+      restored: JSON.parse(JSON.stringify(before?.save() ?? [])),
+    })
+    const kind = noteKind(rules, (label, added) => trimNotes(rules, notes, label, added))
+    const notes: SharedStatements<StoredNote> = await network.start(number).statements.open(kind)
+    const wasLive = (label: string, root: string) => history.wasLive(label, root)
+    const kept = new KeptVersions({ ...rules, notes, wasLive, bytesMax: 1000, sizeOf: () => 1 })
+    const find = (root: string) => kept.find('shop', versionLabel(root, 'shop')!)
+    const addAll = (...all: VersionNote[]) => all.map(note => kept.add('shop', note))
+    return { kept, notes, kind, history, find, addAll }
+  }
+  return { ...(await startEdge(1)), name, chain, network, startEdge, revoke: () => name.publishers.pop() }
 }
 
 test('a version that was never live stays a preview, whatever the list of kept versions says', async () => {
-  const { kept, find } = start()
+  const { kept, find } = await start()
   kept.add('shop', noteOf(builder, false, live, draft))
   assert.deepEqual([await find(draft), await kept.mayRun('shop', draft)], [undefined, false])
   kept.add('shop', noteOf(builder, true, draft))
@@ -60,9 +64,9 @@ test('a version that was never live stays a preview, whatever the list of kept v
 })
 
 test('of the code of a revoked key, only the live version runs, and earlier ones stay stored', async () => {
-  const { kept, chain, find, revoke } = start()
+  const { kept, addAll, chain, find, revoke } = await start()
   chain.senders.set(live, [accountOf(builder)]).set(earlier, [accountOf(builder)])
-  kept.addAll('shop', [noteOf(builder, false, live, earlier), noteOf(builder, true, draft)])
+  addAll(noteOf(builder, false, live, earlier), noteOf(builder, true, draft))
   assert.deepEqual(await find(earlier), { root: earlier, isPreview: false })
   revoke()
   assert.deepEqual(await Promise.all([live, earlier, draft].map(find)), [
@@ -70,11 +74,11 @@ test('of the code of a revoked key, only the live version runs, and earlier ones
     undefined,
     undefined,
   ])
-  assert.ok([...kept.roots()].includes(earlier))
+  assert.deepEqual([...kept.roots()], [earlier])
 })
 
 test("the owner's versions outlast a key that listed them, and cost one reading of the chain", async () => {
-  const { kept, chain, find, revoke } = start()
+  const { kept, chain, find, revoke } = await start()
   chain.senders.set(earlier, [accountOf(owner)])
   kept.add('shop', noteOf(builder, false, live, earlier))
   revoke()
@@ -84,7 +88,7 @@ test("the owner's versions outlast a key that listed them, and cost one reading 
 })
 
 test('the chain is read again after a failure, and after a change of the name', async () => {
-  const { kept, chain } = start()
+  const { kept, chain } = await start()
   const twice = async () => [
     await kept.mayRun('shop', earlier),
     await kept.mayRun('shop', earlier),
@@ -99,39 +103,71 @@ test('the chain is read again after a failure, and after a change of the name', 
   assert.deepEqual(await twice(), [true, true, 3])
 })
 
-test('a refused note does not end a batch', () => {
-  const { kept, revoke } = start()
-  const list = noteOf(owner, false, live, earlier)
+test('a new edge gets the list of a revoked key, but not its preview, and clients can send neither', async () => {
+  const { addAll, network, startEdge, revoke } = await start()
+  const [list, preview, own] = [
+    noteOf(builder, false, live, earlier),
+    noteOf(builder, true, draft),
+    noteOf(owner, true, live),
+  ]
+  addAll(preview, list, own)
   revoke()
-  assert.equal(kept.addAll('shop', [noteOf(builder, true, draft), list]), true)
-  assert.deepEqual(kept.notesOf('shop'), [list])
+  const { kept } = await startEdge(2)
+  for (const note of [list, preview]) assert.throws(() => kept.add('shop', note), { code: 'publish/refused' })
+  await network.pass(1000)
+  assert.deepEqual(new Set(kept.notesOf('shop')), new Set([list, own]))
 })
 
-test('the list of the owner before an heir is accepted only from another edge', () => {
-  const { kept, name } = start()
-  const list = noteOf(owner, false, live, earlier)
-  name.publishers.shift()
-  assert.throws(() => kept.add('shop', list), { code: 'publish/refused' })
-  kept.addAll('shop', [noteOf(owner, true, draft), list])
-  assert.deepEqual(kept.notesOf('shop'), [list])
+test('a note must have the signer that another edge names', async () => {
+  const { notes, name, revoke } = await start()
+  revoke()
+  const forged = { owner: name.owner, by: name.owner, note: noteOf(builder, true, draft) }
+  assert.throws(() => notes.add('shop', forged, true), { code: 'publish/refused' })
 })
 
-test('notes end with a sale, and the list with an unpublish', () => {
-  const { kept, name } = start()
+test('two edges choose the same list if two publishers sign the same time', async () => {
+  const { kept, network, startEdge } = await start()
+  const other = await startEdge(2)
+  kept.add('shop', noteOf(owner, false, live, earlier))
+  other.kept.add('shop', noteOf(builder, false, live, draft))
+  await network.pass(1000)
+  assert.deepEqual(kept.notesOf('shop'), other.kept.notesOf('shop'))
+})
+
+test('earlier versions are served after a start without the chain', async () => {
+  const { addAll, history, chain, network, startEdge } = await start()
+  chain.senders.set(earlier, [accountOf(builder)])
+  addAll(noteOf(owner, false, live, earlier))
+  assert.equal(await history.readAhead('shop', earlier), true)
+  await network.stop(1)
+  chain.isDown = true
+  const { find } = await startEdge(1, history)
+  assert.deepEqual([await find(earlier), chain.reads], [{ root: earlier, isPreview: false }, 1])
+})
+
+test('the file of release 0.3.0 becomes statements with their signers', async () => {
+  const { kind, name } = await start()
+  const note = noteOf(builder, true, draft)
+  assert.deepEqual(
+    kind.released!.parse({ version: 1, names: [{ label: 'shop', owner: name.owner, notes: [note] }] }),
+    [['shop', { owner: name.owner, by: accountOf(builder), note }]],
+  )
+})
+
+test('notes end with a sale, and the list with an unpublish', async () => {
+  const { kept, addAll, name } = await start()
   const preview = noteOf(owner, true, draft)
-  kept.addAll('shop', [noteOf(owner, false, live, earlier), preview])
+  addAll(noteOf(owner, false, live, earlier), preview)
   name.root = draft
   assert.deepEqual(kept.notesOf('shop'), [preview])
   name.owner = accountOf(builder)
   assert.deepEqual(kept.notesOf('shop'), [])
 })
 
-test('notes from a time when the clocks were ahead give way to later ones, and cannot be replayed', () => {
-  const name = { ...start().name, root: 'live' }
+test('notes from a time when the clocks were ahead give way to later ones, and cannot be replayed', async () => {
   const today = 1e12
   let now = today + 100 * 86_400_000
-  const limits = { previewTtlMs: 1e6, bytesMax: 1e6, sizeOf: () => 1, wasLive: async () => true }
-  const kept = new KeptVersions({ ...limits, network: 'test', nameOf: () => name, now: () => now })
+  const { kept } = await start(() => now, 1e6)
   const signed = (at: number, isPreview: boolean, ...roots: string[]) => {
     const note = {
       at,
@@ -140,13 +176,13 @@ test('notes from a time when the clocks were ahead give way to later ones, and c
     }
     return { ...note, signature: owner.signMessageSync(noteText('test', 'shop', note)) }
   }
-  const [list, preview] = [signed(now, false, 'live', 'dropped'), signed(now, true, 'old')]
-  for (const note of [list, preview]) assert.equal(kept.add('shop', note), true)
+  const [list, preview] = [signed(now, false, live, earlier), signed(now, true, earlier)]
+  for (const note of [list, preview]) assert.ok(kept.add('shop', note))
   now = today
-  const later = [signed(timeAfter([kept.listedAt('shop')!], now), false, 'live'), signed(now, true, 'new')]
-  for (const note of later) assert.equal(kept.add('shop', note), true)
-  assert.equal(kept.add('shop', list), false)
-  for (const note of [preview, signed(8e15, false, 'live')])
+  const later = [signed(timeAfter([kept.listedAt('shop')!], now), false, live), signed(now, true, draft)]
+  for (const note of later) assert.ok(kept.add('shop', note))
+  assert.equal(kept.add('shop', list), undefined)
+  for (const note of [preview, signed(8e15, false, live)])
     assert.throws(() => kept.add('shop', note), { code: 'publish/refused' })
   assert.deepEqual(kept.notesOf('shop'), later)
 })

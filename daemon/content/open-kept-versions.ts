@@ -1,13 +1,9 @@
-// Connects the kept versions (kept-versions.ts) to the registry, the store, their file, and other edges.
-//
-// Publishers send their notes to every live edge. An edge that lacks some gets them from its neighbours: in the
-// background (compare-notes.ts), and at once when a visitor requests a version of that site.
+// Connects the kept versions (kept-versions.ts) to the registry, the store, and the table of signed statements.
 
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
-import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
@@ -16,17 +12,18 @@ import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { mayAct } from '../../registry-contract/names/rights.ts'
+import type { SharedStatements } from '../../services/statement-exchange.ts'
 import { agreedSenders } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { LiveEdge } from '../live-edges.ts'
 import { decodeRoot, type Network } from '../live-network.ts'
-import { NoteComparison } from './compare-notes.ts'
+import type { StatementPart } from '../open-statements.ts'
 import type { ContentPart } from './content.ts'
 import { copyRoutes } from './copy-routes.ts'
 import { KeptVersions } from './kept-versions.ts'
-import { createLiveCheck } from './live-history.ts'
+import { historyFile, LiveHistory } from './live-history.ts'
+import { type NoteRules, noteKind, type StoredNote, storedNote, trimNotes } from './note-statements.ts'
 
 export interface VersionsPart {
   readonly kept: KeptVersions
@@ -35,109 +32,147 @@ export interface VersionsPart {
   find(hostLabel: string): Promise<Site | undefined>
 }
 
-const savedFile = v.object({
-  version: v.literal(1),
-  names: v.array(
-    v.object({ label: v.string(), owner: v.string(), notes: v.array(publisherApi.keepVersions.body) }),
-  ),
-})
+interface Parts {
+  readonly network: Network
+  readonly content: ContentPart
+  readonly chain: ChainPart
+  readonly statements: StatementPart
+  readonly access: Pick<SiteAccess, 'caughtUp' | 'confirmRights'>
+}
+
 /** A name may use the space of this many sites of the largest size, beside its live version. */
 const sitesMax = 3
-const neighboursAsked = 3
 const askedAgainMs = 10_000
 const answerMs = 2000
 /** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
 const askedMax = 100
-const compareMs = 1000
+const readAheadMs = 500
+const batchMs = 100
 
-function liveCheckOf(network: Network, { endpoints, addresses, changeBlocks }: ChainPart) {
-  const sendersOf = agreedSenders(endpoints, addresses, changeBlocks)
-  return createLiveCheck({
+async function openLiveHistory({ folder, log, stack }: EdgeContext, { network, chain }: Parts) {
+  const parse = (json: unknown) => (v.is(historyFile, json) ? json.versions : undefined)
+  const text = (): string => JSON.stringify({ version: 1, versions: history.save() })
+  const file = await openStateFile(join(folder, 'live-history.json'), { parse, text }, log)
+  stack.defer(() => file.close())
+  const sendersOf = agreedSenders(chain.endpoints, chain.addresses, chain.changeBlocks)
+  const history: LiveHistory = new LiveHistory({
     read: (label, root) => sendersOf(label, contenthash => decodeRoot(contenthash) === root),
     sequenceOf: label => network.name(label)?.sequence,
-    isTrusted: (label, account) =>
-      network.publishersOf(label)?.includes(account) === true ||
-      network.ownersOf(label)?.some(owner => mayAct(network.team(), account, { owner })) === true,
+    isTrusted(label, account) {
+      if (network.may(account, 'publish', label)) return true
+      // Without a team, an heir keeps the versions of a former owner who is still a member.
+      const team = network.team()
+      const isFormerOwner = network.ownersOf(label)?.includes(account) === true && !team.isRemoved(account)
+      return isFormerOwner && team.rosterOf(network.name(label)!.owner) === undefined
+    },
     now: realClock.now,
+    restored: file.restored,
+    onChange: file.write,
   })
+  return history
 }
 
-export async function openKeptVersions(
-  { settings, folder, log, stack }: EdgeContext,
-  network: Network,
-  { denied, pinnedSites, replication }: ContentPart,
-  chain: ChainPart,
-): Promise<VersionsPart> {
-  const parse = (json: unknown) => (v.is(savedFile, json) ? json.names : undefined)
-  const text = (): string => JSON.stringify({ version: 1, names: kept.save() })
-  const file = await openStateFile(join(folder, 'kept-versions.json'), { parse, text }, log)
-  stack.defer(() => file.close())
-  const hasHosts = settings['gateway.subdomains'] === 'on'
-  const kept: KeptVersions = new KeptVersions(
-    {
-      network: networkIdOf(chain.addresses),
-      wasLive: liveCheckOf(network, chain),
-      nameOf(label) {
-        const name = network.name(label)
-        if (name === undefined || denied.sites().has(label)) return undefined
-        const owner = network.team().successionOf(name.node)?.dataOwners.get(name.owner) ?? name.owner
-        return {
-          owner,
-          owners: network.ownersOf(label)!,
-          publishers: network.publishersOf(label)!,
-          root: network.rootOf(name),
-        }
-      },
-      previewTtlMs: hasHosts ? settings['content.previewTtlMs'] : 0,
-      bytesMax: sitesMax * settings['content.siteBytesMax'],
-      sizeOf: root => pinnedSites.bytesOf(root),
-      now: Date.now,
+/** Reads who made the earlier versions live, for one name at a time. Returns the function that makes a name due. */
+function readAhead({ log, stack }: EdgeContext, network: Network, kept: KeptVersions, history: LiveHistory) {
+  const due = new Set(kept.labels())
+  const unreadOf = (label: string): string[] =>
+    kept.earlierVersions(label).filter(root => !history.has(label, root))
+  const readNext = async (): Promise<void> => {
+    for (const label of due) {
+      due.delete(label)
+      const roots = unreadOf(label)
+      for (const root of roots) if (!(await history.readAhead(label, root))) return void due.add(label)
+      if (roots.length > 0) return
+    }
+  }
+  network.onChain(({ labels }) => {
+    for (const label of labels) if (kept.listedAt(label) !== undefined) due.add(label)
+  })
+  stack.defer(startInterval(readAheadMs, readNext, err => log.error({ err }, 'reading who published failed')))
+  return (label: string): void => void due.add(label)
+}
+
+function rulesOf({ settings }: EdgeContext, { network, content, chain }: Parts): NoteRules {
+  return {
+    network: networkIdOf(chain.addresses),
+    nameOf(label) {
+      const name = network.name(label)
+      if (name === undefined || content.denied.sites().has(label)) return undefined
+      const owner = network.team().successionOf(name.node)?.dataOwners.get(name.owner) ?? name.owner
+      return { owner, root: network.rootOf(name) }
     },
-    file.restored,
-  )
-  network.addReferences(() => kept.roots())
+    mayPublish: (account, label) => network.may(account, 'publish', label),
+    hasEverActed: (account, label) => network.hasEverActed(account, label, 'publish'),
+    previewTtlMs: settings['gateway.subdomains'] === 'on' ? settings['content.previewTtlMs'] : 0,
+    now: Date.now,
+  }
+}
+
+export async function openKeptVersions(context: EdgeContext, parts: Parts): Promise<VersionsPart> {
+  const { network, statements, access } = parts
+  const { denied, pinnedSites, replication } = parts.content
+  const hasHosts = context.settings['gateway.subdomains'] === 'on'
+  const rules = rulesOf(context, parts)
+  const history = await openLiveHistory(context, parts)
+  // A change of the network looks at the roots of all names, so one serves for a whole batch of notes.
+  let cancelChange: (() => void) | undefined
   const changed = (): void => {
-    file.write()
+    cancelChange?.()
+    cancelChange = undefined
     network.changed()
   }
-  const onBug = (err: unknown): void => log.error({ err }, 'comparing the versions of sites failed')
-  const readNotes = async (edge: LiveEdge, name: string): Promise<boolean> => {
-    const call = { params: { name }, timeoutMs: answerMs }
-    const { notes } = (await callEdge(edge, publisherApi.keptVersions, call).catch(withoutFault)) ?? {}
-    if (notes === undefined) return false
-    if (kept.addAll(name, notes)) changed()
-    return true
-  }
-  const askNeighbours = async (name: string): Promise<void> => {
-    const others = network.liveEdges().filter(({ peer }) => peer !== network.overlay.peer)
-    await Promise.all(network.nearest(others, neighboursAsked).map(edge => readNotes(edge, name))).catch(
-      onBug,
-    )
-  }
-  const comparison = new NoteComparison({ network, kept, readNotes })
-  const stopped = new AbortController()
-  stack.defer(startInterval(compareMs, () => comparison.compareNext(stopped.signal), onBug))
-  stack.defer(() => stopped.abort())
+  const notes: SharedStatements<StoredNote> = await statements.open({
+    ...noteKind(rules, (label, added) => {
+      trimNotes(rules, notes, label, added)
+      makeDue(label)
+      cancelChange ??= realClock.after(batchMs, changed)
+    }),
+    earlier: {
+      async read(edge, name) {
+        const answer = await callEdge(edge, publisherApi.keptVersions, {
+          params: { name },
+          timeoutMs: answerMs,
+        })
+        const owner = rules.nameOf(name)?.owner ?? ''
+        return answer.notes.map(note => storedNote(rules.network, name, owner, note))
+      },
+    },
+  })
+  context.stack.defer(() => cancelChange?.())
+  const kept = new KeptVersions({
+    ...rules,
+    notes,
+    wasLive: (label, root) => history.wasLive(label, root),
+    bytesMax: sitesMax * context.settings['content.siteBytesMax'],
+    sizeOf: root => pinnedSites.bytesOf(root),
+  })
+  const makeDue = readAhead(context, network, kept, history)
+  network.addReferences(() => kept.roots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   return {
     kept,
     async find(hostLabel) {
       const label = splitVersionLabel(hostLabel)?.site
       if (!hasHosts || label === undefined || network.name(label) === undefined) return undefined
-      if (!asked.has(label) && asked.size < askedMax) asked.set(label, askNeighbours(label))
+      if (!asked.has(label) && asked.size < askedMax) asked.set(label, notes.fetch(label))
       if (!kept.has(label, hostLabel)) await asked.get(label)
+      if (cancelChange !== undefined) changed()
       const found = await kept.find(label, hostLabel)
       return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
     },
     routes: {
-      ...copyRoutes({ network, pinnedSites, replication, kept, comparison }),
+      ...copyRoutes({ network, pinnedSites, replication, kept, statements }),
       ...serve(publisherApi.keptVersions, ({ params }) => ({
         notes: kept.notesOf(params.name),
         listedAt: kept.listedAt(params.name),
       })),
       ...serve(publisherApi.keepVersions, async ({ params, body }) => {
-        if (kept.add(params.name, body)) changed()
-        await file.saved()
+        await (body.isPreview ? access.caughtUp() : access.confirmRights())
+        const added = kept.add(params.name, body)
+        if (cancelChange !== undefined) changed()
+        // The publisher sends to all live edges too, so it need not wait for a silent one here.
+        if (added !== undefined) void notes.spread(params.name, added)
+        await notes.saved()
         return { expiresAt: kept.expiryOf(body) }
       }),
     },

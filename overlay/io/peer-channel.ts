@@ -17,7 +17,7 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
-import { faultIn, readMessage, writeMessage } from './channel-messages.ts'
+import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
 import { ChannelStream, type Libp2pStream } from './channel-stream.ts'
 
 /** The other side of a stream. */
@@ -46,6 +46,9 @@ export class EarlierEdgeFault extends Fault {
     super('net/unreachable', `${host} runs an earlier version, which has no encrypted channel`)
   }
 }
+
+/** The edge has the channel but not the service: it runs an earlier version, or is starting. */
+export class UnknownServiceFault extends Fault {}
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>
 
@@ -106,7 +109,7 @@ export class PeerChannel {
       stream = new ChannelStream(await connection.newStream(protocol, { signal }))
       writeMessage(stream, 0, opening)
       const reply = await readMessage(stream, 4 * openingBytesMax)
-      if (reply.isError) throw faultIn(reply, host)
+      if (reply.isError) throw refusalIn(reply, host)
       return stream
     } catch (cause) {
       stream?.destroy()
@@ -182,6 +185,13 @@ export class PeerChannel {
     stream.once('close', () => share.release(user))
     return true
   }
+}
+
+/** Released edges tell an unknown service only by these words. */
+function refusalIn(reply: ChannelMessage, host: string): Fault {
+  const fault = faultIn(reply, host)
+  const isUnknown = fault.message.startsWith(`${host}: this edge has no service "`)
+  return isUnknown ? new UnknownServiceFault(fault.code, fault.message) : fault
 }
 
 function hostOf({ remoteAddr }: Connection): string {

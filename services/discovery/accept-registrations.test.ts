@@ -26,7 +26,8 @@ function setUp() {
     changes,
     send: record => void sent.push(record),
     date: () => 1000,
-    publishersOf: site => owners.get(site),
+    ownerOf: site => owners.get(site)?.[0],
+    mayRegister: (account, site) => owners.get(site)?.includes(account) === true,
     isEdge: peer => peer === edge.id,
   })
   return { ...acceptance, sent, owners, table, reports, changes }

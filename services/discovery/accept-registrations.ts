@@ -16,8 +16,9 @@ export interface AcceptanceOptions {
   readonly table: ServiceTable<RegisteredInstance>
   readonly reports: FailureReports
   readonly changes: Changes
-  /** Returns the accounts that may register services of a site, or undefined for an unregistered name. */
-  readonly publishersOf: (site: string) => readonly string[] | undefined
+  /** Returns undefined for an unregistered name. */
+  readonly ownerOf: (site: string) => string | undefined
+  readonly mayRegister: (account: string, site: string) => boolean
   /** Whether a peer is a live edge. */
   readonly isEdge: (peer: string) => boolean
   /** Passes a record on to other edges. */
@@ -45,7 +46,7 @@ const unownedMax = 1000
 const expiryMsMax = 2 * 24 * 3_600_000 + 300_000
 
 export function createAcceptance(options: AcceptanceOptions): Acceptance {
-  const { table, reports, changes, publishersOf, isEdge, send, date } = options
+  const { table, reports, changes, ownerOf, mayRegister, isEdge, send, date } = options
   const verify = createVerify()
   const unowned = new Map<string, SignedRecord>()
   const acceptReport = (record: SignedRecord, isForwarded: boolean): boolean => {
@@ -56,10 +57,12 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     return isNew
   }
   const requireOwner = (entry: RegisteredInstance, isForwarded: boolean): void => {
-    const publishers = publishersOf(entry.site)
-    if (publishers?.includes(entry.signer)) return
-    if (publishers !== undefined)
-      throw new Fault('service/refused', `${entry.site} belongs to ${publishers[0]}, not to ${entry.signer}`)
+    if (mayRegister(entry.signer, entry.site)) return
+    const owner = ownerOf(entry.site)
+    if (owner !== undefined)
+      throw new Fault('service/refused', `${entry.site} belongs to ${owner}, not to ${entry.signer}`, {
+        hint: 'In a team, use a member who may publish the site, or a key with the scope "services".',
+      })
     // A machine repeats its request; another edge does not.
     if (isForwarded) unowned.set(entry.key, entry.record)
     if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
@@ -107,10 +110,9 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     namesChanged() {
       for (const [key, record] of unowned) {
         const entry = registrationEntry(record)
-        const publishers = entry && publishersOf(entry.site)
-        if (publishers === undefined) continue
+        if (entry === undefined || ownerOf(entry.site) === undefined) continue
         unowned.delete(key)
-        if ('signer' in entry! && publishers.includes(entry.signer)) table.apply(entry)
+        if ('signer' in entry && mayRegister(entry.signer, entry.site)) table.apply(entry)
       }
     },
   }

@@ -15,8 +15,7 @@ import { withoutRemoved } from './removals.ts'
 export interface CatalogueOptions {
   readonly table: Pick<ServiceTable<RegisteredInstance>, 'ofSite'>
   readonly reports: Pick<FailureReports, 'count'>
-  /** Returns the accounts that may register services of a site, or undefined for an unregistered name. */
-  readonly publishersOf: (site: string) => readonly string[] | undefined
+  readonly mayRegister: (account: string, site: string) => boolean
   /** Whether edges may connect to an address. */
   readonly permits?: (address: string) => boolean
   /** The array is the same until an edge joins or leaves. */
@@ -43,16 +42,12 @@ export interface Catalogue {
 export const heartbeatMs = 30_000
 
 export function createCatalogue(options: CatalogueOptions): Catalogue {
-  const { table, reports, publishersOf, livePeers, rttMs, permits = () => true } = options
+  const { table, reports, mayRegister, livePeers, rttMs, permits = () => true } = options
   const observers = createObservers()
   const observersOf = (id: string): readonly string[] => observers(id, livePeers())
   let turn = 0
-  const registered = (site: string): readonly RegisteredInstance[] => {
-    const publishers = publishersOf(site)
-    return publishers === undefined
-      ? []
-      : withoutRemoved(table.ofSite(site).filter(({ signer }) => publishers.includes(signer)))
-  }
+  const registered = (site: string): readonly RegisteredInstance[] =>
+    withoutRemoved(table.ofSite(site).filter(({ signer }) => mayRegister(signer, site)))
   const isReachable = ({ isTied, edge }: RegisteredInstance): boolean => !isTied || livePeers().includes(edge)
   const available = (site: string): readonly RegisteredInstance[] =>
     withoutFailing(

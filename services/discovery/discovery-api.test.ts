@@ -28,11 +28,12 @@ function setUp() {
     onChange: site => changes.siteChanged(site),
   })
   const reports = new FailureReports()
-  const publishersOf = (site: string) => (site === 'mysite' ? [owner.address] : undefined)
+  const ownerOf = (site: string) => (site === 'mysite' ? owner.address : undefined)
+  const mayRegister = (account: string, site: string) => account === ownerOf(site)
   const catalogue = createCatalogue({
     table,
     reports,
-    publishersOf,
+    mayRegister,
     livePeers: () => edges,
     rttMs: edge => rttMs[edge.slice(0, 4).trim()],
   })
@@ -40,7 +41,8 @@ function setUp() {
     table,
     reports,
     changes,
-    publishersOf,
+    ownerOf,
+    mayRegister,
     isEdge: () => true,
     send: () => {},
     date: () => 1000,

@@ -25,6 +25,8 @@ export interface DiscoveryRoutesOptions {
   readonly accept: (record: SignedRecord, isForwarded: boolean) => boolean
   /** Stores the record in the P-Grid, and returns the number of nodes that have it. */
   readonly store: (record: SignedRecord) => Promise<number>
+  /** Resolves when this edge knows the present rights. Fault net/unreachable. */
+  readonly caughtUp?: () => Promise<void>
   /** Resolves when the private ones of these accepted records are on the disk. */
   readonly save?: (records: readonly SignedRecord[]) => Promise<void>
   /** Whether a record proves that its sender may list all services of a site. */
@@ -49,6 +51,7 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
   }
   return {
     ...serve(discoveryApi.register, async ({ body: { records, isForwarded }, client }) => {
+      if (!isForwarded) await options.caughtUp?.()
       const parsed: SignedRecord[] = []
       let accepted = 0
       let storedBy: number | undefined
@@ -89,6 +92,7 @@ async function listServices(
   const { index, wait, subtype, tag } = query
   if (index === `${changes.index(site)}`) await waitForChange(options, site, wait, signal)
   const reader = query.reader && parseRecordText(query.reader)
+  if (reader) await options.caughtUp?.()
   const seesAll = reader && options.isReader?.(site, reader)
   const all = catalogue.entries(site).filter(({ instance }) => isWithin(instance.domain, domain))
   const states = new Map(all.map(({ instance, state }) => [instance, state]))

@@ -5,7 +5,7 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { bob, TestNetwork } from '../testing-host.ts'
 import { heartbeatMs } from './choose-instances.ts'
-import { Discovery } from './discovery.ts'
+import { Discovery, openRegistrations } from './discovery.ts'
 import { placeholder, readerType, removalName, removalType } from './removals.ts'
 import { owner, signedRegistration, stranger } from './testing-registrations.ts'
 
@@ -146,4 +146,36 @@ test('the access list of a removed service, or of a former owner, closes no doma
   network.owners.set('mysite', bob)
   first.changes.allChanged()
   assert.deepEqual(allowed(), [])
+})
+
+test('a private registration reaches other edges without the gossip, outlasts a restart, and ends', async () => {
+  const network = new TestNetwork()
+  network.owners.set('mysite', owner.address)
+  const gossiped: SignedRecord[] = []
+  const open = async (number: number) => {
+    const records = { range: async () => [] } as Partial<Records> as Records
+    const channel = { listen() {}, connect: () => assert.fail(), verify: () => assert.fail() }
+    const host = network.start(number, { peers: { records, channel } })
+    const { discovery, kept } = await openRegistrations(host, { send: record => void gossiped.push(record) })
+    return {
+      ...discovery,
+      kept,
+      ports: () => discovery.catalogue.available('mysite').map(({ port }) => port),
+    }
+  }
+  const [first, second] = [await open(1), await open(2)]
+  const expiresAt = network.clock.now() + 300_000
+  first.acceptance.accept(await signedRegistration({ allow: ['10.0.0.0/8'] }, { expiresAt }), false)
+  await network.pass(200)
+  assert.deepEqual([second.ports(), gossiped], [[8000], []])
+  await Promise.all([network.stop(1), network.stop(2)])
+  const [restarted, joined] = [await open(2), await open(3)]
+  await network.pass(2000)
+  assert.deepEqual([restarted.ports(), joined.ports()], [[8000], [8000]])
+  const opened = await signedRegistration({}, { expiresAt, sequence: 2 })
+  joined.acceptance.accept(opened, false)
+  await network.pass(10_000)
+  assert.deepEqual([gossiped, joined.kept.stored()], [[opened], []])
+  network.owners.set('mysite', bob)
+  assert.deepEqual(restarted.ports(), [])
 })

@@ -33,7 +33,12 @@ import { createLocalNetworks } from './io/local-networks.ts'
 import { openPrivateRegistrations, type PrivateRegistrations } from './io/private-registrations.ts'
 import { createExchange, type Exchange } from './io/send-registrations.ts'
 import { openTunnels } from './io/tunnels.ts'
-import { isPrivate, type RegisteredInstance, registrationEntry } from './read-registration.ts'
+import {
+  isPrivate,
+  type RegisteredInstance,
+  registrationEntry,
+  registrationPlace,
+} from './read-registration.ts'
 import { readerType } from './removals.ts'
 import { type Checks, createChecks } from './run-health-checks.ts'
 import { parseSrpNames, SrpNames } from './srp-names.ts'
@@ -51,8 +56,7 @@ const verify = createVerify()
 
 export async function openDiscovery(host: Host): Promise<Service> {
   const { settings, peers, clock } = host
-  const kept = await openPrivateRegistrations(host, () => discovery.privateRecords())
-  const discovery: Discovery = new Discovery(host, { ...createExchange(host), ...kept })
+  const { discovery, kept } = await openRegistrations(host, createExchange(host))
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
   const { routes, tunnels } = openTunnels(host, catalogue.tunnelled)
@@ -79,9 +83,11 @@ export async function openDiscovery(host: Host): Promise<Service> {
         edge: peers.self,
         accept: acceptance.accept,
         store: record => storeUnlessPrivate(host, record),
+        caughtUp: () => host.access.caughtUp(),
         async save(records) {
-          // A public record can withdraw a private one.
-          if (discovery.savePrivate() || records.some(isPrivate)) await kept.saved()
+          // A machine repeats a registration for which the table had no room.
+          for (const record of records.filter(isPrivate)) kept.accepted(record)
+          if (records.some(record => isPrivate(record) || kept.hasEnded(record))) await kept.saved()
         },
         isReader: (site, record) => discovery.isReader(site, record),
         now: clock.now,
@@ -91,6 +97,20 @@ export async function openDiscovery(host: Host): Promise<Service> {
   }
 }
 
+/** Public records go to `gossip`, and private ones to the table of signed statements. */
+export async function openRegistrations(host: Host, gossip: Exchange) {
+  let kept: PrivateRegistrations | undefined
+  const discovery = new Discovery(host, {
+    send(record) {
+      kept?.accepted(record)
+      if (!isPrivate(record)) gossip.send(record)
+    },
+    stored: () => kept?.stored() ?? [],
+  })
+  kept = await openPrivateRegistrations(host, discovery)
+  return { discovery, kept }
+}
+
 /** Holds the registered services. It ends leases, runs health checks and reads missed records in the background. */
 export class Discovery {
   readonly changes: Changes
@@ -98,16 +118,16 @@ export class Discovery {
   readonly acceptance: Acceptance
   readonly #host: Host
   readonly #table: ServiceTable<RegisteredInstance>
-  readonly #private: Partial<PrivateRegistrations>
-  #savedPrivate = ''
+  readonly #private: Partial<Pick<PrivateRegistrations, 'stored'>>
   readonly #reports = new FailureReports()
   readonly #checks: Checks
   #permits: (address: string) => boolean
+  #ended = new Set<string>()
   #cancelRound: (() => void) | undefined
   #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
 
   /** Tests replace `exchange` and `check`, which use sockets. */
-  constructor(host: Host, exchange: Exchange & Partial<PrivateRegistrations>, check = probe) {
+  constructor(host: Host, exchange: Exchange & Partial<Pick<PrivateRegistrations, 'stored'>>, check = probe) {
     const { sites, peers, clock, date } = host
     const changes = new Changes(Math.floor(clock.now()))
     const table = new ServiceTable<RegisteredInstance>({
@@ -117,7 +137,11 @@ export class Discovery {
         this.#scheduleRound()
       },
     })
-    const common = { table, reports: this.#reports, publishersOf: sites.publishersOf }
+    const common = {
+      table,
+      reports: this.#reports,
+      mayRegister: (account: string, site: string) => sites.may(account, 'services', site),
+    }
     this.#host = host
     this.#permits = permittedAddresses(host)
     host.onReload(() => {
@@ -135,6 +159,7 @@ export class Discovery {
     this.acceptance = createAcceptance({
       ...common,
       changes,
+      ownerOf: sites.ownerOf,
       send: exchange.send,
       date,
       isEdge: peer => peers.members().some(edge => edge.peer === peer),
@@ -170,8 +195,13 @@ export class Discovery {
     })
   }
 
-  privateRecords(): SignedRecord[] {
-    return this.#table.all().flatMap(({ allow, record }) => (allow.length > 0 ? record : []))
+  restore(record: SignedRecord): void {
+    this.acceptance.restore(record)
+  }
+
+  sequenceOf(record: SignedRecord): number | undefined {
+    const place = registrationPlace(record)
+    return place && this.#table.sequenceOf(place)
   }
 
   isReader(site: string, record: SignedRecord): boolean {
@@ -181,9 +211,7 @@ export class Discovery {
       return false
     // The admission of the key lasts at least until the record expires.
     const isFresh = Math.abs(date() - entry.sequence) < readerMs && entry.expiresAt >= entry.sequence
-    return (
-      isFresh && sites.publishersOf(site)?.includes(entry.signer) === true && hasGoodSignature(record, verify)
-    )
+    return isFresh && sites.may(entry.signer, 'services', site) && hasGoodSignature(record, verify)
   }
 
   /** Returns the domains with a service that only some clients may find. */
@@ -215,7 +243,7 @@ export class Discovery {
   /** Works in slices, because each new record costs two signature checks. */
   async #repair(): Promise<void> {
     // The P-Grid comes second, because it has the withdrawals of private registrations too.
-    await runInSlices(this.#restore((await this.#private.read?.()) ?? []))
+    await runInSlices(this.#restore(this.#private.stored?.() ?? []))
     const records = await this.#host.peers.records.range('service/', defaultLimits.instancesMax)
     await runInSlices(this.#restore(records))
   }
@@ -239,17 +267,18 @@ export class Discovery {
     this.#table.expire(date)
     if (this.#reports.expire(date)) this.changes.allChanged()
     this.#checks.round()
-    this.savePrivate()
+    this.#noticeExpiredKeys()
     this.#scheduleRound()
   }
 
-  /** Returns whether the private registrations have changed, and are being written. */
-  savePrivate(): boolean {
-    const before = this.#savedPrivate
-    this.#savedPrivate = `${this.privateRecords().map(({ sequence }) => sequence)}`
-    if (this.#savedPrivate === before) return false
-    this.#private.save?.()
-    return true
+  /** No event tells that a key has expired, and answers are cached until the next change. */
+  #noticeExpiredKeys(): void {
+    const signers = new Map(this.#table.all().map(one => [`${one.site} ${one.signer}`, one]))
+    const ended = [...signers].flatMap(([id, { site, signer }]) =>
+      this.#host.sites.may(signer, 'services', site) ? [] : id,
+    )
+    if (ended.some(id => !this.#ended.has(id))) this.changes.allChanged()
+    this.#ended = new Set(ended)
   }
 
   #createChecks(exchange: Exchange, check: typeof probe): Checks {

@@ -50,8 +50,12 @@ export class ServiceTable<Kept extends Instance = Instance> {
   }
 
   /** Whether `apply` would return `known`, without the rest of the entry. */
-  knows({ site, key, sequence }: Pick<Withdrawal, 'site' | 'key' | 'sequence'>): boolean {
-    return (this.#sites.get(site)?.get(key)?.sequence ?? -1) >= sequence
+  knows(place: Pick<Withdrawal, 'site' | 'key' | 'sequence'>): boolean {
+    return (this.sequenceOf(place) ?? -1) >= place.sequence
+  }
+
+  sequenceOf({ site, key }: Pick<Withdrawal, 'site' | 'key'>): number | undefined {
+    return this.#sites.get(site)?.get(key)?.sequence
   }
 
   /** Returns the registered services of a site, in the order of their keys. */

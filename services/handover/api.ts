@@ -26,7 +26,9 @@ export const handoverApi = defineRoutes({
     rate: { perS: 2, burst: 20 },
     bytesMax: 1024,
     body: offer,
-    response: v.object({}),
+    response: v.object({
+      isShared: about(v.optional(v.boolean()), 'Edges that have missed the offer get it from this one.'),
+    }),
   },
 })
 

@@ -130,7 +130,9 @@ test('a pin counts only if it is new, unchanged, for this site, and permitted by
     `Bearer ${made.token(wallet.signMessageSync(permitText(site, made.key)))}`,
   )!
   assert.equal(signerOfPermit(site, { key: key.key, permit }), network.owners.get('shop'))
-  const notes = new PinNotes(host, (_, source) => source === pinSource(made.key))
+  const notes = await PinNotes.open(host, (_, source) =>
+    source === pinSource(made.key) ? { refresh() {} } : undefined,
+  )
   const noteAt = (at: number, to = site) => key.signNote(to, { permit, at, pin: { cid: 'a' } })
   assert.ok(notes.add('shop', noteAt(2)))
   const rejected = {

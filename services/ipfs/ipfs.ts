@@ -1,10 +1,9 @@
 // Connects an edge to IPFS: sites follow their names and pins there, and IPFS nodes find the sites of the network.
 
-import { followingApi } from '../../base/api/following.ts'
+import { followingApi, type PinNote } from '../../base/api/following.ts'
 import { Fault } from '../../base/fault.ts'
 import { sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { pinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host, Service } from '../host.ts'
 import { ipfsApi } from './api.ts'
 import { multiaddrsOf, routingRoutes, urlOf } from './delegated-routing.ts'
@@ -18,10 +17,16 @@ const notFollowing = { source: null, root: null, isCurrent: false, isBusy: false
 export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Service> {
   const { settings, peers } = host
   const suffix = settings['edge.suffix']
-  const notes = new PinNotes(host, (label, source) => following.find(label, source) !== undefined)
-  await notes.restore()
+  let sites: Following | undefined
+  const notes = await PinNotes.open(host, (label, source) => sites?.find(label, source))
   const sources = new IpfsSources(host, notes, resolveEns)
-  const following: Following = new Following(host, sources)
+  const following = new Following(host, sources)
+  sites = following
+  const addNote = async (name: string, note: PinNote): Promise<void> => {
+    await host.access.confirmRights()
+    if (notes.add(name, note)) void notes.spread(name, note)
+    await notes.saved()
+  }
   const self = () => peers.registered().find(({ peer }) => peer === peers.self)
   const addresses = (): string[] => [self()].flatMap(edge => (edge ? multiaddrsOf(edge, suffix) : []))
   const advertisements =
@@ -34,7 +39,7 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
       ...pinningRoutes(host, {
         following,
         notes,
-        spread: (name, note) => sources.spread(name, note),
+        spread: (name, note) => notes.spread(name, note),
         delegates: () => addresses().map(address => `${address}/p2p/${peers.self}`),
       }),
       ...serve(followingApi.state, ({ params: { name }, query }) => {
@@ -52,14 +57,12 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
           // This rejects a source that no contenthash can name.
           sourceContenthash(source)
           following.prepare(name, source)
-          if (note !== undefined) notes.add(name, note)
-          await notes.saved()
+          if (note !== undefined) await addNote(name, note)
           return {}
         },
       ),
       ...serve(followingApi.note, async ({ params: { name }, body }) => {
-        if (notes.add(name, body)) following.find(name, pinSource(body.key))?.refresh()
-        await notes.saved()
+        await addNote(name, body)
         return {}
       }),
       ...serve(ipfsApi.advertisement, ({ params }) => {

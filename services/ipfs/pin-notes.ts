@@ -1,75 +1,85 @@
-// The newest pin of each site that follows its pins (registry-contract/signed/pinning-key.ts).
+// The newest pin of each site that follows its pins (registry-contract/signed/pinning-key.ts), as a kind in the table
+// of signed statements. A pin stays when its key is revoked later, because it is the live version.
 
 import * as v from 'valibot'
 import { followingApi, type PinNote } from '../../base/api/following.ts'
-import type { StateFile } from '../../base/io/state-file.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
-import { isSignedNote, pinSource, signerOfPermit } from '../../registry-contract/signed/pinning-key.ts'
+import { pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
+import type { SharedStatements } from '../statement-exchange.ts'
+import type { Verdict } from '../statement-table.ts'
+import type { FollowedSite } from './followed-site.ts'
 
-type Entry = readonly [label: string, note: PinNote]
+type FindSite = (label: string, source: string) => Pick<FollowedSite, 'refresh'> | undefined
 
-const savedFile = v.object({
+const releasedFile = v.object({
   version: v.literal(1),
   notes: v.array(v.tuple([v.string(), followingApi.note.body])),
 })
+const timeoutMs = 3000
 
 export class PinNotes {
-  readonly #host: Host
-  readonly #isFollowed: (label: string, source: string) => boolean
-  readonly #entries = new Map<string, Entry>()
-  #file: StateFile<Entry> | undefined
+  readonly #notes: SharedStatements<PinNote>
 
-  constructor(host: Host, isFollowed: (label: string, source: string) => boolean) {
-    this.#host = host
-    this.#isFollowed = isFollowed
+  private constructor(notes: SharedStatements<PinNote>) {
+    this.#notes = notes
   }
 
-  async restore(): Promise<void> {
-    const file = await this.#host.openStateFile<Entry>('pins.json', {
-      parse: json => (v.is(savedFile, json) ? json.notes : undefined),
-      text: () => JSON.stringify({ version: 1, notes: [...this.#entries.values()] }),
+  static async open(host: Host, find: FindSite): Promise<PinNotes> {
+    const siteOf = (label: string, { key }: PinNote) => find(label, pinSource(key))
+    const notes = await host.statements.open<PinNote>({
+      name: 'pins',
+      schema: followingApi.note.body,
+      subjectOf: ({ key }) => pinSource(key),
+      judge: (label, note, known) => (siteOf(label, note) ? judge(host, label, note, known) : 'old'),
+      isNeeded: (label, note) => host.sites.ownerOf(label) === undefined || siteOf(label, note) !== undefined,
+      onAdded(label, note) {
+        for (const other of notes.of(label))
+          if (siteOf(label, other) === undefined) notes.delete(label, other)
+        siteOf(label, note)?.refresh()
+      },
+      released: { file: 'pins.json', parse: json => (v.is(releasedFile, json) ? json.notes : undefined) },
+      earlier: {
+        send: (edge, name, body) => callEdge(edge, followingApi.note, { params: { name }, body, timeoutMs }),
+        async read(edge, name) {
+          const { note } = await callEdge(edge, followingApi.state, { params: { name }, timeoutMs })
+          return note === undefined ? [] : [note]
+        },
+      },
     })
-    this.#host.stack.defer(() => file.close())
-    this.#file = file
-    for (const [label, note] of file.restored)
-      this.#entries.set(`${label} ${pinSource(note.key)}`, [label, note])
+    return new PinNotes(notes)
   }
 
   get(label: string, source: string): PinNote | undefined {
-    return this.#entries.get(`${label} ${source}`)?.[1]
+    return this.#notes.get(label, source)
   }
 
-  /** Whether the signer of a permit may publish the name now. A pin at another edge outlasts an inheritance. */
-  isPermitted(name: string, note: Pick<PinNote, 'key' | 'permit'>, isFromEdge = false): boolean {
-    const { sites } = this.#host
-    const signer = signerOfPermit({ network: this.#host.networkId, name }, note)
-    const lists = [sites.publishersOf(name), isFromEdge ? sites.ownersOf(name) : []]
-    return signer !== undefined && lists.some(accounts => accounts?.includes(signer))
+  /** Returns whether the note of a client is valid and new. Faults: bytes/too-large, store/full. */
+  add(name: string, note: PinNote): boolean {
+    return this.#notes.add(name, note) === 'new'
   }
 
-  /** Returns whether the note is valid and new. A note stays when its deploy key is revoked later. */
-  add(name: string, note: PinNote, isFromEdge = false): boolean {
-    const source = pinSource(note.key)
-    const known = this.get(name, source)
-    // Two edges may have accepted different pins in the same millisecond.
-    const isNewer = !known || note.at > known.at || (note.at === known.at && note.signature > known.signature)
-    if (!isNewer || !isPlausibleTime(note.at, this.#host.date()) || !this.#isFollowed(name, source))
-      return false
-    if (
-      !isSignedNote({ network: this.#host.networkId, name }, note) ||
-      !this.isPermitted(name, note, isFromEdge)
-    )
-      return false
-    this.#entries.set(`${name} ${source}`, [name, note])
-    for (const [key, [label, other]] of this.#entries)
-      if (!this.#isFollowed(label, pinSource(other.key))) this.#entries.delete(key)
-    this.#file?.write()
-    return true
+  spread(name: string, note: PinNote): Promise<void> {
+    return this.#notes.spread(name, note)
+  }
+
+  /** Reads the notes of the nearest edges. */
+  fetch(name: string): Promise<void> {
+    return this.#notes.fetch(name)
   }
 
   /** Resolves when the added notes are on the disk. Faults: store/full, state/unwritten. */
-  async saved(): Promise<void> {
-    await this.#file?.saved()
+  saved(): Promise<void> {
+    return this.#notes.saved()
   }
+}
+
+function judge({ sites, networkId, date }: Host, name: string, note: PinNote, known?: PinNote): Verdict {
+  // Two edges may have accepted different pins in the same millisecond.
+  const isNewer = !known || note.at > known.at || (note.at === known.at && note.signature > known.signature)
+  if (!isNewer || !isPlausibleTime(note.at, date())) return 'old'
+  const signer = signerOfPin({ network: networkId, name }, note)
+  if (sites.may(signer, 'pin', name)) return 'new'
+  return sites.hasEverActed(signer, name, 'pin') ? 'unproven' : 'old'
 }

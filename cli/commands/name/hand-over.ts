@@ -17,7 +17,7 @@ const timeoutMs = 5000
 const concurrentMax = 50
 const listedMax = 10
 
-/** Any edge may hold logs, statistics or a volume, so the command fails unless all of them confirm. */
+/** Any edge may hold logs, statistics or a volume, so the command names those that have not confirmed. */
 export async function nameHandOver(
   typed: string,
   toTyped: string,
@@ -36,32 +36,43 @@ export async function nameHandOver(
     signature: await wallet.sign(offerText(networkIdOf(chain.addresses), label, terms)),
   }
   const failures: string[] = []
+  const unconfirmed: string[] = []
+  let isShared = false
   const waiting = edges.values()
   const send = async (): Promise<void> => {
     for (const { addresses, httpPort } of waiting) {
       const address = addresses[0]!
-      await callEdge({ address, httpPort }, handoverApi.offer, {
+      const answer = await callEdge({ address, httpPort }, handoverApi.offer, {
         params: { name: label },
         body,
         timeoutMs,
       }).catch(error => {
         if (!isFault(error)) throw error
         failures.push(`${address}: ${error.message}`)
+        unconfirmed.push(address)
       })
+      if (answer?.isShared) isShared = true
     }
   }
   await Promise.all(Array.from({ length: concurrentMax }, send))
-  if (failures.length > 0) {
-    const head = `${failures.length} of ${edges.length} edges did not confirm.`
+  const head = `${failures.length} of ${edges.length} edges did not confirm.`
+  const report = [head, ...failures.slice(0, listedMax)]
+  if (failures.length > 0 && !isShared) {
     const meaning =
       to === null ? 'may still hand the data over' : 'would not hand over the data that only they hold'
-    throw new Fault('net/unreachable', [head, ...failures.slice(0, listedMax)].join('\n'), {
+    throw new Fault('net/unreachable', report.join('\n'), {
       hint: `These edges ${meaning}. Repeat the command before you transfer the name.`,
     })
   }
   const untilAt = terms.at + offerMs
   if (options.json)
-    return printJson({ name: label, to, until: to && new Date(untilAt).toISOString(), edges: edges.length })
+    return printJson({
+      name: label,
+      to,
+      until: to && new Date(untilAt).toISOString(),
+      edges: edges.length,
+      unconfirmed,
+    })
   const lines =
     to === null
       ? [`The next owner of ${label} gets none of its data.`]
@@ -70,5 +81,10 @@ export async function nameHandOver(
           'its server code, stored values, cached responses, logs, statistics and volumes, but not its secrets.',
           `Next: inxt name transfer ${label} ${to}`,
         ]
+  const late =
+    to === null
+      ? 'Until they have caught up, they still hand the data to the account of an earlier offer.'
+      : `They get the offer from the others if they return before ${dayText(untilAt)}.`
+  if (failures.length > 0) lines.unshift(...report, late, 'An edge of release 0.3.0 does not catch up.', '')
   createTerminal().line(`\n  ${lines.join('\n  ')}\n`)
 }

@@ -1,69 +1,116 @@
-// Registrations with an access list stay out of the P-Grid, which everybody can read. An edge keeps them in a file
-// instead, and asks another edge for those that it has missed.
+// Registrations with an access list stay out of the P-Grid, which everybody can read, and out of the gossip, which is
+// not encrypted. They are a kind in the table of signed statements.
 
 import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
-import { realRandom } from '../../../base/io/secure-random.ts'
-import { sample } from '../../../base/random.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseJson } from '../../../base/schema.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
-import type { SignedRecord } from '../../../overlay/records/record.ts'
+import { hasEnded } from '../../../overlay/records/key-spaces.ts'
+import { hasGoodSignature, type SignedRecord } from '../../../overlay/records/record.ts'
+import { createVerify } from '../../../overlay/signature.ts'
 import type { Host } from '../../host.ts'
+import type { Labelled } from '../../statement-table.ts'
+import { discoveryApi } from '../api.ts'
+import { isPrivate, registrationPlace } from '../read-registration.ts'
 import { parseRecordText, recordText } from '../record-text.ts'
 
+/** The services that the edge answers with. */
+export interface KnownServices {
+  /** Applies a record that is valid and new. */
+  restore(record: SignedRecord): void
+  /** Returns the highest sequence of the registration, which may be that of a withdrawal. */
+  sequenceOf(record: SignedRecord): number | undefined
+}
+
 export interface PrivateRegistrations {
-  /** Returns those of the file at the first call, and each time those of another edge. */
-  read(): Promise<SignedRecord[]>
-  /** Call it when the registrations may have changed. */
-  save(): void
+  /** Takes each record that the edge has accepted, because a public one may end a private one. Fault store/full. */
+  accepted(record: SignedRecord): void
+  /** Whether this public record has ended a private one. */
+  hasEnded(record: SignedRecord): boolean
+  stored(): SignedRecord[]
   /** Resolves when they are on the disk. Faults: store/full, state/unwritten. */
   saved(): Promise<void>
 }
 
-const list = v.object({ version: v.literal(1), records: v.array(v.string()) })
-const bytesMax = 64 * 1024 * 1024
+/** Release 0.3.0 has this format in its file and in its messages. */
+const releasedList = v.object({ version: v.literal(1), records: v.array(v.string()) })
+const verify = createVerify()
+
+function read(text: string): { record: SignedRecord; site: string; key: string } | undefined {
+  try {
+    const record = parseRecordText(text)
+    const place = registrationPlace(record)
+    return place && { record, site: place.site, key: place.key }
+  } catch (error) {
+    return withoutFault(error)
+  }
+}
+
+const labelled = (texts: readonly string[]): Labelled<string>[] =>
+  texts.flatMap(text => [read(text)].flatMap(one => (one ? [[one.site, text] as const] : [])))
 
 export async function openPrivateRegistrations(
   host: Host,
-  known: () => readonly SignedRecord[],
+  known: KnownServices,
 ): Promise<PrivateRegistrations> {
-  const { peers, log } = host
-  /** These stay in the file until they have been read, also if the edge stops before. */
-  let restored: readonly string[] = []
-  const text = (): string =>
-    JSON.stringify({ version: 1, records: [...restored, ...known().map(recordText)] })
-  const parse = (json: unknown) => (v.is(list, json) ? json.records : undefined)
-  const file = await host.openStateFile('private-services.json', { parse, text })
-  restored = file.restored
-  const requests = new PeerRequests(peers.channel, {
-    name: 'private-services',
-    bytesMax,
-    timeoutMs: 10_000,
-    answer: () => Buffer.from(text()),
-    onBug: err => log.error({ err }, 'listing private services failed because of a bug'),
-  })
-  const ask = async (peer: string): Promise<readonly string[]> => {
-    const reply = Buffer.from(await requests.ask(peer, new Uint8Array())).toString()
-    return parseJson(list, reply, 'bytes/malformed', 'the private services of an edge').records
-  }
-  return {
-    async read() {
-      const [other] = sample(
-        realRandom,
-        peers.members().filter(({ peer }) => peer !== peers.self),
-        1,
-      )
-      const texts = [...restored, ...((other && (await ask(other.peer).catch(withoutFault))) ?? [])]
-      restored = []
-      return texts.flatMap(one => {
-        try {
-          return parseRecordText(one)
-        } catch (error) {
-          return withoutFault(error) ?? []
-        }
-      })
+  const statements = await host.statements.open<string>({
+    name: 'services',
+    schema: v.string(),
+    subjectOf: text => read(text)?.key ?? '',
+    judge(label, text, before) {
+      const { record, site } = read(text) ?? {}
+      if (record === undefined || site !== label) return 'old'
+      if (before !== undefined && (read(before)?.record.sequence ?? -1) >= record.sequence) return 'old'
+      // `restore` does not check a record that has the sequence of a known one.
+      if (!isPrivate(record) || !hasGoodSignature(record, verify)) return 'old'
+      known.restore(record)
+      return known.sequenceOf(record) === record.sequence ? 'new' : 'old'
     },
-    save: file.write,
-    saved: file.saved,
+    isNeeded(_, text) {
+      const record = read(text)?.record
+      if (record === undefined || hasEnded(record, host.date())) return false
+      return (known.sequenceOf(record) ?? 0) <= record.sequence
+    },
+    released: {
+      file: 'private-services.json',
+      parse: json => (v.is(releasedList, json) ? labelled(json.records) : undefined),
+    },
+    earlier: {
+      send: (edge, _, text) =>
+        callEdge(edge, discoveryApi.register, {
+          body: { records: [text], isForwarded: true },
+          timeoutMs: 2000,
+        }),
+      async readAll({ peer }) {
+        const reply = Buffer.from(await earlierEdges.ask(peer, new Uint8Array())).toString()
+        return labelled(parseJson(releasedList, reply, 'bytes/malformed', 'a list of services').records)
+      },
+    },
+  })
+  const texts = (): string[] => statements.labels().flatMap(label => statements.of(label))
+  const earlierEdges: PeerRequests = new PeerRequests(host.peers.channel, {
+    name: 'private-services',
+    bytesMax: 64 * 1024 * 1024,
+    timeoutMs: 10_000,
+    answer: () => Buffer.from(JSON.stringify({ version: 1, records: texts() })),
+    onBug: err => host.log.error({ err }, 'listing private services failed because of a bug'),
+  })
+  const ending = new WeakSet<SignedRecord>()
+  return {
+    accepted(record) {
+      const place = registrationPlace(record)
+      if (place === undefined) return
+      const text = recordText(record)
+      if (isPrivate(record)) {
+        if (statements.add(place.site, text) === 'new') void statements.spread(place.site, text)
+      } else if (statements.get(place.site, place.key) !== undefined) {
+        statements.delete(place.site, text)
+        ending.add(record)
+      }
+    },
+    hasEnded: record => ending.has(record),
+    stored: () => texts().flatMap(text => read(text)?.record ?? []),
+    saved: () => statements.saved(),
   }
 }

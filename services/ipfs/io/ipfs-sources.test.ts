@@ -26,7 +26,7 @@ async function fetchSite(tree: Tree, { isLive = false } = {}) {
   }
   const host = network.start(1, { settings: { 'ipfs.gateways': gateway.url, 'ipfs.routers': '' } })
   Object.assign(host, { content, origins: { guard: { resolve: async () => [], permits: () => false } } })
-  const sources = new IpfsSources(host, new PinNotes(host, () => true), () => assert.fail())
+  const sources = new IpfsSources(host, await PinNotes.open(host, () => undefined), () => assert.fail())
   const error = await sources.fetch('shop', 'shop.eth', formatCid(root), new AbortController().signal).then(
     () => '',
     ({ code, message }) => `${code} ${message}`,

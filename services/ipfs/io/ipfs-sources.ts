@@ -1,10 +1,8 @@
 // What followed sites need from outside: IPFS, ENS, and the other edges.
 
 import type { CID } from 'multiformats/cid'
-import { followingApi, type PinNote } from '../../../base/api/following.ts'
 import { createKeyedSemaphore } from '../../../base/concurrency/keyed-semaphore.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Block } from '../../../content/dag/block.ts'
 import { formatCid, parseCid } from '../../../content/dag/cid.ts'
 import { agreedVersion, votersMax } from '../../../content/ipfs/io/agreed-version.ts'
@@ -21,8 +19,6 @@ export type ResolveEns = NonNullable<IpfsOptions['resolveEns']>
 const fetchesMax = 4
 /** A slow source must not keep its slot. The next attempt continues with the blocks that have arrived. */
 const fetchMsMax = 10 * 60_000
-const neighboursAsked = 3
-const timeoutMs = 3000
 
 export class IpfsSources implements Sources {
   readonly #host: Host
@@ -88,21 +84,8 @@ export class IpfsSources implements Sources {
     return agreedVersion(this.#nearest(this.#host.sites.trustedEdgesOf(label), votersMax), label, source)
   }
 
-  /** An edge that misses the note reads it from its neighbours later. */
-  async spread(name: string, body: PinNote): Promise<void> {
-    const { peers } = this.#host
-    const others = peers.members().filter(({ peer }) => peer !== peers.self)
-    const call = { params: { name }, body, timeoutMs }
-    await Promise.all(others.map(edge => callEdge(edge, followingApi.note, call).catch(withoutFault)))
-  }
-
   async #newestPin(name: string, source: string): Promise<CID | undefined> {
-    const call = { params: { name }, query: { source }, timeoutMs }
-    const asking = this.#nearest(this.#host.peers.live(), neighboursAsked).map(async edge => {
-      const note = (await callEdge(edge, followingApi.state, call).catch(withoutFault))?.note
-      if (note !== undefined) this.#notes.add(name, note, true)
-    })
-    await Promise.all(asking)
+    await this.#notes.fetch(name)
     const note = this.#notes.get(name, source)
     if (note === undefined) throw new Fault('content/missing', `no edge has a valid pin of ${name}`)
     return note.pin && parseCid(note.pin.cid)

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import * as v from 'valibot'
+import { silentLog } from '../base/io/log.ts'
+import { type Labelled, StatementTable } from '../services/statement-table.ts'
+import { tableFiles } from './open-statements.ts'
+
+/** The first letter of a statement is its subject. */
+async function setUp(t: TestContext) {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-statements-'))
+  const stack = new AsyncDisposableStack()
+  t.after(async () => {
+    await stack.disposeAsync()
+    await rm(folder, { recursive: true })
+  })
+  const open = async () => {
+    const files = tableFiles({ folder, log: silentLog, stack })
+    const table = new StatementTable({ files, isRegistered: label => label !== 'expired', bytesMax: 40_000 })
+    const statements = await table.open<string>({
+      name: 'words',
+      schema: v.string(),
+      subjectOf: text => text[0]!,
+      judge: () => 'new',
+      isNeeded: (_, text) => text !== 'ended',
+      released: { file: 'words.json', parse: json => json as Labelled<string>[] | undefined },
+    })
+    return { statements, prune: () => [...table.prune()] }
+  }
+  return { folder, open }
+}
+
+test('a statement is on the disk when it is confirmed', async t => {
+  const { folder, open } = await setUp(t)
+  const { statements } = await open()
+  statements.add('shop', 'a1')
+  await statements.saved()
+  const json = JSON.parse(await readFile(join(folder, 'statements', 'words.json'), 'utf8'))
+  assert.deepEqual(json, { version: 1, statements: [['shop', 'a1']] })
+})
+
+test('a released file is migrated without its invalid entries, and never replaces a later statement', async t => {
+  const { folder, open } = await setUp(t)
+  for (const expected of [
+    ['a1', 'b1'],
+    ['a2', 'b1'],
+  ]) {
+    await writeFile(join(folder, 'words.json'), '[["shop","a1"],["shop",7],["shop","b1"]]')
+    const { statements } = await open()
+    assert.deepEqual([statements.of('shop'), await readdir(folder)], [expected, ['statements']])
+    statements.add('shop', 'a2')
+    await statements.saved()
+  }
+})
+
+test('a full table refuses large names but not small ones, and drops expired names only then', async t => {
+  const { statements, prune } = await (await setUp(t)).open()
+  assert.throws(() => statements.add('large', 'a'.repeat(50_000)), { code: 'bytes/too-large' })
+  for (const label of ['expired', 'small']) statements.add(label, label === 'small' ? 'ended' : 'a')
+  prune()
+  assert.deepEqual(statements.labels(), ['expired'])
+  statements.add('large', 'a'.repeat(39_900))
+  assert.throws(() => statements.add('large', 'b'.repeat(200)), { code: 'store/full' })
+  for (let i = 0; i < 5; i++) statements.add(`small${i}`, 'a'.repeat(7900))
+  assert.throws(() => statements.add('small', 'a'.repeat(8000)), { code: 'store/full' })
+  prune()
+  assert.equal(statements.get('expired', 'a'), undefined)
+})

@@ -1,0 +1,79 @@
+// Connects the table of signed statements (services/statement-table.ts) to the data folder and to the other edges.
+
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isFault } from '../base/fault.ts'
+import { realClock } from '../base/io/clock.ts'
+import { fileLimits, readJson } from '../base/io/file.ts'
+import { startInterval } from '../base/io/interval.ts'
+import { realRandom } from '../base/io/secure-random.ts'
+import { openStateFile } from '../base/io/state-file.ts'
+import { runInSlices } from '../base/io/yield.ts'
+import { StatementExchange, statementMessages, tickMs } from '../services/statement-exchange.ts'
+import { StatementTable, type TableFiles } from '../services/statement-table.ts'
+import { openJsonRequests } from './domains/json-requests.ts'
+import type { EdgeContext } from './edge-context.ts'
+import type { Network } from './live-network.ts'
+
+export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
+  /** Call it when all kinds are open. Statements also end by dates, so none is deleted while the clock is wrong. */
+  start(isClockRight: () => boolean): void
+}
+
+const pruneMs = 30_000
+
+export function tableFiles({
+  folder,
+  log,
+  stack,
+}: Pick<EdgeContext, 'folder' | 'log' | 'stack'>): TableFiles {
+  return {
+    async open(name, codec) {
+      const file = await openStateFile(join(folder, name), codec, log)
+      stack.defer(() => file.close())
+      return file
+    },
+    read: name =>
+      readJson(join(folder, name), fileLimits.large).catch(error => {
+        if (!isFault(error)) throw error
+        log.warn({ file: join(folder, name) }, 'the saved state cannot be used')
+      }),
+    // A file that stays is migrated again, which changes nothing.
+    remove: name => rm(join(folder, name)).catch(() => {}),
+  }
+}
+
+/** Call it long before the HTTP port opens. Until then, other edges take this one for a release without the table. */
+export function openStatements(context: EdgeContext, network: Network, isPrivate: boolean): StatementPart {
+  const { log, stack } = context
+  const onBug = (err: unknown): void => log.error({ err }, 'exchanging statements failed because of a bug')
+  const table = new StatementTable({
+    files: tableFiles(context),
+    isRegistered: label => network.name(label) !== undefined,
+  })
+  const exchange: StatementExchange = new StatementExchange({
+    table,
+    peers: { self: network.overlay.peer, members: network.members, nearest: network.nearest },
+    ask: openJsonRequests(network.overlay.channel, log, {
+      ...statementMessages,
+      name: 'statements',
+      timeoutMs: 10_000,
+      answer: (request, from) => exchange.answer(request, from),
+    }),
+    trustsEdges: isPrivate,
+    clock: realClock,
+    random: realRandom,
+    onBug,
+  })
+  return {
+    open: kind => exchange.open(kind),
+    compareSoon: () => exchange.compareSoon(),
+    start(isClockRight) {
+      const prune = async (): Promise<void> => {
+        if (isClockRight()) await runInSlices(table.prune())
+      }
+      stack.defer(startInterval(tickMs, () => exchange.tick(), onBug))
+      stack.defer(startInterval(pruneMs, prune, onBug))
+    },
+  }
+}

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as v from 'valibot'
+import { Fault } from '../base/fault.ts'
+import type { SharedKind } from './statement-exchange.ts'
+import { TestNetwork } from './testing-host.ts'
+
+/** A statement is a number, and the highest one wins. */
+async function startEdge(network: TestNetwork, number: number, own: Partial<SharedKind<number>> = {}) {
+  const judged: number[] = []
+  const statements = await network.start(number).statements.open<number>({
+    name: 'numbers',
+    schema: v.number(),
+    subjectOf: () => '',
+    isNeeded: () => true,
+    ...own,
+    judge(label, statement, known) {
+      judged.push(statement)
+      return own.judge?.(label, statement, known) ?? (statement > (known ?? -1) ? 'new' : 'old')
+    },
+  })
+  return Object.assign(statements, { judged })
+}
+
+async function passUntil(network: TestNetwork, isDone: () => boolean, msMax = 60_000): Promise<void> {
+  for (let ms = 0; ms < msMax && !isDone(); ms += 100) await network.pass(100, 100)
+  assert.ok(isDone())
+}
+
+test('a new edge gets 1,000 names, and comparing them then takes one small message each way', async () => {
+  const network = new TestNetwork()
+  const first = await startEdge(network, 1)
+  for (let i = 0; i < 1000; i++) first.add(`site${i}`, i)
+  const second = await startEdge(network, 2)
+  await passUntil(network, () => second.labels().length === 1000)
+  await network.pass(10_000)
+  network.messages.length = 0
+  await network.pass(5000)
+  assert.deepEqual(
+    network.messages.map(({ length }) => length < 60),
+    [true, true, true, true],
+  )
+  first.add('site7', 5000)
+  await passUntil(network, () => second.get('site7', '') === 5000)
+  assert.equal(second.judged.length, 1001)
+})
+
+test('a statement reaches 40 edges, and those that were off get the newest one', async () => {
+  const network = new TestNetwork()
+  const edges = await Promise.all(Array.from({ length: 40 }, (_, i) => startEdge(network, i + 1)))
+  await network.pass(1000)
+  for (const statement of [1, 2]) {
+    edges[0]!.add('shop', statement)
+    await edges[0]!.spread('shop', statement)
+    await passUntil(network, () => edges.every(edge => edge.get('shop', '') === statement), 15_000)
+    if (statement === 2) break
+    edges.pop()
+    await network.stop(40)
+  }
+  const returned = await startEdge(network, 40)
+  assert.equal(returned.get('shop', ''), 1)
+  await passUntil(network, () => returned.get('shop', '') === 2, 1000)
+})
+
+test('a refused statement ends no batch, is seldom checked again, and is taken once it is valid', async () => {
+  const network = new TestNetwork()
+  const first = await startEdge(network, 1)
+  for (let i = 0; i < 100; i++) first.add(`site${i}`, i)
+  let refused = 50
+  const second = await startEdge(network, 2, {
+    judge(_, statement) {
+      if (statement === refused) throw new Fault('access/denied', 'refused')
+      return 'new'
+    },
+  })
+  await network.pass(300_000, 500)
+  assert.equal(second.labels().length, 99)
+  assert.ok(second.judged.filter(one => one === 50).length <= 8)
+  refused = -1
+  await passUntil(network, () => second.labels().length === 100, 600_000)
+})
+
+test('a statement of a signer without rights needs half of the edges, or one in a private network', async () => {
+  for (const [trustsEdges, holders, expected] of [
+    [false, 1, undefined],
+    [false, 2, 7],
+    [true, 1, 7],
+  ] as const) {
+    const network = Object.assign(new TestNetwork(), { trustsEdges })
+    for (const number of [1, 2, 3, 4]) {
+      const edge = await startEdge(network, number, { judge: () => (number <= holders ? 'new' : 'old') })
+      edge.add('shop', 7)
+    }
+    const late = await startEdge(network, 5, { judge: () => 'unproven' })
+    assert.equal(late.add('shop', 7), 'unproven')
+    await network.pass(30_000, 500)
+    assert.equal(late.get('shop', ''), expected)
+  }
+})
+
+test('only an edge without the table is reached in the ways of its release', async () => {
+  const network = new TestNetwork()
+  const sent: string[] = []
+  const first = await startEdge(network, 1, {
+    earlier: {
+      send: async ({ peer }) => sent.push(peer),
+      read: async () => [8],
+      readAll: async () => [['blog', 3]],
+    },
+  })
+  const second = await startEdge(network, 2)
+  network.start(3)
+  first.add('shop', 7)
+  await first.spread('shop', 7)
+  assert.deepEqual([sent, second.get('shop', '')], [[TestNetwork.peerOf(3)], 7])
+  await first.fetch('shop')
+  assert.equal(first.get('shop', ''), 8)
+  await passUntil(network, () => second.get('blog', '') === 3)
+})

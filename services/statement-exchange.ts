@@ -1,0 +1,282 @@
+// Spreads the table of signed statements (statement-table.ts) between edges. docs/internals/statements.md explains it.
+//
+// An edge sends a statement that is new to it to a few others. It also compares its table with one other edge at
+// intervals, and with every edge that appears. Every receiver checks each statement itself, and skips what it refuses.
+
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import { isFault, withoutFault } from '../base/fault.ts'
+import type { Clock } from '../base/io/clock.ts'
+import { createYield } from '../base/io/yield.ts'
+import { RateLimiter } from '../base/limits/rate-limiter.ts'
+import { type Random, sample } from '../base/random.ts'
+import { rendezvous } from '../base/rendezvous-hash.ts'
+import type { Infer } from '../base/schema.ts'
+import { EarlierEdgeFault, UnknownServiceFault } from '../overlay/io/peer-channel.ts'
+import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
+import {
+  bucketCount,
+  type Labelled,
+  type Row,
+  rowOf,
+  type StatementKind,
+  type Statements,
+  type StatementTable,
+  statementBytesMax,
+} from './statement-table.ts'
+
+type Peer = EdgeEntry & { readonly peer: string }
+
+/** Edges of release 0.3.0 have no table. The functions throw the Faults of a request. */
+export interface EarlierEdges<S> {
+  send?(edge: Peer, label: string, statement: S): Promise<unknown>
+  read?(edge: Peer, label: string): Promise<readonly S[]>
+  readAll?(edge: Peer): Promise<readonly Labelled<S>[]>
+}
+
+export interface SharedKind<S> extends StatementKind<S> {
+  readonly earlier?: EarlierEdges<S>
+}
+
+export interface SharedStatements<S> extends Statements<S> {
+  /** Sends a statement of a client to other edges. It resolves when they have answered, or after two seconds. */
+  spread(label: string, statement: S): Promise<void>
+  /** Reads the statements of a name from the nearest edges now. */
+  fetch(label: string): Promise<void>
+}
+
+const batchMax = 64
+const bucketsListed = 16
+const upTo = <S extends v.GenericSchema>(item: S, countMax: number) =>
+  v.pipe(v.array(item), v.maxLength(countMax))
+const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{24}$/))
+const word = v.pipe(v.string(), v.maxLength(255))
+const rows = upTo(v.tuple([word, word, v.unknown()]), batchMax)
+const bucket = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(bucketCount - 1))
+
+export const statementMessages = {
+  request: v.variant('ask', [
+    v.object({ ask: v.literal('take'), rows }),
+    v.object({ ask: v.literal('compare'), digest: id }),
+    v.object({ ask: v.literal('list'), buckets: upTo(bucket, bucketsListed) }),
+    v.object({ ask: v.literal('give'), ids: upTo(id, batchMax) }),
+    v.object({ ask: v.literal('name'), kind: word, label: word }),
+  ]),
+  response: v.object({
+    digests: v.optional(upTo(id, bucketCount)),
+    ids: v.optional(v.array(id)),
+    rows: v.optional(rows),
+  }),
+  bytesMax: batchMax * (statementBytesMax + 1024),
+}
+
+export type StatementRequest = Infer<typeof statementMessages.request>
+export type StatementResponse = Infer<typeof statementMessages.response>
+type Sent = NonNullable<StatementResponse['rows']>[number]
+
+export interface ExchangeOptions {
+  readonly table: StatementTable
+  readonly peers: {
+    readonly self: string
+    members(): readonly Peer[]
+    nearest(edges: readonly Peer[], countMax: number): readonly Peer[]
+  }
+  readonly ask: (peer: string, request: StatementRequest) => Promise<StatementResponse>
+  /** All edges of a private network belong to one team, so the word of one is enough. */
+  readonly trustsEdges: boolean
+  readonly clock: Clock
+  readonly random: Random
+  readonly onBug: (error: unknown) => void
+}
+
+export const tickMs = 500
+const roundMs = 5000
+/** One round compares with at most this many edges that have appeared. */
+const partnersMax = 4
+/** In a large network, a statement misses one edge of 3,000 (e to the 8th), which gets it at its next round. */
+const receiversMax = 8
+const neighboursAsked = 3
+const witnessesMax = 5
+const waitMs = 2000
+/** A dishonest edge could otherwise keep a round busy with ids that it invents. */
+const comparisonMsMax = 30_000
+/** A refused statement is requested again after a round, and then after pauses that double up to this one. */
+const retryMsMax = 600_000
+/** The limit applies to each edge that sends. A check takes about 2 ms. */
+const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
+
+export class StatementExchange {
+  readonly #options: ExchangeOptions
+  readonly #earlier = new Map<string, EarlierEdges<unknown>>()
+  readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>({ max: 100_000 })
+  readonly #limiter = new RateLimiter(checks)
+  readonly #pause = createYield(2, 1)
+  /** This edge has compared with these members since they appeared. */
+  #met = new Set<string>()
+  #roundAt = 0
+
+  constructor(options: ExchangeOptions) {
+    this.#options = options
+  }
+
+  async open<S>(kind: SharedKind<S>): Promise<SharedStatements<S>> {
+    const statements = await this.#options.table.open(kind)
+    this.#earlier.set(kind.name, kind.earlier ?? {})
+    return Object.assign(statements, {
+      spread: (label: string, statement: S) => this.#wait(this.#send([[kind.name, label, statement]])),
+      fetch: (label: string) => this.#wait(this.#fetch(kind.name, label)),
+    })
+  }
+
+  async answer(request: StatementRequest, from: string): Promise<StatementResponse> {
+    const { table, clock } = this.#options
+    const sent = (found: readonly (Row | undefined)[]): Sent[] =>
+      found.flatMap(row => (row ? [[row.kind, row.label, row.statement] as const] : [])).slice(0, batchMax)
+    switch (request.ask) {
+      case 'compare':
+        return request.digest === table.index.digest() ? {} : { digests: table.index.digests() }
+      case 'list':
+        return { ids: request.buckets.flatMap(one => table.index.idsIn(one)) }
+      case 'give':
+        return { rows: sent(request.ids.map(one => table.index.get(one))) }
+      case 'name':
+        return { rows: sent(table.rowsOf(request.kind, request.label)) }
+      case 'take': {
+        const added = await this.#addAll(request.rows.filter(() => this.#limiter.take(from, clock.now())))
+        if (added.length > 0) this.#send(added, from).catch(this.#options.onBug)
+        return {}
+      }
+    }
+  }
+
+  /** Makes the next tick compare with other edges, and request the refused statements again. */
+  compareSoon(): void {
+    this.#roundAt = 0
+    this.#refused.clear()
+  }
+
+  /** Call it every `tickMs`, once all kinds are open. */
+  async tick(): Promise<void> {
+    const { clock, random } = this.#options
+    const others = this.#others()
+    const appeared = others.filter(({ peer }) => !this.#met.has(peer))
+    this.#met = new Set(others.map(({ peer }) => peer))
+    if (appeared.length === 0 && clock.now() < this.#roundAt) return
+    this.#roundAt = clock.now() + roundMs
+    const partners = appeared.length > 0 ? sample(random, appeared, partnersMax) : sample(random, others, 1)
+    await Promise.all(partners.map(edge => this.#compare(edge).catch(withoutFault)))
+  }
+
+  async #compare(edge: Peer): Promise<void> {
+    const { table, ask, clock } = this.#options
+    const answer = await orEarlier(ask(edge.peer, { ask: 'compare', digest: table.index.digest() }))
+    if (answer === undefined) return this.#readAllOfEarlier(edge)
+    if (answer.digests === undefined) return
+    const endsAt = clock.now() + comparisonMsMax
+    const differing = table.index.digests().flatMap((own, i) => (own === answer.digests![i] ? [] : i))
+    const isWanted = (one: string): boolean =>
+      table.index.get(one) === undefined && (this.#refused.get(one)?.until ?? 0) <= clock.now()
+    for (const buckets of batches(differing, bucketsListed)) {
+      const listed = (await ask(edge.peer, { ask: 'list', buckets })).ids ?? []
+      for (const ids of batches(listed.filter(isWanted), batchMax)) {
+        const { rows: given = [] } = await ask(edge.peer, { ask: 'give', ids })
+        await this.#addAll(given)
+        for (const one of ids) this.#remember(one)
+        if (clock.now() > endsAt) return
+      }
+    }
+  }
+
+  #remember(given: string): void {
+    const { table, clock } = this.#options
+    if (table.index.get(given) !== undefined) return
+    const pauseMs = Math.min(2 * (this.#refused.get(given)?.pauseMs ?? roundMs / 4), retryMsMax)
+    this.#refused.set(given, { until: clock.now() + pauseMs, pauseMs })
+  }
+
+  async #readAllOfEarlier(edge: Peer): Promise<void> {
+    for (const [kind, earlier] of this.#earlier) {
+      const all = (await earlier.readAll?.(edge).catch(withoutFault)) ?? []
+      await this.#addAll(all.map(([label, statement]) => [kind, label, statement]))
+    }
+  }
+
+  async #fetch(kind: string, label: string): Promise<void> {
+    const { peers, ask } = this.#options
+    const read = async (edge: Peer): Promise<void> => {
+      const answer = await orEarlier(ask(edge.peer, { ask: 'name', kind, label }))
+      const earlier = answer === undefined ? await this.#earlier.get(kind)!.read?.(edge, label) : undefined
+      await this.#addAll(answer?.rows ?? earlier?.map(statement => [kind, label, statement]) ?? [])
+    }
+    const neighbours = peers.nearest(this.#others(), neighboursAsked)
+    await Promise.all(neighbours.map(edge => read(edge).catch(withoutFault)))
+  }
+
+  /** Only the first edge sends to earlier ones. They have ways of their own to pass a statement on. */
+  async #send(sent: readonly Sent[], from?: string): Promise<void> {
+    const { ask, random } = this.#options
+    const send = async (edge: Peer): Promise<void> => {
+      if ((await orEarlier(ask(edge.peer, { ask: 'take', rows: sent }))) || from !== undefined) return
+      for (const [kind, label, statement] of sent)
+        await this.#earlier.get(kind)!.send?.(edge, label, statement)
+    }
+    const others = this.#others().filter(({ peer }) => peer !== from)
+    await Promise.all(sample(random, others, receiversMax).map(edge => send(edge).catch(withoutFault)))
+  }
+
+  /** Returns the statements that were new. */
+  async #addAll(received: readonly Sent[]): Promise<Sent[]> {
+    const { table, trustsEdges } = this.#options
+    const added: Sent[] = []
+    for (const row of received) {
+      try {
+        let verdict = table.add(...row, trustsEdges)
+        if (verdict === 'unproven' && (await this.#isWitnessed(rowOf(...row))))
+          verdict = table.add(...row, true)
+        if (verdict === 'new') added.push(row)
+      } catch (error) {
+        if (!isFault(error)) this.#options.onBug(error)
+      }
+      await this.#pause()
+    }
+    return added
+  }
+
+  /**
+   * Whether other edges accepted a statement while its signer had the right. The name decides which edges are asked, so
+   * a former owner with an edge of its own gains nothing by trying again.
+   */
+  async #isWitnessed(row: Row): Promise<boolean> {
+    const others = this.#others().map(({ peer }) => peer)
+    const asking = rendezvous(row.label, others, witnessesMax).map(peer =>
+      this.#options.ask(peer, { ask: 'give', ids: [row.id] }).catch(withoutFault),
+    )
+    const votes = (await Promise.all(asking)).filter(answer => answer?.rows?.length === 1)
+    return votes.length > 0 && 2 * votes.length >= asking.length
+  }
+
+  #wait(work: Promise<void>): Promise<void> {
+    const { clock, onBug } = this.#options
+    return new Promise(resolve => {
+      const cancel = clock.after(waitMs, resolve)
+      void work.catch(onBug).then(cancel).then(resolve)
+    })
+  }
+
+  #others(): Peer[] {
+    const { peers } = this.#options
+    return peers.members().filter(({ peer }) => peer !== peers.self)
+  }
+}
+
+/** Returns undefined if the edge has said, over an authenticated connection, that it has no table. */
+function orEarlier(asking: Promise<StatementResponse>): Promise<StatementResponse | undefined> {
+  return asking.catch(error => {
+    if (error instanceof EarlierEdgeFault || error instanceof UnknownServiceFault) return undefined
+    throw error
+  })
+}
+
+function* batches<T>(items: readonly T[], sizeMax: number): Generator<T[]> {
+  for (let i = 0; i < items.length; i += sizeMax) yield items.slice(i, i + sizeMax)
+}

@@ -1,0 +1,264 @@
+// The table of signed statements about names: notes of versions, pins, offers of data and private registrations.
+//
+// A name has one statement for each kind and subject. The kind checks signatures and decides which statement wins. The
+// table bounds the statements, stores them, and keeps the digests that edges compare (statement-exchange.ts).
+
+import { hash } from 'node:crypto'
+import * as v from 'valibot'
+import { Fault } from '../base/fault.ts'
+import type { StateCodec, StateFile } from '../base/io/state-file.ts'
+import { parse } from '../base/schema.ts'
+
+/** A statement is `unproven` if it would be new, but its signer has lost the right to make it. */
+export type Verdict = 'new' | 'old' | 'unproven'
+
+export type Labelled<S> = readonly [label: string, statement: S]
+
+export interface StatementKind<S> {
+  readonly name: string
+  readonly schema: v.GenericSchema<unknown, S>
+  subjectOf(statement: S): string
+  /** `known` has the same name and subject. Throws a Fault for an invalid statement. */
+  judge(label: string, statement: S, known: S | undefined): Verdict
+  /** Returns false for a statement that will never count again. */
+  isNeeded(label: string, statement: S): boolean
+  onAdded?(label: string, statement: S): void
+  /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
+  readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
+}
+
+/** The statements of one kind. Readers check the rights of a signer at each use. */
+export interface Statements<S> {
+  get(label: string, subject: string): S | undefined
+  of(label: string): S[]
+  labels(): string[]
+  /**
+   * Stores a statement that is new, or that is unproven and that other edges vouch for. Faults: those of the kind,
+   * bytes/malformed, bytes/too-large, store/full.
+   */
+  add(label: string, statement: S, isVouched?: boolean): Verdict
+  delete(label: string, statement: S): void
+  /** Resolves when the added statements are on the disk. Faults: store/full, state/unwritten. */
+  saved(): Promise<void>
+}
+
+export interface Row {
+  readonly id: string
+  readonly kind: string
+  readonly label: string
+  readonly statement: unknown
+  /** The label and the statement as JSON. */
+  readonly text: string
+}
+
+export interface TableFiles {
+  open<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
+  /** Returns undefined if the file is missing or damaged. */
+  read(name: string): Promise<unknown>
+  remove(name: string): Promise<void>
+}
+
+export interface TableOptions {
+  readonly files: TableFiles
+  readonly isRegistered: (label: string) => boolean
+  /** Each kind may have this size. Names with a few statements may together use as much again. */
+  readonly bytesMax?: number
+}
+
+export const bucketCount = 256
+export const statementBytesMax = 48 * 1024
+const kindBytesMax = 64 * 1024 * 1024
+/** A name that stays below this size is not refused because other names have filled the table. */
+const shareBytes = 8 * 1024
+const savedFile = v.object({ version: v.literal(1), statements: v.array(v.tuple([v.string(), v.unknown()])) })
+
+const digestOf = (text: string): string => hash('sha256', text).slice(0, 24)
+const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16)
+
+export function rowOf(kind: string, label: string, statement: unknown): Row {
+  const text = JSON.stringify([label, statement])
+  return { id: digestOf(kind + text), kind, label, statement, text }
+}
+
+/** Finds the rows of all kinds by their ids. A digest is computed again only after a change in its bucket. */
+class RowIndex {
+  readonly #buckets = Array.from({ length: bucketCount }, () => new Map<string, Row>())
+  readonly #digests: (string | undefined)[] = []
+  #digest: string | undefined
+
+  get(id: string): Row | undefined {
+    return this.#buckets[bucketOf(id)]?.get(id)
+  }
+
+  set(id: string, row: Row | undefined): void {
+    const bucket = bucketOf(id)
+    if (row === undefined) this.#buckets[bucket]!.delete(id)
+    else this.#buckets[bucket]!.set(id, row)
+    this.#digests[bucket] = undefined
+    this.#digest = undefined
+  }
+
+  idsIn(bucket: number): string[] {
+    return [...this.#buckets[bucket]!.keys()]
+  }
+
+  digests(): string[] {
+    return this.#buckets.map((_, i) => (this.#digests[i] ??= digestOf(this.idsIn(i).sort().join())))
+  }
+
+  digest(): string {
+    return (this.#digest ??= digestOf(this.digests().join()))
+  }
+}
+
+class KindRows<S> implements Statements<S> {
+  readonly #kind: StatementKind<S>
+  readonly #index: RowIndex
+  readonly #options: TableOptions
+  readonly #names = new Map<string, Map<string, Row>>()
+  #bytes = 0
+  #file: StateFile<Labelled<unknown>> | undefined
+
+  constructor(kind: StatementKind<S>, index: RowIndex, options: TableOptions) {
+    this.#kind = kind
+    this.#index = index
+    this.#options = options
+  }
+
+  async restore(): Promise<void> {
+    const { files } = this.#options
+    const { name, released } = this.#kind
+    const file = await files.open<Labelled<unknown>>(`statements/${name}.json`, {
+      parse: json => (v.is(savedFile, json) ? json.statements : undefined),
+      text: () => `{"version":1,"statements":[${this.#rows().map(({ text }) => text)}]}`,
+    })
+    this.#file = file
+    const migrated = released?.parse(await files.read(released.file))
+    // If the released file outlasts a migration, the statements of the table are the newer ones.
+    for (const [label, json] of [...(migrated ?? []), ...file.restored]) {
+      const { success, output } = v.safeParse(this.#kind.schema, json)
+      if (success) this.#put(label, this.#kind.subjectOf(output), rowOf(name, label, output))
+    }
+    if (migrated === undefined) return
+    file.write()
+    // An edge with a full disk starts too. The file logs the failure, and the next start migrates again.
+    await file.saved().then(
+      () => files.remove(released!.file),
+      () => {},
+    )
+  }
+
+  get(label: string, subject: string): S | undefined {
+    return this.#names.get(label)?.get(subject)?.statement as S | undefined
+  }
+
+  of(label: string): S[] {
+    return this.rowsOf(label).map(({ statement }) => statement as S)
+  }
+
+  rowsOf(label: string): Row[] {
+    return [...(this.#names.get(label)?.values() ?? [])]
+  }
+
+  labels(): string[] {
+    return [...this.#names.keys()]
+  }
+
+  add(label: string, json: unknown, isVouched = false): Verdict {
+    const kind = this.#kind
+    const statement = parse(kind.schema, json, 'bytes/malformed', 'the statement') as S
+    const row = rowOf(kind.name, label, statement)
+    if (this.#index.get(row.id) !== undefined) return 'old'
+    const subject = kind.subjectOf(statement)
+    this.#requireRoom(row, this.#names.get(label)?.get(subject))
+    const verdict = kind.judge(label, statement, this.get(label, subject))
+    if (verdict === 'old' || (verdict === 'unproven' && !isVouched)) return verdict
+    this.#put(label, subject, row)
+    this.#file!.write()
+    kind.onAdded?.(label, statement)
+    return this.#index.get(row.id) === undefined ? 'old' : 'new'
+  }
+
+  delete(label: string, statement: S): void {
+    this.#put(label, this.#kind.subjectOf(statement), undefined)
+    this.#file!.write()
+  }
+
+  saved(): Promise<void> {
+    return this.#file!.saved()
+  }
+
+  /** An expired name may be renewed, so its statements go only when the room is needed. */
+  *prune(): Generator<void, void> {
+    const { isRegistered, bytesMax = kindBytesMax } = this.#options
+    for (const label of this.labels()) {
+      const isGone = this.#bytes > bytesMax && !isRegistered(label)
+      for (const statement of this.of(label))
+        if (isGone || !this.#kind.isNeeded(label, statement)) this.delete(label, statement)
+      yield
+    }
+  }
+
+  #requireRoom({ label, text }: Row, replaced: Row | undefined): void {
+    const { bytesMax = kindBytesMax } = this.#options
+    if (Buffer.byteLength(text) > statementBytesMax)
+      throw new Fault('bytes/too-large', `a statement may have ${statementBytesMax} bytes`)
+    const growth = text.length - (replaced?.text.length ?? 0)
+    if (growth <= 0 || this.#bytes + growth <= bytesMax) return
+    const bytes = this.rowsOf(label).reduce((sum, row) => sum + row.text.length, growth)
+    if (bytes > shareBytes || this.#bytes + growth > 2 * bytesMax)
+      throw new Fault('store/full', `this edge has no room for more ${this.#kind.name} of ${label}`)
+  }
+
+  #put(label: string, subject: string, row: Row | undefined): void {
+    const rows = this.#names.get(label) ?? new Map<string, Row>()
+    const before = rows.get(subject)
+    if (before !== undefined) this.#index.set(before.id, undefined)
+    this.#bytes += (row?.text.length ?? 0) - (before?.text.length ?? 0)
+    if (row === undefined) rows.delete(subject)
+    else {
+      rows.set(subject, row)
+      this.#index.set(row.id, row)
+    }
+    if (rows.size === 0) this.#names.delete(label)
+    else this.#names.set(label, rows)
+  }
+
+  #rows(): Row[] {
+    return this.labels().flatMap(label => this.rowsOf(label))
+  }
+}
+
+export class StatementTable {
+  readonly #index = new RowIndex()
+  readonly index: Omit<RowIndex, 'set'> = this.#index
+  readonly #options: TableOptions
+  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'add' | 'rowsOf' | 'prune'>>()
+
+  constructor(options: TableOptions) {
+    this.#options = options
+  }
+
+  async open<S>(kind: StatementKind<S>): Promise<Statements<S>> {
+    const rows = new KindRows(kind, this.#index, this.#options)
+    await rows.restore()
+    this.#kinds.set(kind.name, rows)
+    return rows
+  }
+
+  /** Faults: those of `Statements.add`, and bytes/malformed for a kind of a later release. */
+  add(kind: string, label: string, statement: unknown, isVouched: boolean): Verdict {
+    const rows = this.#kinds.get(kind)
+    if (rows === undefined)
+      throw new Fault('bytes/malformed', 'this edge does not know the kind of statement')
+    return rows.add(label, statement, isVouched)
+  }
+
+  rowsOf(kind: string, label: string): Row[] {
+    return this.#kinds.get(kind)?.rowsOf(label) ?? []
+  }
+
+  *prune(): Generator<void, void> {
+    for (const rows of this.#kinds.values()) yield* rows.prune()
+  }
+}
