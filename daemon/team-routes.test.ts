@@ -12,7 +12,6 @@ import { publisherApi } from '../base/api/publisher.ts'
 import { valuesApi } from '../base/api/values.ts'
 import { Fault } from '../base/fault.ts'
 import { silentLog } from '../base/io/log.ts'
-import { signedGrant } from '../client/signed-grant.ts'
 import { serve } from '../edge/serve-route.ts'
 import { callRoute } from '../edge/testing-routes.ts'
 import { belongTogether, hasEverActed } from '../registry-contract/names/rights.ts'
@@ -21,7 +20,14 @@ import type { KeyScope, TeamChange } from '../registry-contract/names/team-chang
 import { formatKeyToken, readKeyToken } from '../registry-contract/signed/key-token.ts'
 import { pinSource, signerOfPin } from '../registry-contract/signed/pinning-key.ts'
 import { encodePurgeKey, purgeKeyText } from '../registry-contract/signed/purge-key.ts'
-import { commandRoot, keyUseRoot, logsRoot, valuesRoot } from '../registry-contract/signed/upload-grant.ts'
+import {
+  commandRoot,
+  encodeGrant,
+  grantText,
+  keyUseRoot,
+  logsRoot,
+  valuesRoot,
+} from '../registry-contract/signed/upload-grant.ts'
 import { authenticate } from '../services/cache/io/open-redis-server.ts'
 import { secretRoutes } from '../services/functions/secret-routes.ts'
 import { type SiteSecret, secretText } from '../services/functions/site-secret.ts'
@@ -91,8 +97,10 @@ function createEdge(isPrivate = true) {
     change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes, untilAt }, publisher)
     return { token, account, wallet: new Wallet(privateKey) }
   }
-  const grant = (wallet: Wallet, root: string, name = 'shop') =>
-    signedGrant({ sign: text => wallet.signMessage(text) }, { name, root, untilAt: date() + 60_000, holder })
+  const grant = async (wallet: Wallet, root: string, name = 'shop'): Promise<string> => {
+    const terms = { name, root, untilAt: date() + 60_000, holder }
+    return encodeGrant({ ...terms, signature: await wallet.signMessage(grantText(terms)) })
+  }
   const remove = (member: Wallet): void =>
     team.apply({ kind: 'removed', account: accountOf(member), block: 2 })
   return { clock, team, access, host, state, change, newKey, grant, remove }

@@ -45,6 +45,7 @@ import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
+import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
@@ -108,7 +109,7 @@ export function createIngress(options: IngressOptions): Handler {
     ? answerByFunction(options.functions!, suffixes)
     : undefined
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
-  const pull = pullByName(options.pull, { isByHash, suffixes, atEdge })
+  const pull = limitPreviews(pullByName(options.pull, { isByHash, suffixes, atEdge }), sites, ruleCache)
   const { countryOf, httpsPort } = options
   const access = accessRules({
     secretsOf: options.functions?.secretsOf,

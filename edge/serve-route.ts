@@ -1,8 +1,8 @@
 // Serves a row of the API table (base/api/route.ts).
 //
 // The handler runs only after the rate limit, the check of the caller, and the schemas of query and body. A row that is
-// not open to everybody cannot be served without a check for its kind of caller. If the row names an action, that check must
-// yield a permit, which is asked again when the body has arrived.
+// not open to everybody cannot be served without a check for its kind of caller. If the row names an action, that
+// check must yield a permit, which is asked again when the body has arrived.
 
 import type { Caller, OpenCaller, ParamsOf, QueryOf, ResponseOf, RouteDefinition } from '../base/api/route.ts'
 import { fromUtf8 } from '../base/bytes.ts'

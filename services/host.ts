@@ -181,7 +181,7 @@ export interface Access {
    * the cause, name/invalid.
    */
   require(key: string | undefined, action: Action, label: string): Promise<() => boolean>
-  /** Returns undefined for a text that is no token of a key. Fault access/denied, on an open network for every token. */
+  /** Returns undefined for a text that is no token of a key. Fault access/denied, always so on an open network. */
   accountOfToken(text: string): string | undefined
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
   watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>

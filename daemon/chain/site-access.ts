@@ -199,7 +199,7 @@ export class SiteAccess {
     if (!this.#options.isPrivate)
       throw new Fault('access/denied', 'the edges of an open network must not get the token of a key', {
         meaning: 'The operator of this edge can use the key now.',
-        hint: 'Revoke it with `inxt key revoke`. Give programs what `inxt purge-key`, `inxt pin-key` or `inxt redis` prints.',
+        hint: 'Run `inxt key revoke`. Give programs what `inxt purge-key`, `inxt pin-key` or `inxt redis` prints.',
       })
     const id = hash('sha256', text)
     const account = this.#accounts.get(id) ?? readKeyToken(text)?.account

@@ -1,4 +1,4 @@
-// Checks the grant of a request (registry-contract/signed/upload-grant.ts): its signer needs the right that the route names.
+// Checks the grant of a request (registry-contract/signed/upload-grant.ts): its signer needs the route's action.
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'

@@ -126,7 +126,8 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
 /**
  * Stores all of a granted root. Its blocks count against the quota of the name while they arrive, and the fetch ends
- * when that is used up or the signer loses the right. Throws Fault publish/refused at once if it is already; rejects as `holdUploaded`.
+ * when that is used up or the signer loses the right. Throws Fault publish/refused at once if it is used up already;
+ * rejects as `holdUploaded`.
  */
 function createFetch({ replication, steadyNow }: UploadsOptions, quota: UploadQuota) {
   const under = new Map<string, Set<string>>()

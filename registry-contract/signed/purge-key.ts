@@ -1,7 +1,7 @@
 // A purge key lets an application purge the cached responses of one site by a plain HTTP call, and do nothing else.
 //
-// It is a text that a member, an owner or a key has signed (EIP-191), so no edge stores a list of keys. A text record of
-// the name counts how often the owner has revoked the keys (access-rules.ts).
+// It is a text that a member, an owner or a key has signed (EIP-191), so no edge stores a list of keys. A text record
+// of the name counts how often the owner has revoked the keys (access-rules.ts).
 
 import { Fault } from '../../base/fault.ts'
 import { signerOfText } from './signed-text.ts'
