@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { fileText } from './bytes.ts'
+import { concatBytes, fileText } from './bytes.ts'
 
 test('reads text as Unix and Windows programs save it', () => {
   const text = '{"größe": 1}'
@@ -12,4 +12,9 @@ test('reads text as Unix and Windows programs save it', () => {
   ]) {
     assert.equal(fileText(bytes), text)
   }
+})
+
+test('joined bytes keep no other memory alive', () => {
+  const joined = concatBytes([Buffer.from('a'), new Uint8Array(), Uint8Array.of(1, 2)])
+  assert.deepEqual([joined, joined.buffer.byteLength], [Uint8Array.of(97, 1, 2), 3])
 })

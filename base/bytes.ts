@@ -15,9 +15,15 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0
 }
 
+/** The result has memory of its own. A small result of `Buffer.concat` keeps a whole pool of 64 KiB alive. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  const buffer = Buffer.concat(parts)
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength)
+  const joined = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) {
+    joined.set(part, at)
+    at += part.length
+  }
+  return joined
 }
 
 export function utf8(text: string): Uint8Array {
