@@ -16,6 +16,8 @@ export interface DnsKey extends Pick<Grant, 'name' | 'names' | 'types'> {
   /** It is false while no maker may change the domain. */
   readonly isValid: boolean
   readonly isKnownToEdges: boolean
+  /** Zone transfers with these addresses use the key. */
+  readonly servers: readonly string[]
 }
 
 /** Returns the keys that are not revoked. */
@@ -31,8 +33,15 @@ export function dnsKeysOf(log: ChangeLog, team: Team, domain: ClaimedDomain, now
       madeAt: log.changes.find(({ grant }) => grant?.id === id)!.at,
       isValid: hasValidMaker(team, makers, domain, now),
       isKnownToEdges: boxes.length > 0,
+      servers: serversWith(log, id),
     }
   })
+}
+
+/** Returns the addresses of the primary and the secondaries that use a key. */
+export function serversWith({ settings }: ChangeLog, keyId: string): string[] {
+  const { primary, secondaries = [] } = settings
+  return [primary, ...secondaries].flatMap(server => (server?.key === keyId ? server.address : []))
 }
 
 /** Fault input/invalid. */

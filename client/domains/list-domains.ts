@@ -8,10 +8,10 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
-import { type DnsKey, dnsKeysOf, revokeKey } from './domain-keys.ts'
+import { adoptKey, type DnsKey, dnsKeysOf, revokeKey } from './domain-keys.ts'
 import { heldClaim } from './held-claim.ts'
 import { authorOf, openZone, teamOf, unclaimed } from './open-zone.ts'
-import type { ChangeResult } from './remote-zone.ts'
+import type { ChangeResult, Edit } from './remote-zone.ts'
 
 /** Edges limit the rate of reads. */
 const together = 4
@@ -41,18 +41,40 @@ export async function listDnsChanges(
 }
 
 /** Faults: input/invalid, access/denied, and those of `RemoteZone`. */
-export async function revokeDnsKey(
+export function revokeDnsKey(
   chain: OpenChain,
   wallet: Wallet,
   domain: string,
   name: string,
+): Promise<ChangeResult> {
+  return change(chain, wallet, domain, `revoke the key ${name}`, draft => revokeKey(draft, name))
+}
+
+/** The key is then valid while the wallet may change the domain. Faults as above. */
+export function adoptDnsKey(
+  chain: OpenChain,
+  wallet: Wallet,
+  domain: string,
+  name: string,
+): Promise<ChangeResult> {
+  return change(chain, wallet, domain, `adopt the key ${name}`, draft =>
+    adoptKey(draft, name, wallet.address),
+  )
+}
+
+async function change(
+  chain: OpenChain,
+  wallet: Wallet,
+  domain: string,
+  note: string,
+  edit: Edit,
 ): Promise<ChangeResult> {
   const edges = await edgesInRegistry(chain)
   const held = await heldClaim(chain, await listClaims(chain, domain), wallet.address, edges)
   if (held === undefined) throw unclaimed(domain, wallet.address)
   const author = await authorOf(chain, wallet, held)
   const zone = await openZone(chain, held.claim, edges)
-  return zone.change(author, `revoke the key ${name}`, draft => revokeKey(draft, name))
+  return zone.change(author, note, edit)
 }
 
 async function fromLogs<T>(

@@ -19,7 +19,7 @@ export function domainRefusal(team: Team, account: string | undefined, domain: C
 
 /** The site plays no part: a domain can move, and outside a team the owner of its site has no right to it. */
 export function hasEverHeld(team: Team, account: string, claim: ClaimedDomain['claim']): boolean {
-  return holdersOf(claim).includes(account) || hasEverActed(team, account, { owner: holderOf(claim) })
+  return holdersOf(claim).includes(account) || hasEverActed(team, account, { owner: holderOf(claim) }, 'dns')
 }
 
 /** Whether a key of `inxt dns key add` is valid. Its makers are the accounts that added or adopted it. */

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { unwritten, writeNewSecret } from '../../../base/io/file.ts'
-import { adoptKey, dnsKeysOf, keyNamed, revokeKey } from '../../../client/domains/domain-keys.ts'
+import { adoptKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from '../../../client/domains/domain-keys.ts'
 import { recipientsOf, sealSecret } from '../../../client/domains/give-secrets.ts'
 import { teamOf } from '../../../client/domains/open-zone.ts'
 import { nameOf } from '../../../registry-contract/names/rights.ts'
@@ -140,10 +140,9 @@ export async function keyRevoke(domain: string, name: string, options: DnsOption
   const { log } = session.zone
   const { id } = keyNamed(log, name)
   const result = await changeZone(session, `revoke the key ${name}`, draft => revokeKey(draft, name))
-  const { primary, secondaries = [] } = log.settings
-  const user = [primary, ...secondaries].find(server => server?.key === id)
-  if (user)
-    session.terminal.line(`  Transfers with ${user.address} use this key, and stop until they get another.`)
+  const servers = serversWith(log, id).join(', ')
+  if (servers !== '')
+    session.terminal.line(`  Transfers with ${servers} use this key, and stop until they get another.`)
   printResult(session, result, options)
 }
 
