@@ -95,7 +95,6 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     ownersOf: network.ownersOf,
     may: network.may,
     hasEverActed: network.hasEverActed,
-    publishersOf: network.publishersOf,
     belongTogether(first, second) {
       const [one, other] = [network.name(first), network.name(second)]
       return one !== undefined && other !== undefined && belongTogether(network.team(), one, other)

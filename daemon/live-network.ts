@@ -14,7 +14,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
-import { type Action, hasEverActed, may, publishersOf } from '../registry-contract/names/rights.ts'
+import { type Action, hasEverActed, may } from '../registry-contract/names/rights.ts'
 import type { Team } from '../registry-contract/names/team.ts'
 import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
@@ -46,8 +46,6 @@ export interface Network {
   may(key: string | undefined, action: Action, label: string): boolean
   /** Whether a statement of this key counts if another edge has stored it. */
   hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
-  /** Returns the accounts that may act for a registered name now (registry-contract/names/rights.ts). */
-  publishersOf(label: string): readonly [owner: string, delegate: string] | undefined
   /** Returns the owner of a registered name, after those from whom it inherited the name. */
   ownersOf(label: string): readonly string[] | undefined
   /** Returns the canonical CID that a name points to, directly or through a source that it follows. */
@@ -147,10 +145,6 @@ export function createNetwork(
     hasEverActed(key, label, scope) {
       const name = network.name(label)
       return name !== undefined && hasEverActed(team(), key, name, scope)
-    },
-    publishersOf(label) {
-      const name = network.name(label)
-      return name && publishersOf(team(), name)
     },
     ownersOf(label) {
       const name = network.name(label)

@@ -110,7 +110,7 @@ export interface Service {
 
 /** Describes the registered names. Addresses are in lower case, and an expired name counts as unregistered. */
 export interface HostedSites {
-  /** The owner may have been removed from the network, so check signatures against `publishersOf`. */
+  /** The owner may have no rights, so check signatures with `may` or `Access.require`. */
   ownerOf(label: string): string | undefined
   /** Returns the owner, after those from whom it inherited the name. What they signed as owners still counts. */
   ownersOf(label: string): readonly string[] | undefined
@@ -118,8 +118,6 @@ export interface HostedSites {
   may(key: string | undefined, action: Action, label: string): boolean
   /** Whether a statement of this key counts if another edge has stored it. */
   hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
-  /** Returns the accounts that may act for a name now (registry-contract/names/rights.ts). */
-  publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
   /** Whether two names have the same team, or else the same owner. */
   belongTogether(first: string, second: string): boolean
   /** Returns the CID of the published version. */

@@ -110,7 +110,6 @@ export class TestNetwork {
         ownersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
         may: (key, _action, label) => key !== undefined && owners.get(label) === key,
         hasEverActed: (key, label) => key !== undefined && owners.get(label) === key,
-        publishersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
         isUnpaid: label => this.unpaid.has(label),
         edgesOf: members,
         trustedEdgesOf: members,

@@ -17,9 +17,11 @@ import {
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { mayAct } from '../../registry-contract/names/rights.ts'
+import { may, type Rights, type Target } from '../../registry-contract/names/rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { TeamFollower } from './follow-team.ts'
+
+const mayPublish = (team: Rights, key: string, site: Target): boolean => may(team, key, 'publish', site, 0)
 
 describe('the team of a private network', () => {
   let network: TestNetwork
@@ -71,11 +73,14 @@ describe('the team of a private network', () => {
     const carol = await join('carol')
     const blog = { owner: ada.address, delegate: carol.address }
     await claim(carol, 'blog.example', 'blog')
-    assert.ok(mayAct(await teamAt(), carol.address, blog))
+    assert.ok(mayPublish(await teamAt(), carol.address, blog))
     await network.members(founder).remove(founder, carol.address)
     const team = await teamAt()
-    assert.deepEqual([mayAct(team, carol.address, blog), mayAct(team, ada.address, blog)], [false, true])
-    assert.equal(mayAct(team, ada.address, { owner: carol.address, delegate: ada.address }), false)
+    assert.deepEqual(
+      [mayPublish(team, carol.address, blog), mayPublish(team, ada.address, blog)],
+      [false, true],
+    )
+    assert.equal(mayPublish(team, ada.address, { owner: carol.address, delegate: ada.address }), false)
     const [inherited] = await claimsTo('blog.example')
     assert.equal(holderOf(inherited!), ada.address)
     await ada.send(inheritedClaimCall(network.addresses, inherited!, nodeOf('shop')))

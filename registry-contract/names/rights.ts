@@ -184,22 +184,3 @@ function covers({ sites, domains }: Reach, action: Action, { label, domain }: Ta
 }
 
 const subjectOf = ({ domain, label }: Target): string => domain ?? label ?? 'the network'
-
-/** As on chain, a deploy key ends with the membership of the owner. Its scopes are in signed/access-rules.ts. */
-export function mayAct(
-  team: Pick<Team, 'isRemoved'>,
-  key: string | undefined,
-  { owner, delegate }: Pick<Target, 'owner' | 'delegate'>,
-): boolean {
-  if (key === undefined || key === nobody || team.isRemoved(key) || team.isRemoved(owner)) return false
-  return key === owner || key === delegate
-}
-
-/** Returns the owner and the deploy key. The zero address takes the place of one that may not act. */
-export function publishersOf(
-  team: Pick<Team, 'isRemoved'>,
-  name: { readonly owner: string; readonly delegate: string },
-): readonly [owner: string, delegate: string] {
-  const acting = (key: string): string => (mayAct(team, key, name) ? key : nobody)
-  return [acting(name.owner), acting(name.delegate)]
-}
