@@ -1,10 +1,9 @@
 // Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
 
 import { withoutFault } from '../base/fault.ts'
-import { askEdge } from '../registry-contract/built-in/io/edge-rpc.ts'
-import { readTeam, teamEventsIn, teamMethod } from '../registry-contract/io/read-team.ts'
+import { readTeam } from '../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
-import { edgesOn, labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { domainsClaimedBy, type HeldName } from '../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../registry-contract/names/team.ts'
@@ -13,6 +12,7 @@ import { openZone } from './domains/open-zone.ts'
 import { lastPublication } from './live-publisher.ts'
 import { followsText } from './publish/point-name.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
+import { surveyEdges } from './team/survey-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface Leaver {
@@ -48,8 +48,6 @@ export interface InheritancePlan {
   readonly earlierEdges: readonly string[]
   readonly silentEdges: readonly string[]
 }
-
-const answerMs = 5000
 
 /** Faults of the chain. */
 export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise<InheritancePlan> {
@@ -100,19 +98,4 @@ async function readZones(chain: OpenChain, claims: readonly ClaimEntry[], { acco
     }
   }
   return { dnsKeys, signedDomains, unreadDomains }
-}
-
-async function surveyEdges({ rpc, addresses }: OpenChain, leaving: string | undefined) {
-  const [earlierEdges, silentEdges]: [string[], string[]] = [[], []]
-  const edges = (await edgesOn(rpc, addresses)).filter(({ peerKey }) => peerKey !== leaving)
-  const limits = { timeoutMs: answerMs, signal: new AbortController().signal }
-  const asked = edges.map(async ({ peerKey, addresses: [address = ''], httpPort }) => {
-    const found = await askEdge({ peerKey, address, httpPort }, teamMethod, ['latest'], limits).catch(
-      withoutFault,
-    )
-    if (found === undefined) silentEdges.push(address)
-    else if (teamEventsIn(found.answer) === undefined) earlierEdges.push(address)
-  })
-  await Promise.all(asked)
-  return { earlierEdges: earlierEdges.sort(), silentEdges: silentEdges.sort() }
 }

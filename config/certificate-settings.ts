@@ -84,3 +84,11 @@ export const certificateSettings = {
     advice: 'An order takes seconds; browsers give up after 10 s or more.',
   },
 } as const satisfies Record<string, SettingDefinition>
+
+/** An invitation passes these on to a new edge. The usual authority is left out, which keeps the invitation short. */
+export function edgeDefaultsOf(
+  settings: Readonly<Record<`certificates.${'authority' | 'contact'}`, string>>,
+) {
+  const { 'certificates.authority': authority, 'certificates.contact': contact } = settings
+  return { authority: authority === usualAuthority ? '' : authority, contact }
+}

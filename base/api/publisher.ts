@@ -184,7 +184,15 @@ export const publisherApi = defineRoutes({
     summary: 'Lists the names of the secrets of a site. No route returns their values.',
     caller: 'publisher',
     action: 'secretNames',
-    response: v.object({ secrets: v.array(v.object({ key: v.string(), at: nonNegative })) }),
+    response: v.object({
+      secrets: v.array(
+        v.object({
+          key: v.string(),
+          at: nonNegative,
+          by: about(v.optional(v.string()), 'The account that set the secret.'),
+        }),
+      ),
+    }),
   },
   keyUses: {
     method: 'GET',

@@ -1,7 +1,7 @@
 // Commands that found, join and govern a private network.
 
 import { Argument, type Command, Option } from 'commander'
-import { usualInvitation } from '../commands/network/usual-invitation.ts'
+import { usualInvitation } from '../../client/team/usual-invitation.ts'
 import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
 
 /** Adds the options of the commands that set up a server. */
@@ -31,9 +31,18 @@ function asOwnEdge(command: Command): Command {
     )
 }
 
+/** Adds the options of the commands that an administrator runs on a laptop, or root on a server. */
+function administering(command: Command): Command {
+  return withWallet(asOwnEdge(command)).option(
+    '--network <name>',
+    'network to use as a member (default: the edge of this server, or else as for other commands)',
+  )
+}
+
+const sites = repeatable('--site <name>', 'limit a publisher or viewer to this site, and not all')
 const invitation = ['<invitation>', 'the invitation, or a file that contains it'] as const
 const member = ['<member>', 'name of the member, address of its edge, or its key'] as const
-const yes = ['--yes', 'move names without a prompt', false] as const
+const yes = ['--yes', 'go on without a prompt', false] as const
 
 export function addEdgeJoin(edge: Command): void {
   example(settingUp(edge.command('join')), 'sudo inxt edge join inxt1_AgAE…')
@@ -74,7 +83,7 @@ export function addPrivateNetworks(network: Command): void {
     })
 
   example(withJson(network.command('join')), 'inxt network join inxt1_AQAE…')
-    .description('join a private network as a publisher, and use it for all commands')
+    .description('join a private network with the role of the invitation, and use it for all commands')
     .argument(...invitation)
     .option('--as <name>', 'your name in the list of members (default: user@host)')
     .option('--name <name>', 'name for the network (default: its suffix)')
@@ -82,39 +91,7 @@ export function addPrivateNetworks(network: Command): void {
       (await import('../commands/network/join.ts')).networkJoin(typed, options),
     )
 
-  const invitations = () => import('../commands/network/invitations.ts')
-  example(asOwnEdge(network.command('invite')), 'sudo inxt network invite publisher --hours 2 --uses 1')
-    .description('on the sequencer: print an invitation to the private network')
-    .addArgument(new Argument('<role>', 'what the guest becomes').choices(['edge', 'publisher']))
-    .option('--hours <count>', 'time for which it is valid', wholeNumber, usualInvitation.hours)
-    .option('--uses <count>', 'number of guests who can use it', wholeNumber, usualInvitation.uses)
-    .action(async (role, options) => (await invitations()).networkInvite(role, options))
-
-  example(asOwnEdge(network.command('revoke')), 'sudo inxt network revoke 4e6008b0')
-    .description('on the sequencer: end an invitation')
-    .argument('<invitation>', 'the invitation, or its id from `inxt network members`')
-    .action(async (typed, options) => (await invitations()).networkRevoke(typed, options))
-
-  const members = () => import('../commands/network/members.ts')
-  example(withJson(onNetwork(network.command('members'))), 'inxt network members')
-    .description('list the edges, publishers and open invitations of a private network')
-    .action(async options => (await members()).networkMembers(options))
-
-  example(asOwnEdge(network.command('remove')), 'sudo inxt network remove 203.0.113.7')
-    .description('on the sequencer: remove an edge or a publisher')
-    .argument(...member)
-    .option('--names-to <member>', 'heir of the names that the member owns, with their data and domains')
-    .option('--stop-transfers', 'go on even if zone transfers use a key that the member made')
-    .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')
-    .option(...yes)
-    .action(async (typed, options) => (await members()).networkRemove(typed, options))
-
-  example(asOwnEdge(network.command('assign')), 'sudo inxt network assign mysite ada@laptop')
-    .description('on the sequencer: give a name to a member, without the key of its owner')
-    .argument('<name>', 'name of the site')
-    .argument(...member)
-    .option(...yes)
-    .action(async (name, typed, options) => (await members()).networkAssign(name, typed, options))
+  addTeamCommands(network)
 
   example(asOwnEdge(network.command('take-over')), 'sudo inxt network take-over')
     .description('make the edge of this server the sequencer of its private network')
@@ -127,4 +104,70 @@ export function addPrivateNetworks(network: Command): void {
     )
     .option(...yes)
     .action(async options => (await import('../commands/network/repair.ts')).networkRepair(options))
+}
+
+function addTeamCommands(network: Command): void {
+  const roles = ['administrator', 'publisher', 'viewer']
+  const invitations = () => import('../commands/network/invitations.ts')
+  example(administering(network.command('invite')), 'inxt network invite publisher --site shop --uses 1')
+    .description('print an invitation to the private network')
+    .addArgument(new Argument('<role>', 'what the guest becomes').choices([...roles, 'edge']))
+    .option(...sites)
+    .option('--hours <count>', 'time for which it is valid', wholeNumber, usualInvitation.hours)
+    .option(
+      '--uses <count>',
+      `number of guests who can use it (default: ${usualInvitation.uses}, and 1 for an administrator)`,
+      wholeNumber,
+    )
+    .action(async (role, options) => (await invitations()).networkInvite(role, options))
+
+  example(administering(network.command('revoke')), 'inxt network revoke 4e6008b0')
+    .description('end an invitation')
+    .argument('<invitation>', 'the invitation, or its id from `inxt network members`')
+    .action(async (typed, options) => (await invitations()).networkRevoke(typed, options))
+
+  const members = () => import('../commands/network/members.ts')
+  example(withJson(onNetwork(network.command('members'))), 'inxt network members')
+    .description('list the members of a private network with their roles, and the open invitations')
+    .action(async options => (await members()).networkMembers(options))
+
+  example(administering(network.command('role')), 'inxt network role ada publisher --site shop --site blog')
+    .description('replace the role and the sites of a member')
+    .argument(...member)
+    .addArgument(new Argument('<role>', 'the new role').choices(roles))
+    .option(...sites)
+    .action(async (typed, role, options) => (await members()).networkRole(typed, role, options))
+
+  example(administering(network.command('assign')), 'inxt network assign mysite ada@laptop')
+    .description('give a publisher one more site; before a conversion, make the member its owner')
+    .argument('<name>', 'name of the site')
+    .argument(...member)
+    .option(...yes)
+    .action(async (name, typed, options) => (await members()).networkAssign(name, typed, options))
+
+  example(administering(network.command('remove')), 'inxt network remove ada@laptop')
+    .description('remove a person or an edge; sites and domains stay, and its keys end')
+    .argument(...member)
+    .option('--keep-keys', 'let the keys that the member made for programs go on, as yours')
+    .option('--names-to <member>', 'member who gets the sites; required for an owner before a conversion')
+    .option('--stop-transfers', 'go on even if zone transfers use a key that the member made')
+    .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')
+    .option(...yes)
+    .action(async (typed, options) =>
+      (await import('../commands/network/remove.ts')).networkRemove(typed, options),
+    )
+
+  example(withWallet(withJson(onNetwork(network.command('history')))), 'inxt network history mysite')
+    .description('list who changed what in a private network, newest first')
+    .argument('[subject]', 'a site, a domain, a member or a key (default: everything)')
+    .option('--limit <count>', 'number of changes', wholeNumber, 30)
+    .action(async (subject, options) =>
+      (await import('../commands/network/history.ts')).networkHistory(subject, options),
+    )
+
+  example(asOwnEdge(network.command('convert')), 'sudo inxt network convert --administrator ada@laptop')
+    .description('on the sequencer: make a team of a network that release 0.3.0 has founded')
+    .option(...repeatable('--administrator <member>', 'member who becomes an administrator'))
+    .option(...yes)
+    .action(async options => (await import('../commands/network/convert.ts')).networkConvert(options))
 }

@@ -77,7 +77,8 @@ async function change(
   return zone.change(author, note, edit)
 }
 
-async function fromLogs<T>(
+/** Collects what `read` finds in the log of each domain. */
+export async function fromLogs<T>(
   chain: OpenChain,
   claims: readonly ClaimEntry[],
   read: (log: ChangeLog, claim: ClaimEntry) => Promise<T[]>,

@@ -8,7 +8,9 @@ import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import type { TeamMember } from '../../registry-contract/names/roster.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 
@@ -17,6 +19,8 @@ export interface Membership {
   /** A key that was a member before keeps its name. */
   readonly name: string
   readonly isNew: boolean
+  /** It is undefined unless the network is a team. */
+  readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
 }
 
 /** A network as a guest sees it. Only the keys in the invitation vouch for what its edges answer. */
@@ -78,9 +82,9 @@ export class InvitingNetwork implements AsyncDisposable {
     })
     const members = new Members(wallet, this.addresses)
     const known = (await members.list()).find(member => member.account === account)
-    if (known !== undefined) return { account, name: known.name, isNew: false }
-    await members.join(wallet, this.#invitation, role, name)
-    return { account, name, isNew: true }
+    if (known === undefined) await members.join(wallet, this.#invitation, role, name)
+    const rights = (await readTeam(this.#rpc, this.addresses))?.rosterOf()?.member(account)
+    return { account, name: known?.name ?? name, isNew: known === undefined, rights }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

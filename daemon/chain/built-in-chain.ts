@@ -12,10 +12,12 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../base/schema.ts'
+import { edgeDefaultsOf } from '../../config/certificate-settings.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
+import { selector } from '../../registry-contract/built-in/call-data.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
 import type { Comparison } from '../../registry-contract/built-in/io/compare-copies.ts'
@@ -25,6 +27,10 @@ import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
 import { needsClock } from '../../registry-contract/built-in/needs-clock.ts'
+import {
+  askerOfEdgeDefaults,
+  edgeDefaultsMethod,
+} from '../../registry-contract/built-in/new-edge-defaults.ts'
 import {
   openEnvelope,
   peerKeyOf,
@@ -224,6 +230,7 @@ export class BuiltIn implements Rpc {
       const meaning = 'An invitation ends by the clock of the sequencer.'
       throw new Fault(copy.isSequencer ? 'chain/unreachable' : 'net/unreachable', what, { meaning, hint })
     }
+    if (method === edgeDefaultsMethod) return this.#inTurn(client, () => this.#edgeDefaults(params))
     if (method !== 'eth_sendRawTransaction') return this.#inTurn(client, () => this.request(method, params))
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)
@@ -231,6 +238,15 @@ export class BuiltIn implements Rpc {
     const [transaction, forwarded] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
     return replica.send(transaction, trial, forwarded === undefined)
+  }
+
+  async #edgeDefaults(params: unknown): Promise<RpcAnswer> {
+    const { addresses, context } = this.#parts
+    const from = askerOfEdgeDefaults(addresses.chainId, params, Date.now())
+    // Whoever may revoke an invitation may make one. The ledger decides that on its own thread.
+    const data = selector('revoke(address)') + '0'.repeat(64)
+    const trial = await this.request('eth_estimateGas', [{ from, to: addresses.builtIn!.members, data }])
+    return 'refusal' in trial ? trial : { result: edgeDefaultsOf(context.settings) }
   }
 
   /** Client networks take turns, with one request at a time, so that a flood delays others little. */

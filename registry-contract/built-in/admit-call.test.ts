@@ -157,7 +157,7 @@ describe('a network that converts to a team', () => {
     const erin = await join('erin', await invite(founder, 'administrator'))
     const invitation = await invite(erin, 'administrator')
     await change(founder, { kind: 'role', account: erin.address, role: 'viewer', sites: 'all' })
-    await assert.rejects(join('fred', invitation), /erin, who is no longer an administrator/)
+    await assert.rejects(join('fred', invitation), /has ended, because erin was removed or lost/)
     await assert.rejects(publish(erin, 'shop'), /erin is a viewer/)
     await assert.rejects(names(erin).register('more'), /erin is a viewer/)
     await assert.rejects(newKey(erin, 'more', []), /erin is a viewer/)

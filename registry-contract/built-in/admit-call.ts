@@ -11,7 +11,8 @@ import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
 import type { ChainRules, MessageCall } from './evm.ts'
-import { invitationIn, isClaimChange } from './team-calls.ts'
+import { roles } from './invitation.ts'
+import { invitationIn, isClaimChange, teamEdgeMark } from './team-calls.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
@@ -86,21 +87,26 @@ class Request {
 }
 
 function admitToMembers(request: Request): string | undefined {
-  const { admission, roster, call, values } = request
+  const { admission, call, values } = request
   const is = (signature: string): boolean => call.data.startsWith(selector(signature))
   if (is('assign(bytes32,address)') || isClaimChange(call.data))
     throw denied('names and domains belong to the team, and need no new owner')
-  if (is('join(uint8,string,bytes)')) {
-    const { by } = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '') ?? {}
-    if (by === undefined || may(admission.team, by, 'administer', { owner: by }, admission.now))
-      return undefined
-    const what = `the invitation is from ${nameOf(roster, by)}, who is no longer an administrator`
-    throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })
-  }
+  if (is('join(uint8,string,bytes)')) return admitGuest(request)
   const isRemoval = is('remove(address)') && addressAt(values, 0) !== call.from
   if (!isRemoval && !is('invite((address,uint8,uint40,uint32))') && !is('revoke(address)')) return undefined
   request.require('administer', { owner: call.from })
   return admission.sequencer
+}
+
+function admitGuest({ admission, roster, call, values }: Request): undefined {
+  if (numberAt(values, 0) === roles.indexOf('edge') && !call.data.endsWith(teamEdgeMark))
+    throw denied('this network has roles and keys, which an edge of release 0.3.0 cannot verify', {
+      hint: 'Install the version of the other edges on this server, and run the command again.',
+    })
+  const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
+  if (!invitation?.isEnded) return undefined
+  const what = `the invitation has ended, because ${nameOf(roster, invitation.by)} was removed or lost the role of administrator`
+  throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })
 }
 
 /** A deploy key acts as itself, so the contract checks that the site still has it. */

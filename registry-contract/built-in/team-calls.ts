@@ -29,6 +29,8 @@ const invite = selector('invite((address,uint8,uint40,uint32))')
 const remove = selector('remove(address)')
 /** It follows the arguments of `assign`. Without it, an assignment counts as a sale, as in release 0.3.0. */
 export const inheritanceMark = hashOf('INXT inheritance')
+/** It follows the arguments of `join`, and says that the new edge can verify the blocks of a team. */
+export const teamEdgeMark = hashOf('INXT edge of a team')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
 /** The view `edges` changes nothing. The claimant, the domain and the site follow. */
 const claimChange = selector('edges()') + hashOf('INXT change of an inherited claim')

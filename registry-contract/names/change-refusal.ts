@@ -22,7 +22,8 @@ export function changeRefusal(
   const unlessAdministrator = refusalOf(team, by, 'administer', { owner }, now)
   if (change.kind === 'invited') return unlessAdministrator
   const { account } = change
-  if (change.kind === 'role') return unlessAdministrator ?? roleRefusal(roster, account)
+  if (change.kind === 'role' || change.kind === 'granted')
+    return unlessAdministrator ?? roleRefusal(roster, account)
   const keys = [...roster.keys(), ...roster.deployKeys()].filter(key => key.account === account)
   if (keys.every(key => key.isRevoked))
     return keys.length === 0 ? 'there is no such key' : 'the key has ended'

@@ -56,8 +56,9 @@ export interface DeployKey extends Pick<TeamKey, 'account' | 'madeBy' | 'madeAt'
 export interface TeamInvitation {
   readonly role: TeamRole
   readonly sites: Sites
-  /** The invitation is valid only while this member is an administrator. */
   readonly by: string
+  /** It ends for good when its maker is removed or gets a lower role. */
+  readonly isEnded?: boolean
 }
 
 export class Roster {
@@ -172,6 +173,12 @@ export class Roster {
     const member = this.#members.get(account)
     if (member !== undefined) this.#members.set(account, { ...member, isRemoved: true })
     this.#changeKeys(key => key.sponsor === account, { isRevoked: true })
+    this.#endInvitations(account)
+  }
+
+  #endInvitations(by: string): void {
+    for (const [key, invitation] of this.#invitations)
+      if (invitation.by === by) this.#invitations.set(key, { ...invitation, isEnded: true })
   }
 
   #setRole(account: string, role: TeamRole, sites: Sites): void {
@@ -196,6 +203,10 @@ export class Roster {
         break
       case 'role':
         this.#setRole(change.account, change.role, change.sites)
+        if (change.role !== 'administrator') this.#endInvitations(change.account)
+        break
+      case 'granted':
+        this.extend(change.account, change)
         break
       case 'key': {
         const { kind: _, ...fields } = change

@@ -25,12 +25,10 @@ export const keyScopeTexts = {
 export type KeyScope = keyof typeof keyScopeTexts
 export const keyScopes = Object.keys(keyScopeTexts) as readonly KeyScope[]
 
-const listMax = 100
+export const listMax = 100
 const account = hex(20)
-const sites = v.union([
-  v.literal('all'),
-  v.pipe(v.array(v.pipe(v.string(), v.check(isLabel))), v.maxLength(listMax)),
-])
+const labels = v.pipe(v.array(v.pipe(v.string(), v.check(isLabel))), v.maxLength(listMax))
+const sites = v.union([v.literal('all'), labels])
 /** A list has labels. They need not be registered yet. */
 export type Sites = Infer<typeof sites>
 const role = v.picklist(teamRoles)
@@ -51,6 +49,13 @@ export const teamChangeSchema = v.variant('kind', [
   }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
+  /** A publisher with named sites gets these too. */
+  v.strictObject({
+    kind: v.literal('granted'),
+    account,
+    sites: labels,
+    domains: v.pipe(v.array(domain), v.maxLength(listMax)),
+  }),
   v.strictObject({ kind: v.literal('role'), account, role, sites }),
   v.strictObject({
     kind: v.literal('key'),

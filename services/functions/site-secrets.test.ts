@@ -81,7 +81,7 @@ test('every edge reads a secret, also one that is admitted later, and no disk sh
   assert.deepEqual((await edges[0]!.secrets.of('mysite')).values, {})
   await edges[0]!.secrets.set('mysite', signed('hidden', state.now))
   assert.deepEqual((await edges[1]!.secrets.of('mysite')).values, { KEY: 'hidden' })
-  assert.deepEqual(await edges[1]!.secrets.list('mysite'), [{ key: 'KEY', at: state.now }])
+  assert.deepEqual(await edges[1]!.secrets.list('mysite'), [{ key: 'KEY', at: state.now, by: state.owner }])
   for (const { disk } of edges.slice(0, 2))
     assert(!Buffer.from((await disk.get(site, 'all'))!.value!).includes('hidden'))
   // The owner admits others, and none of those that store it.

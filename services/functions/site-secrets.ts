@@ -171,8 +171,8 @@ class OutdatedSecrets extends Fault {}
 export interface SiteSecrets {
   /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
   of(label: string, isPreview?: boolean): SecretValues | Promise<SecretValues>
-  /** Names and dates. */
-  list(label: string): Promise<{ key: string; at: number }[]>
+  /** Names, dates and signers. */
+  list(label: string): Promise<{ key: string; at: number; by: string | undefined }[]>
   /** Resolves when `copies` edges have it on disk. Faults: secret/refused, net/unreachable, store/full. */
   set(label: string, json: unknown, copies?: number): Promise<void>
 }
@@ -264,7 +264,12 @@ export function createSiteSecrets(
   const { of, forget } = cacheSecrets(readValues, now, freshMs, () => values.returns)
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
-    list: async label => (await read(tenures.keyOf(label))).map(({ key, at }) => ({ key, at })),
+    list: async label =>
+      (await read(tenures.keyOf(label))).map(one => ({
+        key: one.key,
+        at: one.at,
+        by: signerOfSecret(label, one),
+      })),
     async set(label, json, copies = 1) {
       const secret = parseSecret(json)
       if (secret === undefined) throw refused('it is malformed')

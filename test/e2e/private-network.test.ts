@@ -88,7 +88,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     await run(third, add!, { invitation: invitations[0]! })
     assert.equal(records.size, 6)
     const [enter, publish, read] = publishing
-    const entered = await run(laptop, enter!, { invitation: invitations[1]! })
+    const entered = await run(laptop, enter!, { invitation: invitations[2]! })
     const published = await run(laptop, publish!)
     assert.match(published, /https:\/\/mysite\.cdn\.example\.org\//)
     t.diagnostic(founded + joined + entered + published)
@@ -119,20 +119,34 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     }
   })
 
-  test('the sequencer makes and revokes an invitation', async () => {
-    const [invite, members, revoke] = await guide('Invite and remove')
-    const made = await run(first, invite!)
+  test('an administrator makes an invitation on a laptop, and root revokes it on any server', async () => {
+    const [invite, members, revoke] = await guide('Invite')
+    const made = await run(laptop, invite!)
     const id = /revoke (\w+)/.exec(made)![1]!
     assert.match(
       await run(first, members!),
-      new RegExp(`host1 +edge, sequencer[^]*ada@host4 +publisher[^]*${id}`),
+      new RegExp(`host1 +edge, sequencer[^]*ada@host4 +administrator[^]*${id} +publisher.*mysite`),
     )
-    await run(first, revoke!.replace('ID', id))
+    await run(second, `sudo ${revoke!.replace('ID', id)}`)
     const guest = 'XDG_CONFIG_HOME=guest inxt network join INVITATION'
     assert.match(
       await run(laptop, guest, { invitation: /inxt1_\S+/.exec(made)![0], code: 1 }),
       /or was revoked/,
     )
+  })
+
+  test('a colleague publishes the site, and cannot after a removal', async () => {
+    const colleague = 'XDG_CONFIG_HOME=colleague inxt'
+    await run(laptop, `${colleague} network join ${invitations[1]} --as ben`)
+    await run(laptop, `echo ben >site/ben.txt; ${colleague} publish site mysite`)
+    const [remove] = await guide('Remove')
+    assert.match(
+      await run(laptop, remove!.replace('ada@laptop', 'ben')),
+      /ben published the live version of mysite/,
+    )
+    const { stderr } = await laptop.run(`echo again >site/ben.txt; ${colleague} publish site mysite`)
+    assert.match(stderr, /ben was removed/)
+    assert.equal(await run(laptop, 'curl https://mysite.cdn.example.org/ben.txt'), 'ben\n')
   })
 
   test('a dashboard signs with the key of its machine only for the code that it printed', async () => {

@@ -12,7 +12,7 @@ export async function edgeJoin(typed: string, options: SetupOptions & { as?: str
   if (invitation.role !== 'edge') {
     throw new Fault('access/denied', 'the invitation is for a publisher, not for an edge', {
       meaning: 'A publisher uses it with `inxt network join`.',
-      hint: 'For a server, run `inxt network invite edge` on the sequencer.',
+      hint: 'An administrator invites a server with `inxt network invite edge`.',
     })
   }
   const server = await ServerSetup.open(options)

@@ -51,7 +51,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
     if ((await chain.rpc.call('eth_coinbase', [])) === wallet.address.toLowerCase()) throw isSequencer()
     await requireOtherCopies(chain, { peerKey, mustAnswer: true }, options)
-    const { leaveNetwork } = await import('../network/members.ts')
+    const { leaveNetwork } = await import('../network/remove.ts')
     return await leaveNetwork({ settings, chain, wallet }, options)
   }
   const operator = createEdgeTransactions({ wallet, addresses })

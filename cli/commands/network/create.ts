@@ -7,16 +7,19 @@ import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
+import { usualInvitation, usualUsesOf } from '../../../client/team/usual-invitation.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
+import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
+import { formatInvitation } from '../../../registry-contract/built-in/invitation.ts'
 import { foundChain } from '../../../registry-contract/built-in/io/found-chain.ts'
 import { openKeyFile } from '../../../registry-contract/built-in/io/key-file.ts'
 import { newInvitation } from '../../../registry-contract/built-in/io/members.ts'
+import { noEdgeDefaults } from '../../../registry-contract/built-in/new-edge-defaults.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { TeamChange } from '../../../registry-contract/names/team-change.ts'
 import { ServerSetup, type SetupOptions } from '../edge/server-setup.ts'
-import { invitationText } from './invitations.ts'
-import { usualInvitation } from './usual-invitation.ts'
 
 export interface CreateOptions extends SetupOptions {
   domain: string
@@ -40,33 +43,53 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const { settings, key } = await server.prepare({ suffix, edges: [] })
   if (joined !== undefined) {
     return server.finish(joined, settings, false, {
-      print: ({ line }) =>
-        line('\n  `inxt network invite edge` and `inxt network invite publisher` make invitations.'),
+      print: ({ line }) => line('\n  `inxt network invite` makes invitations for servers and people.'),
     })
   }
   const { hours, uses } = usualInvitation
-  const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses)]
+  const first = newInvitation('publisher', hours, usualUsesOf('administrator'))
+  const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
+  const changes: TeamChange[] = [
+    { kind: 'founded', administrators: [] },
+    { kind: 'invited', key: first.key, role: 'administrator', sites: 'all' },
+  ]
   const place = edgePlaceOf(settings, peerKeyOf(key))
   const addresses = await server.terminal.step(`${suffix} is founded`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
     const name = options.as ?? hostname().slice(0, 64)
     const draft = `${folder}.new`
     await rm(draft, { recursive: true, force: true })
-    const founded = await foundChain({ folder: draft, suffix, key, privateKey, name, place, invitations })
+    const founded = await foundChain({
+      folder: draft,
+      suffix,
+      key,
+      privateKey,
+      name,
+      place,
+      invitations,
+      changes,
+    })
     await flushTree(draft)
     await rename(draft, folder)
     await syncFolder(dirname(folder))
     return founded
   })
-  const [edge, publisher] = invitations.map(one => invitationText(one, addresses, [place], settings))
+  const [edge, publisher, administrator] = invitations.map(one => {
+    const defaults = one.role === 'edge' ? edgeDefaultsOf(settings) : noEdgeDefaults
+    return formatInvitation({ ...one, ...defaults, chainId: addresses.chainId, edges: [place] })
+  })
   await server.finish(addresses, settings, true, {
-    fields: { invitations: { edge, publisher } },
+    fields: { invitations: { edge, publisher, administrator } },
     print({ line, paint }) {
-      line(`\n  On each other server, run:\n\n    ${paint('cyan', `sudo inxt edge join ${edge}`)}`)
+      for (const [where, command] of [
+        ['On each other server', `sudo inxt edge join ${edge}`],
+        ['For each colleague who publishes', `inxt network join ${publisher}`],
+        ['On your own laptop, to administer the network', `inxt network join ${administrator}`],
+      ] as const)
+        line(`\n  ${where}, run:\n\n    ${paint('cyan', command)}`)
       line(
-        `\n  On each machine that publishes, run:\n\n    ${paint('cyan', `inxt network join ${publisher}`)}`,
+        `\n  Keep the invitations secret. They are valid for ${hours} hours: the last for one use, the others for ${uses}.`,
       )
-      line(`\n  Keep both invitations secret. Each is valid for ${hours} hours and ${uses} uses.`)
     },
   })
 }

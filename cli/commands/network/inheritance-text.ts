@@ -1,7 +1,9 @@
-// What `inxt network remove` and `assign` say before they move names and domains.
+// What `inxt network remove` and `assign` say before they move names and domains, in a network that is no team.
 
 import { Fault } from '../../../base/fault.ts'
 import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { createTerminal } from '../../terminal.ts'
 import { listed } from '../publication-options.ts'
 
 export interface Parties {
@@ -11,11 +13,20 @@ export interface Parties {
   readonly names: readonly string[]
 }
 
+/** Standard error has the question, so that it also appears with --json. Faults: edge/failed, input/declined. */
+export async function confirmInheritance(
+  plan: InheritancePlan,
+  parties: Parties,
+  yes: boolean,
+): Promise<void> {
+  requireInheritable(plan, parties.names)
+  const lines = inheritanceLines(plan, parties)
+  if (lines.length > 0) createTerminal(process.stderr).line(`\n  ${lines.join('\n  ')}\n`)
+  if (parties.names.length > 0) await requireConsent(yes)
+}
+
 /** Throws Fault edge/failed if an edge would drop what the plan moves. */
-export function requireInheritable(
-  { earlierEdges, domains }: InheritancePlan,
-  names: readonly string[],
-): void {
+function requireInheritable({ earlierEdges, domains }: InheritancePlan, names: readonly string[]): void {
   const lost = [...names, ...domains.map(({ domain }) => domain)]
   if (earlierEdges.length === 0 || lost.length === 0) return
   throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
@@ -40,7 +51,7 @@ export function requireTransfersKept(
   })
 }
 
-export function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Parties): string[] {
+function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Parties): string[] {
   const lineIf = (items: readonly string[], text: (list: string) => string): string[] =>
     items.length === 0 ? [] : [text(listed(items))]
   const domains = plan.domains.map(({ domain, site }) => {

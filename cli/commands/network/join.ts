@@ -1,4 +1,4 @@
-// `inxt network join`: makes this machine a publisher of a private network, and chooses that network for all commands.
+// `inxt network join`: makes this machine a member of a private network, and chooses that network for all commands.
 
 import { hostname } from 'node:os'
 import { InvitingNetwork, type Membership } from '../../../client/io/join-network.ts'
@@ -12,6 +12,7 @@ import type { NetworkEdge } from '../../../client/network-profile.ts'
 import type { Role } from '../../../registry-contract/built-in/invitation.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { readInvitation } from './read-invitation.ts'
+import { roleText } from './role-text.ts'
 
 interface JoinOptions {
   name?: string
@@ -29,14 +30,17 @@ export async function networkJoin(typed: string, options: JoinOptions): Promise<
   const member =
     options.as ?? `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
   const membership = await network.join(keyFile, 'publisher', member)
-  const { account, isNew } = membership
+  const { account, isNew, rights } = membership
   await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
   await useNetwork(name)
   for (const warning of joinWarnings(membership, invitation.role, options.as)) printWarning(warning)
-  if (options.json) return printJson({ name, suffix, account, keyFile, isNew })
+  if (options.json)
+    return printJson({ name, suffix, account, keyFile, isNew, role: rights?.role, sites: rights?.sites })
   const { line, paint } = createTerminal()
   line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${membership.name}.`)
-  line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
+  if (rights === undefined) line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
+  else line(`  You are ${roleText(rights)}. Your key is in ${keyFile}.`)
+  if (rights?.role === 'viewer') return line()
   line(`\n  ${paint('cyan', 'inxt publish ./site mysite')} puts a folder at ${exampleUrl(suffix, edges)}\n`)
 }
 

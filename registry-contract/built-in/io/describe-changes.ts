@@ -1,94 +1,217 @@
-// Says in plain words what a range of blocks of the built-in chain has changed.
+// Says in plain words who changed what on the built-in chain.
 
+import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
-import type { Rpc } from '../../io/json-rpc.ts'
-import { createReader } from '../../io/wallet/contract-reader.ts'
-import { decodeEvent, type Log, type RegistryEvent } from '../../names/decode-events.ts'
-import { sources } from '../../names/event-signatures.ts'
-import { resultOf } from './edge-rpc.ts'
+import { teamEventsIn, teamMethod } from '../../io/read-team.ts'
+import type { Rpc } from '../../io/rpc-endpoint.ts'
+import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
+import { domainHash } from '../../names/domain-claims.ts'
+import { nameOf } from '../../names/rights.ts'
+import type { RosterEvent } from '../../names/roster.ts'
+import { Team, type TeamEvent } from '../../names/team.ts'
+import type { Sites, TeamChange, TeamRole } from '../../names/team-change.ts'
+import { addressAt, argumentsOf, numberAt, selector, textAt, wordAt } from '../call-data.ts'
+import { roles } from '../invitation.ts'
+import { type NewestFilter, newestTransactions, type PastTransaction } from '../newest-transactions.ts'
 import type { LedgerCalls } from './ledger.ts'
-import { Members } from './members.ts'
 
-/** The logs of this many blocks fit one query. */
-const rangeBlocks = 200
+export interface ChainChange {
+  readonly block: number
+  /** This is the time of the block, in ms since the epoch. */
+  readonly at: number
+  readonly account: string
+  /** `by` is the name of the account, and `what` continues the sentence. */
+  readonly by: string
+  readonly what: string
+  /** A publication has it. */
+  readonly contenthash?: string
+}
 
-const quantity = (value: number): string => `0x${value.toString(16)}`
+export interface Selection extends Partial<Pick<NewestFilter, 'senders' | 'subjects' | 'before'>> {
+  /** The changes from this block on count. */
+  readonly from?: number
+  readonly limit: number
+  /** Chooses among the changes of members and keys. The filter of transactions does not apply to them. */
+  readonly isMeant?: (event: RosterEvent) => boolean
+}
 
-/** Returns one sentence for each kind of change to a name, domain, member or invitation. */
+export class ChainHistory {
+  readonly team: Team
+  /** Released claims are among them. */
+  readonly claims: readonly { readonly name: string; readonly site: string }[]
+  readonly #rpc: Pick<Rpc, 'request'>
+  readonly #addresses: Addresses
+  readonly #domains: ReadonlyMap<string | undefined, string>
+
+  private constructor(rpc: Pick<Rpc, 'request'>, addresses: Addresses, events: readonly TeamEvent[]) {
+    this.#rpc = rpc
+    this.#addresses = addresses
+    this.team = new Team(events)
+    this.claims = events.filter(event => event.kind === 'claimed')
+    this.#domains = new Map(this.claims.map(({ name }) => [domainHash(name), name]))
+  }
+
+  /** Faults: input/invalid on an open network, edge/failed, and those of the chain. */
+  static async open(rpc: Pick<Rpc, 'request'>, addresses: Addresses): Promise<ChainHistory> {
+    if (addresses.builtIn === undefined)
+      throw new Fault('input/invalid', `${addresses.suffix} is an open network, which has no members`, {
+        hint: '`inxt history` lists the versions of a site, and `inxt dns history` the changes of a domain.',
+      })
+    const found = teamEventsIn(await rpc.request(teamMethod, ['latest']))
+    if (found !== undefined) return new ChainHistory(rpc, addresses, found.events)
+    throw new Fault('edge/failed', 'the edge runs release 0.3.0, which cannot list the changes of a network')
+  }
+
+  /** Returns the newest first. Faults of the chain. */
+  async changes({ from = 0, limit, isMeant = () => true, ...filter }: Selection): Promise<ChainChange[]> {
+    const { before = Number.POSITIVE_INFINITY } = filter
+    const ofMembers = this.team.people.history
+      .filter(event => event.block >= from && event.block < before && isMeant(event))
+      .filter(isOwnChange)
+      .slice(-limit)
+      .reverse()
+      .map(event => this.#changeOf(event.block, event.at ?? 0, authorOf(event), this.#eventText(event)))
+    const others: ChainChange[] = []
+    // A registration and an invitation take two transactions each.
+    for await (const transaction of newestTransactions(this.#rpc, { ...filter, count: 2 * limit })) {
+      if (transaction.block < Math.max(from, ofMembers[limit - 1]?.block ?? 0)) break
+      if (others.push(...this.#changesIn(transaction).reverse()) >= limit) break
+    }
+    return [...others, ...ofMembers].sort((a, b) => b.block - a.block).slice(0, limit)
+  }
+
+  #changeOf(block: number, at: number, account: string, what: string): ChainChange {
+    return { block, at, account, by: this.#nameOf(account), what: printableText(what) }
+  }
+
+  #nameOf(account: string): string {
+    return nameOf(this.team.people, account)
+  }
+
+  #siteOf(node: string): string {
+    return this.team.labelOf(node) ?? node
+  }
+
+  #changesIn(transaction: PastTransaction): ChainChange[] {
+    const { block, at, from, logs } = transaction
+    const called = this.#callText(transaction)
+    if (called !== undefined) return [this.#changeOf(block, at, from, called)]
+    return logs.flatMap(log => {
+      const event = decodeEvent('NameRegistry', log) ?? decodeEvent('DomainClaims', log)
+      const what = event && this.#logText(event)
+      if (what === undefined) return []
+      const isPublication = event?.event === 'ContenthashChanged' && event.contenthash !== '0x'
+      return {
+        ...this.#changeOf(block, at, from, what),
+        ...(isPublication && { contenthash: event.contenthash }),
+      }
+    })
+  }
+
+  #callText({ to, input, logs: [log] }: PastTransaction): string | undefined {
+    const values = argumentsOf(input)
+    if (input.startsWith(setText) && log !== undefined)
+      return `changed the setting ${textAt(log.data.slice(2), 0).slice(0, 80)} of ${this.#siteOf(wordAt(values, 0))}`
+    if (to !== this.#addresses.builtIn!.members) return undefined
+    const key = addressAt(values, 0)
+    if (input.startsWith(revoke)) return `revoked the invitation ${key.slice(2, 10)}`
+    if (!input.startsWith(invite)) return undefined
+    const isEdge = numberAt(values, 1) === roles.indexOf('edge')
+    const { role = 'publisher', sites = [] } = this.team.people.invitation(key) ?? {}
+    return `made the invitation ${key.slice(2, 10)} for ${isEdge ? 'an edge' : roleText(role, sites)}`
+  }
+
+  #logText(event: RegistryEvent): string | undefined {
+    const site = 'node' in event ? this.#siteOf(event.node) : ''
+    switch (event.event) {
+      case 'NameRegistered':
+        return `registered ${site}`
+      case 'ContenthashChanged':
+        return `${event.contenthash === '0x' ? 'unpublished' : 'published'} ${site}`
+      case 'ZonehashChanged':
+        return `${event.zonehash === '0x' ? 'removed the' : 'published a'} zone file of ${site}`
+      case 'NameTransferred':
+        return `gave ${site} to ${this.#nameOf(event.to)}`
+      case 'ContentDelegateChanged':
+      case 'ZoneDelegateChanged': {
+        const key = event.event === 'ZoneDelegateChanged' ? 'key for the zone' : 'deploy key'
+        return BigInt(event.delegate) === 0n ? `removed the ${key} of ${site}` : `gave ${site} a ${key}`
+      }
+      case 'DomainClaimed':
+        return `claimed ${event.name} for ${this.#siteOf(event.site)}`
+      case 'DomainReleased':
+        return `released ${this.#domains.get(event.domain) ?? event.domain}`
+      default:
+        return undefined
+    }
+  }
+
+  #eventText(event: OwnChange): string {
+    if (event.kind === 'changed') return this.#changeText(event.change, event.block)
+    if (event.kind === 'removed')
+      return authorOf(event) === event.account ? 'left' : `removed ${this.#nameOf(event.account)}`
+    if (event.block === 0) return 'founded the network'
+    return event.isEdge ? 'joined as an edge' : 'joined'
+  }
+
+  #changeText(change: TeamChange, block: number): string {
+    const name = 'account' in change ? this.#nameOf(change.account) : ''
+    switch (change.kind) {
+      case 'founded': {
+        const chosen = change.administrators.map(
+          account => `, with ${this.#nameOf(account)} as administrator`,
+        )
+        return `${block === 0 ? 'made the network' : 'converted the network to'} a team${chosen.join('')}`
+      }
+      case 'role':
+        return `made ${name} ${roleText(change.role, change.sites)}`
+      case 'granted':
+        return `gave ${name} a right to ${sitesText([...change.sites, ...change.domains])}`
+      case 'key': {
+        const reach = change.sites === 'all' ? change.sites : [...change.sites, ...change.domains]
+        return `made ${name} for ${sitesText(reach)}, with the scopes ${change.scopes.join(', ')}`
+      }
+      default:
+        return `${change.kind} ${name}`
+    }
+  }
+}
+
+const invite = selector('invite((address,uint8,uint40,uint32))')
+const revoke = selector('revoke(address)')
+const setText = selector('setText(bytes32,string,string)')
+
+type OwnChange = Extract<RosterEvent, { kind: 'joined' | 'removed' | 'changed' }>
+
+/** Invitations and deploy keys are described by their transactions, which say more. */
+function isOwnChange(event: RosterEvent): event is OwnChange {
+  return event.kind === 'changed'
+    ? event.change.kind !== 'invited'
+    : ['joined', 'removed'].includes(event.kind)
+}
+
+export const authorOf = (event: RosterEvent): string =>
+  event.kind === 'joined' ? event.account : event.kind === 'removed' ? (event.by ?? event.account) : event.by
+
+const sitesText = (sites: Sites): string => (sites === 'all' ? 'all sites' : sites.join(', '))
+
+function roleText(role: TeamRole, sites: Sites): string {
+  if (role === 'administrator') return 'an administrator'
+  return sites.length === 0 ? `a ${role}` : `a ${role} of ${sitesText(sites)}`
+}
+
+/** Returns one sentence for each kind of change in a range of blocks, the oldest first. */
 export async function describeChanges(
   ledger: Pick<LedgerCalls, 'query'>,
   addresses: Addresses,
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<string[]> {
-  const rpcAt = (height: number): Rpc => ({
-    url: '',
-    host: 'the built-in chain',
-    request: (method, params) => ledger.query(method, params, height),
-    call: async (method, params) => resultOf(await ledger.query(method, params, height), method),
-    async close() {},
-  })
-  const events = async (first: number, last: number, topics: unknown[] = []): Promise<RegistryEvent[]> => {
-    const filter = { fromBlock: quantity(first), toBlock: quantity(last), topics }
-    return ((await rpcAt(to).call('eth_getLogs', [filter])) as Log[]).flatMap(log => {
-      const source = sources.find(name => addresses.contracts[name].address.toLowerCase() === log.address)
-      return (source && decodeEvent(source, log)) ?? []
-    })
-  }
-  const counts = new Map<string, number>()
-  const names = new Map<string, string>()
-  // The first event of a name or a domain has its text.
-  const nameOf = async (subject: string): Promise<string> => {
-    for (let first = 0; !names.has(subject) && first <= to; first += 10 * rangeBlocks)
-      for (const event of await events(first, first + 10 * rangeBlocks - 1, [null, subject])) {
-        if (event.event === 'NameRegistered') names.set(subject, event.label)
-        if (event.event === 'DomainClaimed') names.set(subject, event.name)
-      }
-    return printableText(names.get(subject) ?? subject)
-  }
-  for (let first = from; first <= to; first += rangeBlocks)
-    for (const event of await events(first, first + rangeBlocks - 1)) {
-      const what = eventTexts[event.event]
-      const subject = 'node' in event ? event.node : 'domain' in event ? event.domain : undefined
-      if (what === undefined || subject === undefined) continue
-      const text = `${await nameOf(subject)} ${what}`
-      counts.set(text, (counts.get(text) ?? 0) + 1)
-    }
-  const membersAt = (height: number): Members =>
-    new Members(createReader({ rpc: rpcAt(height), chainId: addresses.chainId }), addresses)
-  return [
-    ...(await memberChanges(membersAt(from - 1), membersAt(to))),
-    ...[...counts].map(([text, count]) => (count === 1 ? text : `${text} (${count} times)`)),
-  ]
-}
-
-const eventTexts: Partial<Record<RegistryEvent['event'], string>> = {
-  NameRegistered: 'was registered',
-  ContenthashChanged: 'was published',
-  ZonehashChanged: 'got another zone',
-  NameTransferred: 'got another owner',
-  ContentDelegateChanged: 'got another deploy key or delegate',
-  ZoneDelegateChanged: 'got another delegate for its zone',
-  DomainClaimed: 'was claimed',
-  DomainReleased: 'was released',
-}
-
-async function memberChanges(before: Members, after: Members): Promise<string[]> {
-  const listed = async (members: Members) => ({
-    members: new Map(
-      (await members.list()).map(({ account, role, name }) => [account, `the ${role} ${name}`]),
-    ),
-    invitations: new Map(
-      (await members.invitations()).map(({ key }) => [key, `the invitation ${key.slice(2, 10)}`]),
-    ),
-  })
-  const [old, now] = [await listed(before), await listed(after)]
-  const onlyIn = (one: Map<string, string>, other: Map<string, string>, what: string): string[] =>
-    [...one].flatMap(([key, text]) => (other.has(key) ? [] : `${text} ${what}`))
-  return [
-    ...onlyIn(now.members, old.members, 'joined'),
-    ...onlyIn(old.members, now.members, 'was removed'),
-    ...onlyIn(now.invitations, old.invitations, 'was made'),
-    ...onlyIn(old.invitations, now.invitations, 'was revoked or used up'),
-  ]
+  const history = await ChainHistory.open(
+    { request: (method, params) => ledger.query(method, params, to) },
+    addresses,
+  )
+  const changes = await history.changes({ from, limit: Number.MAX_SAFE_INTEGER })
+  const groups = Map.groupBy(changes.reverse(), ({ by, what }) => `${by} ${what}`)
+  return [...groups].map(([text, { length }]) => (length === 1 ? text : `${text} (${length} times)`))
 }

@@ -13,7 +13,7 @@ import { type Call, type Reader, revertOf } from '../../io/wallet/contract-reade
 import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { inheritanceMark } from '../team-calls.ts'
+import { inheritanceMark, teamEdgeMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -104,8 +104,9 @@ export class Members {
       AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values),
     )
     const { serialized } = new SigningKey(invitationKey(invitation)).sign(digest)
-    const hint = 'Ask for a new one: `inxt network invite` on the sequencer makes it.'
-    return send(wallet, this.#call('join', roles.indexOf(role), name, serialized), hint)
+    const hint = 'Ask for a new one: `inxt network invite` makes it.'
+    const { to, data } = this.#call('join', roles.indexOf(role), name, serialized)
+    return send(wallet, { to: to!, data: role === 'edge' ? data + teamEdgeMark : data }, hint)
   }
 
   remove(wallet: Wallet, account: string): Promise<Receipt> {

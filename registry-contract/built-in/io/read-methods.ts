@@ -6,6 +6,13 @@ import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
 import { teamMethod } from '../../io/read-team.ts'
 import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
+import {
+  logBytesMax,
+  type NewestFilter,
+  newestFilterSchema,
+  newestMethod,
+  type PastTransaction,
+} from '../newest-transactions.ts'
 import type { ChainTeam } from './chain-team.ts'
 import type { MinedTransaction, StateDatabase } from './state-database.ts'
 
@@ -114,6 +121,8 @@ export class ReadMethods {
         const [at, known] = paramsOf(params, tag, v.nullish(hash))
         return team.eventsAfter(known ?? undefined, at === 'pending' ? this.#database.height() : height)
       }
+      case newestMethod:
+        return this.#newest(paramsOf(params, newestFilterSchema)[0])
       case 'eth_getCode':
       case 'eth_getTransactionCount': {
         const [account, at] = paramsOf(params, address, tag)
@@ -139,6 +148,28 @@ export class ReadMethods {
       default:
         throw new Refusal('the built-in chain has no such method', -32601)
     }
+  }
+
+  #newest(filter: NewestFilter): PastTransaction[] {
+    const database = this.#database
+    const before = Math.min(filter.before, this.#view.height + 1)
+    return database.newestBlocks({ ...filter, before }).flatMap(block => {
+      const at = 1000 * Number(database.header(block)!.timestamp)
+      const logs = database.logs({ from: block, to: block, addresses: [], topics: [] }, logsMax)
+      return database
+        .transactionsIn(block)
+        .toReversed()
+        .map(({ hash, from, to, input }) => ({
+          block,
+          at,
+          from,
+          to,
+          input: input.slice(0, 10 + 2 * 64),
+          logs: logs.flatMap(({ transactionHash, address, topics, data }) =>
+            transactionHash === hash ? { address, topics, data: data.slice(0, 2 + 2 * logBytesMax) } : [],
+          ),
+        }))
+    })
   }
 
   #numberOf(at: string): number {

@@ -6,6 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
 import type { ChainEdge, TermEnd } from '../blocks.ts'
 import type { ExecutedBlock, ExecutedTransaction, Header } from '../evm.ts'
+import type { NewestFilter } from '../newest-transactions.ts'
 import type { StoredBlock } from './block-file.ts'
 
 const schema = `
@@ -18,6 +19,7 @@ const schema = `
   CREATE TABLE IF NOT EXISTS logs (
     number INTEGER, position INTEGER, transaction_position INTEGER, address TEXT,
     topic0 TEXT, topic1 TEXT, topic2 TEXT, topic3 TEXT, data TEXT, PRIMARY KEY (number, position));
+  CREATE INDEX IF NOT EXISTS transactions_by_sender ON transactions (fields ->> 'from', number);
   CREATE INDEX IF NOT EXISTS logs_by_address ON logs (address, number);
   CREATE INDEX IF NOT EXISTS logs_by_subject ON logs (topic1, number);`
 /** In these tables, `number` is that of a block. */
@@ -111,6 +113,28 @@ export class StateDatabase {
       JSON.stringify(addresses),
     )
     return rows.map(minedOf)
+  }
+
+  /** Returns the numbers of the newest blocks with such transactions. Without `latestOf`, the cost follows the count. */
+  newestBlocks({ senders, subjects, latestOf, before, count }: NewestFilter): number[] {
+    const newest = (source: string, ...values: string[]): number[] =>
+      this.#all(
+        `SELECT DISTINCT number FROM ${source} number < ? ORDER BY number DESC LIMIT ?`,
+        ...values,
+        before,
+        count,
+      ).map(({ number }) => Number(number))
+    const sent = "transactions WHERE fields ->> 'from' = ? AND"
+    const isLatest = `EXISTS (SELECT 1 FROM logs own WHERE own.number = transactions.number AND topic0 = ? AND NOT EXISTS (
+      SELECT 1 FROM logs WHERE topic1 = own.topic1 AND number > own.number AND topic0 = own.topic0)) AND`
+    const found = [
+      ...senders.flatMap(one =>
+        latestOf ? newest(`${sent} ${isLatest}`, one, latestOf) : newest(sent, one),
+      ),
+      ...subjects.flatMap(one => newest('logs WHERE topic1 = ? AND', one)),
+      ...(senders.length + subjects.length === 0 ? newest('transactions WHERE') : []),
+    ]
+    return [...new Set(found)].sort((a, b) => b - a).slice(0, count)
   }
 
   hasTransactions(from: number, to: number): boolean {

@@ -11,6 +11,7 @@ import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
 import { createWallet, type Wallet } from '../../io/wallet/wallet.ts'
 import type { TeamChange } from '../../names/team-change.ts'
 import type { ChainPeer } from '../blocks.ts'
+import { edgeUrls } from '../edge-urls.ts'
 import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { ChainCopy } from './chain-copy.ts'
@@ -59,7 +60,7 @@ export class TestEdge implements ChainPeer {
         ? this.#send(`${params[0]}`, true)
         : this.ledger.query(method, params, this.copy.confirmed.number)
     const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
-    return { url: '', host: this.address, request, call, async close() {} }
+    return { url: edgeUrls([this]), host: this.address, request, call, async close() {} }
   }
 
   /** Returns a wallet that sends through this edge. */

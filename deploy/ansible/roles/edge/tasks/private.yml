@@ -16,7 +16,7 @@
       ignore_unreachable: true
       register: inxt_others
 
-    # Only the sequencer succeeds.
+    # In a network of release 0.3.0, only the sequencer succeeds.
     - name: Ask these hosts for an invitation
       ansible.builtin.command:
         argv:

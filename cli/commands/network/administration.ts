@@ -1,0 +1,41 @@
+// Chooses who signs a change of the members: the edge of this server, or the member whose machine this is.
+
+import { accessSync, constants } from 'node:fs'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import { type AccountOptions, openChainFor } from '../../open-chain.ts'
+import { edgeAccount } from '../../read-edge-settings.ts'
+import { service } from '../edge/settings-file.ts'
+import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
+
+export type AdministrationOptions = OwnEdgeOptions & AccountOptions
+
+export interface Administration {
+  readonly chain: OpenChain
+  readonly wallet: Wallet
+  /** These are the settings of the edge, if it signs. */
+  readonly settings: Settings | undefined
+}
+
+/** Faults: config/*, chain/*, wallet/*, and input/invalid if `--data` names no edge. */
+export async function administer<T>(
+  options: AdministrationOptions,
+  action: (administration: Administration) => Promise<T>,
+): Promise<T> {
+  const edge = isOwnEdgeMeant(options) ? await ownSettings(options) : undefined
+  await using chain = await openChainFor(edge ? edgeAccount(edge.data, edge.settings) : options)
+  return await action({ chain, wallet: await chain.openWallet(), settings: edge?.settings })
+}
+
+/** The dashboard names a wallet for its visitors, so they never sign with the key of its server. */
+function isOwnEdgeMeant({ network, wallet, data, config }: AdministrationOptions): boolean {
+  if ((network ?? wallet) !== undefined) return false
+  if ((data ?? config) !== undefined) return true
+  try {
+    for (const path of [service.config, service.data]) accessSync(path, constants.R_OK)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,43 @@
+// `inxt network convert`: makes a team of a private network that release 0.3.0 has founded.
+
+import { convertNetwork, planConversion } from '../../../client/team/convert.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { confirmAccessChange } from '../confirm-access-change.ts'
+import { administer } from './administration.ts'
+import type { OwnEdgeOptions } from './own-edge.ts'
+import { sitesText } from './role-text.ts'
+
+const widening = [
+  '`inxt network role MEMBER publisher` lets a member change all sites, and `inxt network assign NAME MEMBER` one more.',
+  '`inxt network role MEMBER administrator` lets a member invite and remove others.',
+].join('\n  ')
+
+export async function networkConvert(
+  options: OwnEdgeOptions & { administrator: string[]; yes: boolean },
+): Promise<void> {
+  await administer(options, async ({ chain, wallet }) => {
+    const plan = await planConversion(chain, wallet.address, options.administrator)
+    const { members } = plan
+    if (plan.change !== undefined) {
+      // Standard error has the question, so that it also appears with --json.
+      const { line, table } = createTerminal(process.stderr)
+      line('\n  Sites, domains and their data will belong to the team. Its members will have these rights:\n')
+      table(
+        ['member', 'role', 'sites'],
+        members.map(member => [member.name, member.role, sitesText(member)]),
+      )
+      line('\n  An edge has the rights of an administrator.')
+      line('  New previews will need a link. The present ones stay open until they expire.')
+      line('  Commands of release 0.3.0 can no longer read versions with access rules.')
+      line('  This cannot be undone, and no edge can return to release 0.3.0 or join with it.\n')
+      await requireConsent(options.yes)
+    }
+    const block = await convertNetwork(chain, wallet, plan)
+    const isChanged = block !== undefined
+    const unconfirmedEdges = isChanged ? await confirmAccessChange(chain, block, options) : []
+    if (options.json) return printJson({ isChanged, members, unconfirmedEdges })
+    const outcome = isChanged ? 'is a team now.' : 'is a team already. Nothing was changed.'
+    createTerminal().line(`\n  ${chain.addresses.suffix} ${outcome}\n  ${widening}\n`)
+  })
+}

@@ -1,0 +1,185 @@
+// Who changed what in a private network: the chain, the logs of domains and the secrets of a site, as one list.
+
+import { publisherApi } from '../../base/api/publisher.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { authorOf, ChainHistory } from '../../registry-contract/built-in/io/describe-changes.ts'
+import { domainHash } from '../../registry-contract/names/domain-claims.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
+import type { Roster, RosterEvent } from '../../registry-contract/names/roster.ts'
+import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { askInTurn } from '../ask-in-turn.ts'
+import { listDnsChanges } from '../domains/list-domains.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { cidOf, followsText } from '../publish/point-name.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
+import { signedGrant } from '../signed-grant.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+export interface HistoryEntry {
+  /** The unit is ms since the epoch. Records and secrets have the time of their author's clock. */
+  readonly at: number
+  readonly account: string | undefined
+  /** `by` is the name of the member or key, and `what` continues the sentence. */
+  readonly by: string
+  readonly what: string
+  /** Changes on the chain have it. */
+  readonly block?: number
+  /** A change of records has these lines, which begin with + or -. */
+  readonly difference?: readonly string[]
+}
+
+export interface History {
+  /** The newest comes first. */
+  readonly changes: readonly HistoryEntry[]
+  /** Each sentence names changes that could not be read. */
+  readonly gaps: readonly string[]
+}
+
+export interface HistoryRequest {
+  /** It names a site, a domain, a member or a key. If it names several, all of them count. */
+  readonly subject?: string | undefined
+  readonly limit: number
+  /** With it, the history of a site includes its secrets, for which the wallet of the chain signs. */
+  readonly hasSecrets?: boolean
+}
+
+interface Subjects {
+  readonly label: string | undefined
+  readonly domains: readonly string[]
+  readonly accounts: readonly string[]
+}
+
+const limitMax = 1000
+const [grantMs, timeoutMs] = [60_000, 10_000]
+
+/** Faults: input/invalid, edge/failed, and those of the chain. */
+export async function readHistory(chain: OpenChain, request: HistoryRequest): Promise<History> {
+  const { subject, limit } = request
+  if (limit < 1 || limit > limitMax) throw new Fault('input/invalid', `--limit must be from 1 to ${limitMax}`)
+  const history = await ChainHistory.open(chain.rpc, chain.addresses)
+  const subjects = subject === undefined ? undefined : findSubjects(history, subject)
+  const label = request.hasSecrets ? subjects?.label : undefined
+  const [onChain, ...parts] = await Promise.all([
+    chainChanges(chain, history, subjects, limit),
+    recordChanges(chain, history, subjects, limit),
+    label === undefined ? { changes: [], gaps: [] } : secretChanges(chain, history.team.people, label),
+  ])
+  const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
+  return { changes: merge(onChain, others).slice(0, limit), gaps: parts.flatMap(({ gaps }) => gaps) }
+}
+
+/** Blocks keep their order, even if the sequencer's clock was set back. Their time is in whole seconds. */
+function merge(onChain: readonly HistoryEntry[], others: readonly HistoryEntry[]): HistoryEntry[] {
+  const waiting = [...others]
+  const merged = onChain.flatMap(entry => {
+    const older = waiting.findIndex(({ at }) => at < entry.at)
+    return [...waiting.splice(0, older < 0 ? waiting.length : older), entry]
+  })
+  return [...merged, ...waiting]
+}
+
+function findSubjects({ team, claims }: ChainHistory, typed: string): Subjects {
+  const { people } = team
+  const word = typed.toLowerCase()
+  const named = [...people.members(), ...people.keys()].flatMap(({ name, account }) =>
+    name === typed || account === word ? account : [],
+  )
+  const made = [...people.keys(), ...people.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
+  const domains = claims.flatMap(({ name, site }) =>
+    name === word || team.labelOf(site) === word ? name : [],
+  )
+  const label = team.ownersOf(word).length > 0 ? word : undefined
+  // A colleague whom the member made the delegate of a site acts for itself.
+  const keys = made.flatMap(({ account }) => (people.member(account) ? [] : account))
+  if (label !== undefined || domains.length + named.length > 0)
+    return { label, domains: [...new Set(domains)], accounts: [...new Set([...named, ...keys])] }
+  throw new Fault(
+    'input/invalid',
+    `there is no site, domain, member or key ${JSON.stringify(typed.slice(0, 80))}`,
+    {
+      hint: '`inxt sites`, `inxt network members` and `inxt key list` show their names.',
+    },
+  )
+}
+
+async function chainChanges(
+  { addresses }: OpenChain,
+  history: ChainHistory,
+  subjects: Subjects | undefined,
+  limit: number,
+): Promise<HistoryEntry[]> {
+  const filter = subjects && {
+    senders: [...subjects.accounts],
+    subjects: [
+      ...(subjects.label === undefined ? [] : [childNode(addresses.suffixNode, subjects.label)]),
+      ...subjects.domains.map(domain => domainHash(domain)!),
+    ],
+    isMeant: (event: RosterEvent) => concerns(history.team.people, event, subjects),
+  }
+  return (await history.changes({ ...filter, limit })).map(({ contenthash, ...change }) => {
+    const version = contenthash && (followsText(contenthash) ?? cidOf(contenthash))
+    return version ? { ...change, what: `${change.what}: ${version}` } : change
+  })
+}
+
+function concerns(roster: Roster, event: RosterEvent, { label, domains, accounts }: Subjects): boolean {
+  const fields = event.kind === 'changed' ? event.change : event
+  const account = 'account' in fields ? fields.account : ''
+  if (accounts.includes(account) || accounts.includes(authorOf(event))) return true
+  if (event.kind !== 'changed') return false
+  const reach = roster.key(account) ?? event.change
+  const sites = 'sites' in reach && reach.sites !== 'all' ? reach.sites : []
+  return (
+    ('domains' in reach && reach.domains.some(domain => domains.includes(domain))) ||
+    (label !== undefined && (sites.includes(label) || roster.deployKey(label, account) !== undefined))
+  )
+}
+
+async function recordChanges(
+  chain: OpenChain,
+  { team }: ChainHistory,
+  subjects: Subjects | undefined,
+  limit: number,
+): Promise<History> {
+  const { accounts = [], domains } = subjects ?? {}
+  const isWhole = (domain: string): boolean => domains?.includes(domain) ?? true
+  const claims = team.claims().filter(({ name }) => isWhole(name) || accounts.length > 0)
+  const { changes, unread } = await listDnsChanges(chain, claims, accounts.length > 0 ? undefined : limit)
+  const wanted = changes.filter(({ domain, by }) => isWhole(domain) || accounts.includes(by))
+  return {
+    changes: wanted.slice(0, limit).map(({ at, by, keyName, domain, note, difference }) => ({
+      at,
+      account: by,
+      by: keyName === undefined ? nameOf(team.people, by) : printableText(`the key ${keyName} of ${domain}`),
+      what: printableText(`changed the records of ${domain}: ${note}`),
+      difference,
+    })),
+    gaps: unread.map(domain => `no edge answers with the records of ${domain}`),
+  }
+}
+
+/** Edges keep only the last change of each secret. */
+async function secretChanges(chain: OpenChain, roster: Roster, name: string): Promise<History> {
+  try {
+    const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
+    await using channel = await PrivateEdges.open(chain)
+    const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+    const request = { params: { name }, authorization: await signedGrant(wallet, terms), timeoutMs }
+    const { secrets } = await askInTurn(edges, edge =>
+      callEdge(channel.encrypted(edge), publisherApi.secretNames, request),
+    )
+    const changes = secrets.map(({ key, at, by }) => ({
+      at,
+      account: by,
+      by: by === undefined ? 'somebody' : nameOf(roster, by),
+      what: printableText(`set the secret ${key} of ${name}`),
+    }))
+    return { changes, gaps: [] }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { changes: [], gaps: [`the secrets of ${name} are not listed: ${error.message}`] }
+  }
+}

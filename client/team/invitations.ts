@@ -1,0 +1,107 @@
+// Makes and revokes the invitations of a private network.
+
+import { Fault } from '../../base/fault.ts'
+import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { formatInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { Members, newInvitation } from '../../registry-contract/built-in/io/members.ts'
+import {
+  askForEdgeDefaults,
+  type EdgeDefaults,
+  noEdgeDefaults,
+} from '../../registry-contract/built-in/new-edge-defaults.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import type { Sites } from '../../registry-contract/names/team-change.ts'
+import {
+  invitationId,
+  type MemberList,
+  type MemberRole,
+  requireAdministrator,
+  requireRoles,
+  type TeamChain,
+} from './members.ts'
+import { sitesFor } from './roles.ts'
+import { usualInvitation, usualUsesOf } from './usual-invitation.ts'
+
+export interface InvitationRequest {
+  readonly role: MemberRole
+  /** Without any, the role is for all sites. */
+  readonly sites?: readonly string[]
+  readonly hours?: number | undefined
+  readonly uses?: number | undefined
+  /** Without them, an edge of the network is asked for its own. */
+  readonly edgeDefaults?: EdgeDefaults | undefined
+}
+
+export interface MadeInvitation {
+  /** This is the secret word for the guest. */
+  readonly invitation: string
+  readonly id: string
+  readonly role: MemberRole
+  /** It is undefined unless the network is a team. */
+  readonly sites: Sites | undefined
+  readonly expiresAt: number
+  readonly uses: number
+}
+
+const hoursMax = 366 * 24
+
+/** Faults: access/denied, input/invalid, and those of the chain. */
+export async function invite(
+  chain: TeamChain,
+  wallet: Wallet,
+  request: InvitationRequest,
+): Promise<MadeInvitation> {
+  const { role, hours = usualInvitation.hours, uses = usualUsesOf(role) } = request
+  if (hours < 1 || hours > hoursMax) throw new Fault('input/invalid', `--hours must be from 1 to ${hoursMax}`)
+  if (uses < 1) throw new Fault('input/invalid', '--uses must be at least 1')
+  const sites = sitesFor(role, request.sites ?? [])
+  const list = await requireAdministrator(chain, wallet.address)
+  if (role === 'administrator' || role === 'viewer' || sites !== 'all') requireRoles(list)
+  const { rpc, addresses } = chain
+  const { chainId } = addresses
+  const defaults =
+    role === 'edge'
+      ? (request.edgeDefaults ?? (await askForEdgeDefaults(rpc, chainId, wallet)))
+      : noEdgeDefaults
+  const made = newInvitation(role === 'edge' ? role : 'publisher', hours, uses)
+  const contract = new Members(chain.reader, addresses)
+  await freePlace(contract, wallet, list)
+  if (list.isTeam && role !== 'edge')
+    await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
+  await contract.invite(wallet, made)
+  const invitation = formatInvitation({ ...made, ...defaults, chainId, edges: await edgesForGuests(chain) })
+  const { expiresAt } = made
+  return { invitation, id: invitationId(made), role, sites: list.isTeam ? sites : undefined, expiresAt, uses }
+}
+
+/** The contract still counts the invitations of former administrators against its limit. */
+async function freePlace(contract: Members, wallet: Wallet, { invitations }: MemberList): Promise<void> {
+  const ended = (await contract.invitations()).find(
+    ({ key }) => !invitations.some(valid => valid.key === key),
+  )
+  if (ended !== undefined) await contract.revoke(wallet, ended.key)
+}
+
+/** An invitation names only a few edges, so the one that has just answered comes first. */
+async function edgesForGuests({ rpc, addresses }: TeamChain): Promise<ChainPeer[]> {
+  const edges = (await edgesOn(rpc, addresses)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
+  const [answering] = parseEdgeUrls(rpc.url)
+  const isAnswering = ({ peerKey }: ChainPeer): number => Number(peerKey === answering?.peerKey)
+  return edges.sort((a, b) => isAnswering(b) - isAnswering(a))
+}
+
+/** Members who have used the invitation stay. Faults: access/denied, input/invalid, and those of the chain. */
+export async function revokeInvitation(chain: TeamChain, wallet: Wallet, id: string): Promise<void> {
+  const { invitations } = await requireAdministrator(chain, wallet.address)
+  const found = invitations.find(open => open.id === id)
+  if (found === undefined) {
+    throw new Fault('input/invalid', `no open invitation has the id ${id}`, {
+      meaning: 'It may have expired, be used up, or be revoked already.',
+      hint: '`inxt network members` lists the open invitations.',
+    })
+  }
+  await new Members(chain.reader, chain.addresses).revoke(wallet, found.key)
+}

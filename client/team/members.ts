@@ -1,0 +1,118 @@
+// The members and the open invitations of a private network, with their roles.
+
+import { Fault } from '../../base/fault.ts'
+import { Members, type OpenInvitation } from '../../registry-contract/built-in/io/members.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { nameOf, refusalOf } from '../../registry-contract/names/rights.ts'
+import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+export type TeamChain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
+
+/** An edge has the rights of an administrator. */
+export type MemberRole = TeamRole | 'edge'
+
+export interface ListedMember {
+  readonly account: string
+  readonly name: string
+  readonly role: MemberRole
+  /** Both are undefined unless the network is a team. `domains` are those beside the domains of the sites. */
+  readonly sites: Sites | undefined
+  readonly domains: readonly string[] | undefined
+  /** Both are undefined until the member has registered an edge. */
+  readonly peerKey: string | undefined
+  readonly address: string | undefined
+}
+
+export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
+  readonly id: string
+  readonly role: MemberRole
+  /** Both are undefined unless the network is a team. `by` is the name of the member who made it. */
+  readonly sites: Sites | undefined
+  readonly by: string | undefined
+}
+
+export interface MemberList {
+  /** A network of release 0.3.0 is no team until it converts. */
+  readonly isTeam: boolean
+  readonly sequencer: string
+  readonly members: readonly ListedMember[]
+  readonly invitations: readonly ListedInvitation[]
+}
+
+/** People name an invitation by the start of its key's address. */
+export const invitationId = ({ key }: Pick<OpenInvitation, 'key'>): string => key.slice(2, 10)
+
+/** Faults: input/invalid on an open network, and those of the chain. */
+export async function listMembers({ rpc, reader, addresses }: TeamChain): Promise<MemberList> {
+  const contract = new Members(reader, addresses)
+  const [list, open, edges, sequencer, team] = await Promise.all([
+    contract.list(),
+    contract.invitations(),
+    edgesOn(rpc, addresses),
+    rpc.call('eth_coinbase', []),
+    readTeam(rpc, addresses),
+  ])
+  const roster = team?.rosterOf()
+  const members = list.map(member => {
+    const { role = member.role, sites, domains } = roster?.member(member.account) ?? {}
+    const address = edges.find(edge => edge.peerKey === member.peerKey)?.addresses[0]
+    return { ...member, role: member.role === 'edge' ? member.role : role, sites, domains, address }
+  })
+  const invitations = open.flatMap((one): ListedInvitation[] => {
+    const { role = one.role, sites, by, isEnded } = roster?.invitation(one.key) ?? {}
+    const terms = one.role === 'edge' ? { sites: sites && ('all' as const) } : { role, sites }
+    return isEnded ? [] : [{ id: invitationId(one), ...one, ...terms, by: by && nameOf(roster, by) }]
+  })
+  return { isTeam: roster !== undefined, sequencer: `${sequencer}`, members, invitations }
+}
+
+/** `typed` is a name, the address of an edge, or a key. Fault input/invalid. */
+export function findMember(members: readonly ListedMember[], typed: string): ListedMember {
+  const byKey = members.filter(({ account }) => account === typed.toLowerCase())
+  // Members choose their names, so a name that looks like another member's key must not hide that member.
+  const found = byKey.length > 0 ? byKey : members.filter(one => [one.name, one.address].includes(typed))
+  if (found.length === 1) return found[0]!
+  if (found.length === 0) {
+    throw new Fault('input/invalid', `there is no member ${JSON.stringify(typed.slice(0, 80))}`, {
+      meaning: 'A member is named by its name, the address of its edge, or its key.',
+      hint: '`inxt network members` lists them.',
+    })
+  }
+  throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
+    meaning: 'Names and addresses need not be unique.',
+    hint: `Name one of their keys instead: ${found.map(({ account }) => account).join(', ')}`,
+  })
+}
+
+/** Returns the members if the account may change them. Without a team, only the sequencer may. Fault access/denied. */
+export async function requireAdministrator(chain: TeamChain, account: string): Promise<MemberList> {
+  const [list, team] = await Promise.all([listMembers(chain), readTeam(chain.rpc, chain.addresses)])
+  const own = account.toLowerCase()
+  if (!list.isTeam) return requireSequencer(list, own)
+  const refusal = refusalOf(team!, own, 'administer', { owner: own }, Date.now())
+  if (refusal === undefined) return list
+  throw new Fault('access/denied', refusal, {
+    meaning: 'Only administrators change members, roles and invitations.',
+    hint: 'Ask one that `inxt network members` lists, or run the command with sudo on a server of the network.',
+  })
+}
+
+function requireSequencer(list: MemberList, account: string): MemberList {
+  if (list.sequencer === account) return list
+  const address = list.members.find(member => member.account === list.sequencer)?.address
+  throw new Fault('access/denied', `the sequencer is ${address ?? 'another edge'}, not this machine`, {
+    meaning: 'Only the sequencer invites and removes members, until `inxt network convert` has run there.',
+    hint: 'Run the command there. If that server is gone for good, run `inxt network take-over` on another one first.',
+  })
+}
+
+/** Fault input/invalid. */
+export function requireRoles({ isTeam }: Pick<MemberList, 'isTeam'>): void {
+  if (isTeam) return
+  throw new Fault('input/invalid', 'the network has no roles yet', {
+    meaning: 'It was founded by release 0.3.0, where each name belongs to one member.',
+    hint: 'Run `inxt network convert` on the sequencer.',
+  })
+}

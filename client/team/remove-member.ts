@@ -1,0 +1,150 @@
+// Removes a member from a team. Sites, domains and their data stay, and the keys that the member made end.
+
+import { Fault } from '../../base/fault.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { newestTransactions } from '../../registry-contract/built-in/newest-transactions.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
+import { hasValidMaker } from '../../registry-contract/names/domain-rights.ts'
+import { eventsOf } from '../../registry-contract/names/event-signatures.ts'
+import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { adoptDnsKey, fromLogs } from '../domains/list-domains.ts'
+import type { InheritancePlan } from '../plan-inheritance.ts'
+import { cidOf, followsText } from '../publish/point-name.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import type { ListedMember } from './members.ts'
+import { grantSites, requirePublisher } from './roles.ts'
+
+export interface RemovalPlan extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains'> {
+  readonly member: ListedMember
+  /** These keys of `inxt key new` end, unless they are kept. So do the deploy keys and the keys of domains. */
+  readonly keys: readonly { readonly name: string; readonly account: string }[]
+  readonly deployKeys: readonly { readonly site: string; readonly account: string }[]
+  /** The member or one of its keys published these versions, which stay live. */
+  readonly liveVersions: readonly { readonly name: string; readonly root: string; readonly by: string }[]
+  /** The member or one of its keys made these sites follow a key, such as a pinning key. */
+  readonly followedKeys: readonly string[]
+  /** An heir gets these: the named sites of the member, or else those that it has registered. */
+  readonly sites: readonly string[]
+}
+
+export interface RemovalChoices {
+  /** The keys go on working, with the remover as their sponsor. */
+  readonly keepsKeys?: boolean | undefined
+  readonly heir?: ListedMember | undefined
+}
+
+const [publication] = [...eventsOf.NameRegistry].find(([, { name }]) => name === 'ContenthashChanged')!
+
+/** Changes nothing. Faults of the chain. */
+export async function planRemoval(chain: OpenChain, member: ListedMember): Promise<RemovalPlan> {
+  const { account } = member
+  const team = (await readTeam(chain.rpc, chain.addresses))!
+  const roster = team.people
+  const isOwn = ({ sponsor }: { readonly sponsor: string }): boolean => sponsor === account
+  const authors = [member, ...roster.keys().filter(isOwn), ...roster.deployKeys().filter(isOwn)]
+  const keys = roster.keys().filter(key => isOwn(key) && stateOf(key, Date.now()) === 'valid')
+  const [zones, deployKeys, published] = await Promise.all([
+    readDomains(chain, team, [account, ...keys.map(key => key.account)]),
+    presentDeployKeys(chain, roster, account),
+    publishedBy(chain, team, [...new Set(authors.map(one => one.account))]),
+  ])
+  const sites =
+    typeof member.sites === 'object'
+      ? member.sites
+      : team.labels().filter(label => team.ownersOf(label).at(-1) === account)
+  return {
+    member,
+    keys: keys.map(({ name, account }) => ({ name, account })),
+    deployKeys,
+    ...zones,
+    ...published,
+    sites: sites.toSorted(),
+  }
+}
+
+/** A key of a domain ends unless another member has made or adopted it too. */
+async function readDomains(chain: OpenChain, team: Team, leavers: readonly string[]) {
+  const signedDomains: string[] = []
+  const { found, unread } = await fromLogs(chain, team.claims(), async (log, claim) => {
+    const { signing, primary, secondaries = [] } = log.settings
+    if (signing) signedDomains.push(claim.name)
+    const isValidBy = (makers: readonly string[]): boolean =>
+      hasValidMaker(team, makers, { claim, label: team.labelOf(claim.site) }, Date.now())
+    return log.keys.flatMap(({ id, name }) => {
+      const makers = log.makersOf(id, signerOfText)
+      if (!isValidBy(makers) || isValidBy(makers.filter(maker => !leavers.includes(maker)))) return []
+      const servers = [primary, ...secondaries].flatMap(server => (server?.key === id ? server.address : []))
+      return { domain: claim.name, name, servers }
+    })
+  })
+  return { dnsKeys: found, signedDomains, unreadDomains: unread }
+}
+
+async function presentDeployKeys({ reader, addresses }: OpenChain, roster: Roster, sponsor: string) {
+  const found: RemovalPlan['deployKeys'][number][] = []
+  for (const { label, account, ...key } of roster.deployKeys()) {
+    if (key.sponsor !== sponsor || key.isRevoked || account === sponsor) continue
+    const { delegate, zoneDelegate } = await readName(reader, addresses, label)
+    if (account === delegate || account === zoneDelegate) found.push({ site: label, account })
+  }
+  return found
+}
+
+async function publishedBy({ rpc }: OpenChain, team: Team, senders: string[]) {
+  const liveVersions: RemovalPlan['liveVersions'][number][] = []
+  const followedKeys: string[] = []
+  for await (const { from, logs } of newestTransactions(rpc, { senders, latestOf: publication }))
+    for (const event of logs.map(log => decodeEvent('NameRegistry', log))) {
+      if (event?.event !== 'ContenthashChanged') continue
+      const [name, root] = [team.labelOf(event.node) ?? event.node, cidOf(event.contenthash)]
+      if (followsText(event.contenthash)?.endsWith(' key')) followedKeys.push(name)
+      else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, from) })
+    }
+  return { liveVersions, followedKeys }
+}
+
+/** Refuses the choices that `removeMember` would refuse. Faults: input/invalid, net/unreachable. */
+export function requirePossible(
+  wallet: Wallet,
+  { member, unreadDomains }: RemovalPlan,
+  choices: RemovalChoices,
+): void {
+  if (choices.heir !== undefined) requirePublisher(choices.heir)
+  if (choices.keepsKeys && unreadDomains.length > 0)
+    throw new Fault('net/unreachable', `no edge answers with the keys of ${unreadDomains.join(', ')}`, {
+      meaning: 'They would end, although you want to keep them. Nothing was changed.',
+    })
+  if (choices.keepsKeys && member.account === wallet.address.toLowerCase())
+    throw new Fault('input/invalid', 'you cannot keep your keys when you remove yourself', {
+      hint: 'Let another administrator run this command.',
+    })
+}
+
+/**
+ * Returns the block of the removal, for `awaitAccessChange`. That transaction is the last one, so a run that fails
+ * can be repeated. Faults: access/denied, input/invalid, and those of the chain and of the edges.
+ */
+export async function removeMember(
+  chain: OpenChain,
+  wallet: Wallet,
+  plan: RemovalPlan,
+  choices: RemovalChoices = {},
+): Promise<number> {
+  requirePossible(wallet, plan, choices)
+  const { member, sites } = plan
+  if (choices.keepsKeys) {
+    for (const account of new Set([...plan.keys, ...plan.deployKeys].map(key => key.account)))
+      await wallet.send(teamCall({ kind: 'adopted', account }))
+    for (const { domain, name } of plan.dnsKeys) await adoptDnsKey(chain, wallet, domain, name)
+  }
+  if (choices.heir !== undefined)
+    await grantSites(wallet, choices.heir, { sites, domains: member.domains ?? [] })
+  return (await new Members(chain.reader, chain.addresses).remove(wallet, member.account)).blockNumber
+}

@@ -1,0 +1,98 @@
+// Changes what a member of a team may do.
+
+import { Fault } from '../../base/fault.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import type { Reach } from '../../registry-contract/names/roster.ts'
+import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
+import {
+  findMember,
+  type ListedMember,
+  listMembers,
+  type MemberRole,
+  requireAdministrator,
+  requireRoles,
+  type TeamChain,
+} from './members.ts'
+
+export interface RoleChange {
+  readonly before: ListedMember
+  readonly after: ListedMember
+  /** These invitations of a former administrator have ended. */
+  readonly endedInvitations: readonly string[]
+  /** It is undefined if the member had the role already. */
+  readonly block: number | undefined
+}
+
+/** This many of the longest domains fit one transaction. */
+const domainsAtOnce = 25
+
+/** Returns all sites for an empty list. Fault input/invalid. */
+export function sitesFor(role: MemberRole, labels: readonly string[]): Sites {
+  const sites = [...new Set(labels)].sort()
+  if (sites.length === 0) return 'all'
+  if (role === 'administrator' || role === 'edge')
+    throw new Fault('input/invalid', `an ${role} has every right to all sites`, {
+      hint: 'Only a publisher or a viewer can be limited to named sites.',
+    })
+  if (sites.length <= listMax) return sites
+  throw new Fault('input/invalid', `a role can name at most ${listMax} sites at once`, {
+    hint: '`inxt network assign` gives a publisher further sites.',
+  })
+}
+
+/** Replaces the role and the sites of a member. Faults: access/denied, input/invalid, and those of the chain. */
+export async function setRole(
+  chain: TeamChain,
+  wallet: Wallet,
+  wanted: { readonly member: string; readonly role: TeamRole; readonly sites: readonly string[] },
+): Promise<RoleChange> {
+  const { role } = wanted
+  const sites = sitesFor(role, wanted.sites)
+  const list = await requireAdministrator(chain, wallet.address)
+  requireRoles(list)
+  const before = findMember(list.members, wanted.member)
+  const { account } = before
+  const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
+  if (before.role === role && textOf(before.sites) === textOf(sites) && before.domains?.length === 0)
+    return { before, after: before, endedInvitations: [], block: undefined }
+  const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
+  const left = new Set((await listMembers(chain)).invitations.map(({ id }) => id))
+  const endedInvitations = list.invitations.flatMap(({ id, by }) =>
+    by === before.name && !left.has(id) ? id : [],
+  )
+  return { before, after: { ...before, role, sites, domains: [] }, endedInvitations, block: blockNumber }
+}
+
+/** Fault input/invalid. */
+export function requirePublisher({ name, role }: ListedMember): void {
+  if (role !== 'viewer') return
+  throw new Fault('input/invalid', `${name} is a viewer, and cannot be given a site`, {
+    hint: 'Make the member a publisher with `inxt network role`, and name the sites with --site.',
+  })
+}
+
+/**
+ * Adds to what a publisher may change. Returns the last block, or undefined if the member had all of it. Faults:
+ * access/denied, input/invalid, and those of the chain.
+ */
+export async function grantSites(
+  wallet: Wallet,
+  member: ListedMember,
+  given: Reach & { readonly sites: readonly string[] },
+): Promise<number | undefined> {
+  requirePublisher(member)
+  const { account, sites: own = [], domains: ownDomains = [] } = member
+  if (own === 'all') return undefined
+  const sites = given.sites.filter(label => !own.includes(label))
+  const domains = given.domains.filter(domain => !ownDomains.includes(domain))
+  let block: number | undefined
+  while (sites.length + domains.length > 0) {
+    const part =
+      sites.length > 0
+        ? { sites: sites.splice(0, listMax), domains: [] }
+        : { sites: [], domains: domains.splice(0, domainsAtOnce) }
+    block = (await wallet.send(teamCall({ kind: 'granted', account, ...part }))).blockNumber
+  }
+  return block
+}

@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { describeChanges } from '../../registry-contract/built-in/io/describe-changes.ts'
+import {
+  newPrivateKey,
+  type TestEdge,
+  TestNetwork,
+} from '../../registry-contract/built-in/io/testing-network.ts'
+import { noEdgeDefaults } from '../../registry-contract/built-in/new-edge-defaults.ts'
+import { newestMethod, newestTransactions } from '../../registry-contract/built-in/newest-transactions.ts'
+import { teamEdgeMark } from '../../registry-contract/built-in/team-calls.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { cidOf } from '../publish/point-name.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { planConversion } from './convert.ts'
+import { readHistory } from './history.ts'
+import { type InvitationRequest, invite, revokeInvitation } from './invitations.ts'
+import { findMember, listMembers } from './members.ts'
+import { planRemoval, removeMember } from './remove-member.ts'
+import { grantSites, setRole } from './roles.ts'
+
+const content = (digit: string): string => `0xe30101701220${digit.repeat(64)}`
+
+describe('the administration of a private network', () => {
+  let network: TestNetwork
+  let edge: TestEdge
+  let chain: OpenChain
+  let [server, ada, ben] = [] as unknown as [Wallet, Wallet, Wallet]
+  const names = (wallet: Wallet) => new NameTransactions({ wallet, addresses: network.addresses })
+  const member = async (name: string) => findMember((await listMembers(chain)).members, name)
+  const rightsOf = async (name: string) => member(name).then(({ role, sites }) => [role, sites])
+
+  async function join(name: string, invitation: string): Promise<Wallet> {
+    const wallet = await edge.wallet(newPrivateKey())
+    await network.members(wallet).join(wallet, parseInvitation(invitation), 'publisher', name)
+    return wallet
+  }
+
+  async function admit(by: Wallet, name: string, request: InvitationRequest): Promise<Wallet> {
+    return join(name, (await invite(chain, by, { uses: 1, ...request })).invitation)
+  }
+
+  async function newKey(by: Wallet, name: string, site: string): Promise<Wallet> {
+    const key = await edge.wallet(newPrivateKey())
+    const account = key.address
+    await by.send(teamCall({ kind: 'key', account, name, sites: [site], domains: [], scopes: ['publish'] }))
+    return key
+  }
+
+  before(async () => {
+    network = await TestNetwork.found()
+    edge = network.edges[0]!
+    server = await edge.wallet()
+    chain = { rpc: edge.rpc, reader: server, addresses: network.addresses, edges: [] } as unknown as OpenChain
+    ada = await admit(server, 'ada', { role: 'publisher' })
+    ben = await admit(server, 'ben', { role: 'publisher' })
+    await names(ben).register('shop', { contenthash: content('a') })
+  })
+  after(() => network[Symbol.asyncDispose]())
+
+  test('before a conversion, only the sequencer administers, and there are no roles', async () => {
+    await assert.rejects(invite(chain, ada, { role: 'publisher' }), /the sequencer is 192\.0\.2\.1/)
+    await assert.rejects(planConversion(chain, ada.address, []), /the sequencer is 192\.0\.2\.1/)
+    await assert.rejects(planConversion(chain, server.address, ['eve']), /there is no member "eve"/)
+    await assert.rejects(invite(chain, server, { role: 'viewer' }), /no roles yet/)
+    await assert.rejects(invite(chain, server, { role: 'publisher', sites: ['shop'] }), /no roles yet/)
+    await assert.rejects(setRole(chain, server, { member: 'ada', role: 'viewer', sites: [] }), /no roles yet/)
+    assert.deepEqual(await rightsOf('ben'), ['publisher', undefined])
+    await server.send(teamCall({ kind: 'founded', administrators: [ada.address] }))
+    assert.deepEqual(await rightsOf('ben'), ['publisher', ['shop']])
+    assert.equal((await planConversion(chain, server.address, ['ben'])).change, undefined)
+  })
+
+  test('an administrator invites with a role, and nobody else does', async () => {
+    await assert.rejects(invite(chain, ben, { role: 'viewer' }), /ben is not an administrator/)
+    await assert.rejects(invite(chain, ada, { role: 'administrator', sites: ['shop'] }), /every right/)
+    const made = await invite(chain, ada, { role: 'viewer', sites: ['shop'] })
+    const listed = (await listMembers(chain)).invitations.find(({ id }) => id === made.id)!
+    assert.deepEqual([listed.role, listed.sites, listed.by, listed.usesLeft], ['viewer', ['shop'], 'ada', 20])
+    await join('vera', made.invitation)
+    assert.deepEqual(await rightsOf('vera'), ['viewer', ['shop']])
+    await assert.rejects(revokeInvitation(chain, ben, made.id), /not an administrator/)
+    await revokeInvitation(chain, ada, made.id)
+    await assert.rejects(join('late', made.invitation), /was revoked/)
+  })
+
+  test('the invitations of an administrator end with the role, and do not return with it', async () => {
+    const dora = await admit(ada, 'dora', { role: 'administrator' })
+    const { id, invitation } = await invite(chain, dora, { role: 'administrator' })
+    const demotion = { member: 'dora', role: 'publisher', sites: ['blog'] } as const
+    assert.deepEqual((await setRole(chain, ada, demotion)).endedInvitations, [id])
+    assert.equal((await setRole(chain, ada, demotion)).block, undefined)
+    await setRole(chain, ada, { member: 'dora', role: 'administrator', sites: [] })
+    await assert.rejects(join('mallory', invitation), /the invitation has ended, because dora/)
+    const forEdges = await invite(chain, dora, { role: 'edge', edgeDefaults: noEdgeDefaults })
+    await removeMember(chain, ada, await planRemoval(chain, await member('dora')))
+    await assert.rejects(join('mallory', forEdges.invitation), /the invitation has ended/)
+    assert.ok((await listMembers(chain)).invitations.every(({ by }) => by !== 'dora'))
+  })
+
+  test('an edge of release 0.3.0 is told why it cannot join', async () => {
+    const wallet = await edge.wallet(newPrivateKey())
+    const send: Wallet['send'] = call => wallet.send({ ...call, data: call.data.replace(teamEdgeMark, '') })
+    const joinWith = (one: Wallet) =>
+      network.members(wallet).join(one, network.invitations.edge, 'edge', 'two')
+    await assert.rejects(joinWith({ address: wallet.address, send } as Wallet), /edge of release 0\.3\.0/)
+    await joinWith(wallet)
+    await admit(wallet, 'invited by an edge', { role: 'administrator' })
+  })
+
+  test('a removal names the keys that end and the versions that stay, and an heir gets the sites', async () => {
+    await names(ben).register('docs', { contenthash: content('a') })
+    await names(ben).register('wiki', { contenthash: content('a') })
+    const [key, deployKey] = [await newKey(ben, 'ci', 'shop'), await edge.wallet(newPrivateKey())]
+    await names(ben).setDelegate('docs', deployKey.address)
+    await names(key).setContenthash('shop', content('b'))
+    await names(ada).setContenthash('wiki', content('c'))
+    const plan = await planRemoval(chain, await member('ben'))
+    assert.deepEqual(plan.keys, [{ name: 'ci', account: key.address }])
+    assert.deepEqual(plan.deployKeys, [{ site: 'docs', account: deployKey.address }])
+    assert.deepEqual(plan.liveVersions, [
+      { name: 'shop', root: cidOf(content('b')), by: 'the key ci' },
+      { name: 'docs', root: cidOf(content('a')), by: 'ben' },
+    ])
+    await assert.rejects(removeMember(chain, ada, plan, { heir: await member('vera') }), /vera is a viewer/)
+    const cleo = await admit(ada, 'cleo', { role: 'publisher', sites: ['blog'] })
+    await removeMember(chain, ada, plan, { heir: await member('cleo') })
+    assert.deepEqual(await rightsOf('cleo'), ['publisher', ['blog', 'docs', 'shop', 'wiki']])
+    await names(cleo).setContenthash('shop', content('d'))
+    await assert.rejects(names(key).setContenthash('shop', content('e')), /the key ci has ended/)
+    await assert.rejects(names(deployKey).setContenthash('docs', content('e')), /its maker was removed/)
+  })
+
+  test('kept keys outlast their maker', async () => {
+    const finn = await admit(ada, 'finn', { role: 'publisher' })
+    const [key, deployKey] = [await newKey(finn, 'build', 'shop'), await edge.wallet(newPrivateKey())]
+    await names(finn).setDelegate('wiki', deployKey.address)
+    const plan = await planRemoval(chain, await member('finn'))
+    await assert.rejects(removeMember(chain, finn, plan, { keepsKeys: true }), /remove yourself/)
+    await removeMember(chain, ada, plan, { keepsKeys: true })
+    await names(key).setContenthash('shop', content('f'))
+    await names(deployKey).setContenthash('wiki', content('f'))
+  })
+
+  test('the history names who did what, for the network, a site or a member', async () => {
+    const lines = async (subject: string | undefined, limit: number) =>
+      (await readHistory(chain, { subject, limit })).changes.map(({ by, what }) => `${by} ${what}`)
+    const published = (label: string, digit: string) => `published ${label}: ${cidOf(content(digit))}`
+    assert.deepEqual(await lines(undefined, 5), [
+      `the deploy key of wiki ${published('wiki', 'f')}`,
+      `the key build ${published('shop', 'f')}`,
+      'ada removed finn',
+      'ada adopted the deploy key of wiki',
+      'ada adopted the key build',
+    ])
+    assert.deepEqual(await lines('docs', 100), [
+      'ada gave cleo a right to docs, shop, wiki',
+      'ben gave docs a deploy key',
+      `ben ${published('docs', 'a')}`,
+      'ben registered docs',
+    ])
+    const ofBen = await lines('ben', 100)
+    assert.deepEqual(
+      [...ofBen.slice(0, 2), ofBen.at(-1)],
+      ['ada removed ben', `the key ci ${published('shop', 'b')}`, 'ben joined'],
+    )
+    assert.match(
+      (await lines('ada', 100)).join('\n'),
+      /revoked the invitation \w{8}\nada made the invitation \w{8} for a viewer of shop/,
+    )
+    await assert.rejects(lines('nobody', 1), /no site, domain, member or key/)
+    await assert.rejects(lines(undefined, 0), /--limit/)
+    const height = edge.copy.confirmed.number
+    assert.deepEqual(
+      await describeChanges(edge.ledger, network.addresses, { from: height - 2, to: height - 1 }),
+      ['ada removed finn', 'the key build published shop'],
+    )
+  })
+
+  test('a short history reads few transactions, and pages fit together', async () => {
+    let count = 0
+    const request: OpenChain['rpc']['request'] = async (method, params) => {
+      const answer = await edge.rpc.request(method, params)
+      if (method === newestMethod && 'result' in answer) count += (answer.result as unknown[]).length
+      return answer
+    }
+    await readHistory({ ...chain, rpc: { ...edge.rpc, request } }, { limit: 2 })
+    assert.ok(count <= 4, `${count} transactions were read`)
+    const senders = [...Array.from({ length: 100 }, () => server.address), ada.address]
+    const blocksOf = async (count: number) =>
+      (await Array.fromAsync(newestTransactions(edge.rpc, { senders, count }))).map(({ block }) => block)
+    assert.deepEqual(await blocksOf(3), await blocksOf(100))
+  })
+
+  test('a publisher can be given more sites than one transaction holds', async () => {
+    await admit(ada, 'gus', { role: 'publisher', sites: ['blog'] })
+    const sites = Array.from({ length: 101 }, (_, i) => `${i}`.padEnd(63, 'a'))
+    await grantSites(ada, await member('gus'), { sites, domains: ['corp.example'] })
+    const gus = await member('gus')
+    assert.deepEqual([gus.sites, gus.domains], [['blog', ...sites], ['corp.example']])
+    assert.equal(await grantSites(ada, gus, { sites, domains: [] }), undefined)
+  })
+
+  test('a name that is the key of another member does not hide that member', async () => {
+    await admit(ada, ada.address, { role: 'viewer' })
+    assert.equal((await member(ada.address)).name, 'ada')
+  })
+})

@@ -1,0 +1,5 @@
+// The limits of an invitation for which its maker names none.
+
+export const usualInvitation = { hours: 24, uses: 20 } as const
+
+export const usualUsesOf = (role: string): number => (role === 'administrator' ? 1 : usualInvitation.uses)
