@@ -3,11 +3,11 @@
 // A devnet of the earlier program starts. One edge after the other is then stopped and started again by the program of
 // this checkout, with the same data folder, while readers look a site up at every edge and read it. The exit code is 1
 // if a reader met a failure, if old and new edges do not share their stored values, or if one is not paid
-// (upgrade-payments.ts). It installs the packages of the earlier commit, which takes a minute or two.
+// (upgrade-payments.ts).
 
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
@@ -17,6 +17,7 @@ import { sendCommand } from './e2e/cache-load.ts'
 import { projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
 import { edgeView, fetchSite } from './e2e/reader.ts'
 import { digShort } from './e2e/tools.ts'
+import { checkOutEarlier } from './earlier-checkout.ts'
 import { PaymentUpgrade } from './upgrade-payments.ts'
 
 /** The first release. */
@@ -27,10 +28,7 @@ await using stack = new AsyncDisposableStack()
 const place = await reservePlace()
 stack.defer(() => place.remove())
 const earlier = join(place.folder, 'earlier')
-mkdirSync(earlier)
-const archive = execFileSync('git', ['archive', values.from], { cwd: projectRoot, maxBuffer: 1 << 30 })
-execFileSync('tar', ['-x', '-C', earlier], { input: archive })
-execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: earlier, stdio: 'inherit' })
+checkOutEarlier(values.from, earlier)
 
 const devnet = await startDevnet(place, join(earlier, 'cli', 'inxt.mjs'))
 stack.defer(async () => void (await devnet.stop()))

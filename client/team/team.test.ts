@@ -190,8 +190,11 @@ describe('the administration of a private network', () => {
     await readHistory({ ...chain, rpc: { ...edge.rpc, request } }, { limit: 2 })
     assert.ok(count <= 4, `${count} transactions were read`)
     const senders = [...Array.from({ length: 100 }, () => server.address), ada.address]
-    const blocksOf = async (count: number) =>
-      (await Array.fromAsync(newestTransactions(edge.rpc, { senders, count }))).map(({ block }) => block)
+    const blocksOf = async (count: number): Promise<number[]> => {
+      const blocks: number[] = []
+      for await (const { block } of newestTransactions(edge.rpc, { senders, count })) blocks.push(block)
+      return blocks
+    }
     assert.deepEqual(await blocksOf(3), await blocksOf(100))
   })
 
