@@ -21,6 +21,7 @@ import { addPublishing } from './program/publishing.ts'
 import { addResolver } from './program/resolver.ts'
 import { addDeny, addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
 import { addDiscovery, addServices } from './program/services.ts'
+import { addTeams } from './program/teams.ts'
 import { addWallet } from './program/wallet.ts'
 import { addZones } from './program/zones.ts'
 
@@ -72,6 +73,7 @@ addFunctions(program)
 
 program.commandsGroup('Names and zones:')
 addNames(program)
+addTeams(program)
 addDomains(program)
 addDns(program)
 addZones(program)

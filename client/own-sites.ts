@@ -3,12 +3,13 @@
 import { readName } from '../registry-contract/io/read-name.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
-import { actions, may } from '../registry-contract/names/rights.ts'
+import { type Action, actions, may } from '../registry-contract/names/rights.ts'
 import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import type { TeamRole } from '../registry-contract/names/team-change.ts'
 import { inBatches } from './payments/paid-edges.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
+import { teamsOf } from './team/open-teams.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface OwnSite {
@@ -29,10 +30,22 @@ export interface OwnSite {
 
 /** Faults of the chain. */
 export async function ownSites(chain: OpenChain, account: string): Promise<OwnSite[]> {
-  const { rpc, addresses } = chain
   const owner = account.toLowerCase()
-  const team = await readTeam(rpc, addresses)
+  const team = await readTeam(chain.rpc, chain.addresses)
   if (team?.rosterOf(owner) !== undefined) return teamSites(chain, team, owner)
+  const [own, teams] = await Promise.all([sitesOf(chain, owner), teamsOf(chain, owner)])
+  for (const { address, roster, rights } of teams)
+    for (const site of await sitesOf(chain, address)) {
+      const allows = (action: Action): boolean =>
+        may(rights, owner, action, { label: site.name, owner: address }, Date.now())
+      if (site.isOwner && actions.some(allows))
+        own.push({ ...site, isOwner: allows('manage'), role: roster.member(owner)?.role ?? 'key' })
+    }
+  return own.sort((a, b) => a.name.localeCompare(b.name))
+}
+
+async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
+  const { rpc, addresses } = chain
   const [names, claimed] = await Promise.all([
     namesHeldBy(chain, owner),
     domainsClaimedBy(rpc, addresses, owner),

@@ -27,16 +27,14 @@ export interface SiteRights {
 
 /** Faults of the chain. */
 export async function readRights({ rpc, reader, addresses }: Chain, label: string): Promise<SiteRights> {
-  const [record, team = new Team(), nowS] = await Promise.all([
-    readName(reader, addresses, label),
-    readTeam(rpc, addresses),
-    reader.now(),
-  ])
+  const [record, nowS] = await Promise.all([readName(reader, addresses, label), reader.now()])
   const { owner, delegate, expiresAt } = record
+  const isFree = nowS * 1000 >= expiresAt
+  const team = (await readTeam(rpc, addresses, isFree ? [] : [owner])) ?? new Team()
   const roster = team.rosterOf(owner)
   return {
     record,
-    isFree: nowS * 1000 >= expiresAt,
+    isFree,
     roster,
     refusal: (account, action, delegateScopes = allScopes) =>
       refusalOf(team, account.toLowerCase(), action, { label, owner, delegate, delegateScopes }, Date.now()),
@@ -88,7 +86,9 @@ export async function requireRight(
 export function deniedByTeam(refusal: string): Fault {
   return new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
-    hint: 'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.',
+    hint:
+      'An administrator gives rights to a site with `inxt network role` (on an open network: `inxt team role`), ' +
+      'and `inxt key new` makes keys.',
   })
 }
 

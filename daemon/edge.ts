@@ -260,12 +260,12 @@ async function openNaming(context: ServiceContext, core: Core) {
 
 function reportStatus(
   context: ServiceContext,
-  { network, content, reputation, health, access }: Core,
+  { network, content, reputation, health, access, chain }: Core,
   naming: Naming,
 ) {
   const reachability = observePorts(context, network, reputation.reports)
   const status = createStatus(context, network, content, {
-    rulesHeight: () => access.height,
+    rulesHeight: () => Math.min(access.height, chain.teamHeight()),
     hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
     closedPorts: reachability.own,
     problems: () => health.problems.list(),

@@ -11,7 +11,9 @@ import {
 } from '../../client/payments/owner-account.ts'
 import { paidEdges } from '../../client/payments/paid-edges.ts'
 import type { Review } from '../../client/payments/review-edges.ts'
-import { createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
+import { payingTeam } from '../../client/team/change-open-team.ts'
+import { approvalCall, createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
+import { callAsTeam } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
@@ -23,7 +25,7 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
+import { type SendingOptions, sendSteps } from './wallet/send-steps.ts'
 
 interface RuleOptions {
   dailyMax?: string
@@ -146,9 +148,7 @@ async function send(
       return { what: title, gas: await wallet.estimate({ to: spender.address, data }), inxt }
     }),
   )
-  const details = changes.flatMap(change => change.details ?? [])
-  if (details.length > 0)
-    createTerminal(options.json ? process.stderr : process.stdout).line(`\n  ${details.join('\n  ')}`)
+  printDetails(changes, options)
   await confirmExpenses(wallet, expenses, options, await payment.balance())
   const terminal = options.json ? quiet : createTerminal()
   const sent: string[] = []
@@ -157,14 +157,43 @@ async function send(
   return sent[0]
 }
 
-async function change(options: SendingOptions, plan: AccountPlan): Promise<void> {
+/** A contract cannot sign a permit, so it approves the amount in the same transaction. */
+async function sendAsTeam(
+  { chain, state: { payer: team } }: OwnerAccount,
+  wallet: Wallet,
+  changes: readonly AccountChange[],
+  options: SendingOptions,
+): Promise<string | undefined> {
+  if (changes.length === 0) return undefined
+  const token = chain.addresses.contracts.InxtToken.address
+  const cost = total(changes, ({ inxt }) => inxt)
+  await createPayment({ wallet: { ...wallet, address: team }, token }).requireFunds(cost)
+  const calls = changes.flatMap(({ spender: { address: to }, calls, inxt }) => [
+    ...(inxt > 0n ? [approvalCall(token, to, inxt)] : []),
+    ...calls.map(data => ({ to, data })),
+  ])
+  printDetails(changes, options)
+  const what = changes.map(({ title }) => title).join(', ')
+  const step = { what, call: callAsTeam(team, ...calls), attempt: { isPayment: cost > 0n } }
+  return (await sendSteps(wallet, [step], options))[0]!.transaction
+}
+
+function printDetails(changes: readonly AccountChange[], { json }: SendingOptions): void {
+  const details = changes.flatMap(change => change.details ?? [])
+  if (details.length > 0)
+    createTerminal(json ? process.stderr : process.stdout).line(`\n  ${details.join('\n  ')}`)
+}
+
+async function change(options: SendingOptions & { team?: string }, plan: AccountPlan): Promise<void> {
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
-  const account = await OwnerAccount.read(chain, wallet.address)
+  const payer =
+    options.team === undefined ? wallet.address : await payingTeam(chain, options.team, wallet.address)
+  const account = await OwnerAccount.read(chain, payer)
   const changes = [await plan(account)].flat()
   if (changes.length === 0 && !options.json) createTerminal().line('\n  Nothing needs to change.')
-  const transaction = await send(account, wallet, changes, options)
-  await show(await OwnerAccount.read(chain, wallet.address), options, transaction)
+  const transaction = await (payer === wallet.address ? send : sendAsTeam)(account, wallet, changes, options)
+  await show(await OwnerAccount.read(chain, payer), options, transaction)
 }
 
 function approversIn({ state }: OwnerAccount, { approvers }: RuleOptions): string[] | undefined {

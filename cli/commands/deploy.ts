@@ -10,7 +10,7 @@ import { readJson, writeWhole } from '../../base/io/file.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { type PublicNetwork, writeProfile } from '../../client/network-profile.ts'
 import { openEndpoints } from '../../client/wallet/chain-access.ts'
-import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { Addresses, ContractName } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   deploymentPresets,
   type Parameters,
@@ -21,8 +21,10 @@ import {
 } from '../../registry-contract/deployment/parameters.ts'
 import { parseSale } from '../../registry-contract/deployment/sale-file.ts'
 import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
-import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
+import { teamRegistryCreation } from '../../registry-contract/io/deployment/add-teams.ts'
+import { type Artifacts, compileContracts } from '../../registry-contract/io/deployment/compile.ts'
 import {
+  createdBy,
   type DeploymentPlan,
   type DeployOptions,
   finishedDeployment,
@@ -32,7 +34,7 @@ import {
 } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { successorCreation, withSuccessor } from '../../registry-contract/io/deployment/replace-payments.ts'
 import { fundAccounts } from '../../registry-contract/io/wallet/mint-tokens.ts'
-import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { createWallet, type Receipt, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   defaultWalletFile,
   devnetChainId,
@@ -61,6 +63,7 @@ interface DeployCommand extends Roles {
   largePurchase?: number
   replace: boolean
   replacePayments?: boolean
+  addTeams?: boolean
   faucet?: string
   publicRpc?: string
   yes: boolean
@@ -76,6 +79,7 @@ interface Deployment {
 }
 
 export async function deploy(options: DeployCommand): Promise<void> {
+  if (options.addTeams) return addTeams(options)
   if (options.replacePayments) return replacePayments(options)
   const { addresses, file, profile, created } = await deployNetwork(options)
   if (options.json) return printJson({ file, ...(created && { profile }), ...addresses })
@@ -155,14 +159,23 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
   return { addresses, file, profile, created: { token: parameters.token, sharedRpc } }
 }
 
-/** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
-async function replacePayments(options: DeployCommand): Promise<void> {
+type Target = { readonly rpc: DeployOptions['rpc']; readonly addresses: Addresses }
+
+interface Addition {
+  readonly option: string
+  readonly name: ContractName
+  creation(target: Target, wallet: Wallet, artifacts: Artifacts): string | Promise<string>
+  addressesAfter(target: Target, creation: string, receipt: Receipt): Promise<Addresses>
+}
+
+/** Creates one contract for a finished deployment, and writes its file and its profile again. */
+async function addContract(options: DeployCommand, addition: Addition) {
   await using stack = new AsyncDisposableStack()
   const { rpc, file, profile, finished: before } = await openTarget(options, stack)
   if (before === undefined)
     throw new Fault(
       'input/invalid',
-      `--replace-payments needs the deployment in ${file}, and no --replace.`,
+      `${addition.option} needs the deployment in ${file}, and no --replace.`,
       {
         hint: 'Name the folder with the addresses of the contracts with --out.',
       },
@@ -172,12 +185,41 @@ async function replacePayments(options: DeployCommand): Promise<void> {
     edges: [],
   }
   const wallet = await openWallet(options, rpc, before.chainId)
-  const data = await successorCreation({ rpc, addresses: before }, wallet, await compileContracts())
-  const receipt = await sendConfirmed(wallet, 'create EdgePayments', { data }, options)
-  const addresses = await withSuccessor({ rpc, addresses: before }, data, receipt)
+  const data = await addition.creation({ rpc, addresses: before }, wallet, await compileContracts())
+  const receipt = await sendConfirmed(wallet, `create ${addition.name}`, { data }, options)
+  const addresses = await addition.addressesAfter({ rpc, addresses: before }, data, receipt)
   await keepOldFile(file)
   await writeWhole(file, `${JSON.stringify(addresses, null, 2)}\n`)
   await writeProfile(profile, { ...(known as PublicNetwork), addresses })
+  return { file, profile, before, addresses }
+}
+
+async function addTeams(options: DeployCommand): Promise<void> {
+  if (options.replacePayments)
+    throw new Fault('input/invalid', '--add-teams and --replace-payments each need a run of their own.')
+  const { file, profile, addresses } = await addContract(options, {
+    option: '--add-teams',
+    name: 'TeamRegistry',
+    creation: (target, _, artifacts) => teamRegistryCreation(target.addresses, artifacts),
+    async addressesAfter({ rpc, addresses: before }, creation, receipt) {
+      const TeamRegistry = await createdBy(rpc, creation, receipt)
+      return { ...before, contracts: { ...before.contracts, TeamRegistry } }
+    },
+  })
+  if (options.json) return printJson({ file, profile, ...addresses })
+  const { line } = createTerminal()
+  line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.`)
+  line('  An edge knows teams after a restart with that file.\n')
+}
+
+/** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
+async function replacePayments(options: DeployCommand): Promise<void> {
+  const { file, profile, before, addresses } = await addContract(options, {
+    option: '--replace-payments',
+    name: 'EdgePayments',
+    creation: successorCreation,
+    addressesAfter: withSuccessor,
+  })
   if (options.json) return printJson({ file, profile, ...addresses })
   const { line } = createTerminal()
   line(

@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { parseAmount } from '../../base/text/token-amount.ts'
 import type { KeySession } from '../../client/keys/key-team.ts'
 import { type ListedKey, listKeys } from '../../client/keys/list-keys.ts'
 import {
@@ -28,18 +29,31 @@ interface NewOptions extends SendingOptions {
   readonly domain: readonly string[]
   readonly scope: readonly string[]
   readonly expires?: number
+  readonly eth?: string
 }
 
-async function sessionOf(chain: OpenChain, options: SendingOptions): Promise<KeySession> {
+async function sessionOf(
+  chain: OpenChain,
+  options: SendingOptions & { readonly team?: string },
+): Promise<KeySession> {
   const wallet = await chain.openWallet()
   const { onProgress } = resultTerminal(options)
-  return { chain, wallet, onProgress, send: (what, call) => sendConfirmed(wallet, what, call, options) }
+  return {
+    chain,
+    wallet,
+    onProgress,
+    team: options.team,
+    send: (what, call) => sendConfirmed(wallet, what, call, options),
+  }
 }
 
 export async function keyNew(name: string, options: NewOptions): Promise<void> {
   const terms = requireTerms(await termsOf(name, options))
+  const { eth = terms.scopes.includes('publish') ? '0.01' : '0' } = options
+  const gasWei = eth === '0' ? 0n : parseAmount(eth)
+  if (gasWei === undefined) throw new Fault('input/invalid', `--eth: ${JSON.stringify(eth)} is not an amount`)
   await using chain = await openChainFor(options)
-  const made = await newKey(await sessionOf(chain, options), terms)
+  const made = await newKey(await sessionOf(chain, options), terms, gasWei)
   warnOfLateEdges(made)
   for (const warning of made.warnings) printWarning(warning)
   if (options.json) return printJson(made)
@@ -50,6 +64,7 @@ export async function keyNew(name: string, options: NewOptions): Promise<void> {
   line(`  For ${reachText(made)}, ${until}, the key ${name} can:`)
   for (const scope of made.scopes) line(`  - ${keyScopeTexts[scope]}`)
   line()
+  if (chain.addresses.builtIn === undefined) line(`  It pays its gas from ${made.account}.`)
   for (const text of usesOf(made, chain)) line(`  ${text}`)
   line(`  \`inxt key revoke ${name}\` ends it.\n`)
 }
@@ -106,11 +121,19 @@ function reachText({ sites, domains }: Pick<ListedKey, 'sites' | 'domains'>): st
 }
 
 export async function keyList(
-  options: AccountOptions & { readonly json: boolean; readonly site?: string; readonly all: boolean },
+  options: AccountOptions & {
+    readonly json: boolean
+    readonly site?: string
+    readonly team?: string
+    readonly all: boolean
+  },
 ): Promise<void> {
   const site = options.site === undefined ? undefined : await siteLabel(options.site)
   await using chain = await openChainFor(options)
-  const list = await listKeys({ chain, wallet: await chain.openWallet() }, { site, hasEnded: options.all })
+  const list = await listKeys(
+    { chain, wallet: await chain.openWallet(), team: options.team },
+    { site, hasEnded: options.all },
+  )
   for (const warning of list.warnings) printWarning(warning)
   if (options.json) return printJson(list)
   const { line, table } = createTerminal()

@@ -58,6 +58,12 @@ export function addDomains(program: Command): void {
     .argument(...domainWords)
     .argument('<site>', 'name of the site, without suffix')
     .option('--cname', 'the DNS stays with its provider: print the two records to add there', false)
+    .addOption(
+      new Option(
+        '--owner <owner>',
+        'for a site of `inxt team`: `team` or `wallet` (default: as before, or the team)',
+      ).choices(['team', 'wallet']),
+    )
     .option('--watch', 'wait until the domain shows the site, and print what is missing', false)
     .option(...rootsOption)
     .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))

@@ -6,6 +6,11 @@ import { example, onChain, repeatable, spending, withWallet, yesOption } from '.
 
 const keys = () => import('../commands/key.ts')
 
+const teamOption = [
+  '--team <team>',
+  'on an open network, if you are in several teams: its address, or a site of it',
+] as const
+
 /** Returns ms since the epoch. A day begins at midnight in UTC. */
 export function expiryOf(text: string): number {
   if (/^[1-9]\d{0,4}[smhd]$/.test(text)) return Date.now() + durationMs(text)
@@ -34,16 +39,23 @@ export function addKeys(program: Command): void {
       ),
     )
     .option('--expires <when>', 'duration such as 90d, or day such as 2030-12-31 (default: never)', expiryOf)
+    .option(
+      '--eth <amount>',
+      'on an open network: ETH for the gas of the key (default: 0.01 if it publishes)',
+    )
+    .option(...teamOption)
     .action(async (name, options) => (await keys()).keyNew(name, options))
 
   example(withWallet(onChain(key.command('list'))), 'inxt key list')
     .description('list keys of all kinds, with their rights, their maker and their last use')
     .option('--site <name>', 'list only the keys for this site and its domains')
     .option('--all', 'also list keys that are expired or revoked', false)
+    .option(...teamOption)
     .action(async options => (await keys()).keyList(options))
 
   example(spending(key.command('revoke')), 'inxt key revoke ci')
     .description('revoke a key on all edges, and name the live versions that it has published')
     .argument('<name>', 'name in `inxt key list`, purge:SITE or redis:SITE')
+    .option(...teamOption)
     .action(async (name, options) => (await keys()).keyRevoke(name, options))
 }

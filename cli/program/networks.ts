@@ -109,6 +109,7 @@ export function addDeployment(program: Command): void {
     .option('--faucet <url>', 'address of the faucet of a test network, for its profile')
     .option('--replace', 'create new contracts although the network is deployed', false)
     .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
+    .option('--add-teams', 'create only the contract for teams, which networks of release 0.3.0 lack', false)
     .option(...yesOption)
     .action(async options => (await import('../commands/deploy.ts')).deploy(options))
 }

@@ -122,6 +122,14 @@ export function spending(command: Command): Command {
   return printing(withWallet(onChain(command))).option(...yesOption)
 }
 
+/** Adds the options of commands that can also spend the funds of a team. */
+export function spendingFunds(command: Command): Command {
+  return spending(command).option(
+    '--team <team>',
+    'use the funds of this team: its address, or a site that it owns',
+  )
+}
+
 /** Adds the options of commands that wait until edges store a new version. */
 export function storing(command: Command, timeoutS = 120): Command {
   return spending(command)

@@ -9,6 +9,7 @@ import {
   onEdge,
   printing,
   spending,
+  spendingFunds,
   wholeNumber,
   withJson,
   yesOption,
@@ -28,7 +29,7 @@ export function addPayments(program: Command): void {
     .action(async (address, options) => (await accounts()).accountShow(address, options))
 
   const rules = (command: Command): Command =>
-    spending(command)
+    spendingFunds(command)
       .option(
         '--daily-max <inxt>',
         'most that all edges together may take a day (default: a 30th of the deposit)',
@@ -44,7 +45,7 @@ export function addPayments(program: Command): void {
     .description('change the daily maximum of your account')
     .action(async options => (await accounts()).accountSet(options))
 
-  example(spending(account.command('allow')), 'inxt account allow 203.0.113.7 --cap 0.5')
+  example(spendingFunds(account.command('allow')), 'inxt account allow 203.0.113.7 --cap 0.5')
     .description('choose the edges that may bill your account, from the next period on')
     .argument(
       '[edges...]',
@@ -71,12 +72,12 @@ export function addPayments(program: Command): void {
     )
     .action(async (edges, options) => (await accounts()).accountAllow(edges, options))
 
-  example(spending(account.command('drop')), 'inxt account drop 203.0.113.7')
+  example(spendingFunds(account.command('drop')), 'inxt account drop 203.0.113.7')
     .description('stop paying edges, from the next period on')
     .argument('<edges...>', 'addresses or entries of edges')
     .action(async (edges, options) => (await accounts()).accountDrop(edges, options))
 
-  example(spending(account.command('accept')), 'inxt account accept mysite')
+  example(spendingFunds(account.command('accept')), 'inxt account accept mysite')
     .description('pay for the use of your names, from the next period on')
     .argument('[names...]', 'names that you own (default: all of them)')
     .action(async (names, options) => (await accounts()).accountAccept(names, options))
@@ -92,7 +93,7 @@ export function addPayments(program: Command): void {
     .option('--drop', 'drop the edges that are outliers, fail audits, or bill more than they state', false)
     .action(async options => (await accounts()).accountReview(options))
 
-  example(spending(account.command('withdraw')), 'inxt account withdraw 20')
+  example(spendingFunds(account.command('withdraw')), 'inxt account withdraw 20')
     .description('announce a withdrawal; run again without an amount to get it when it is due')
     .argument('[amount]', `${amountWords} (default: all)`)
     .option('--cancel', 'cancel the announced withdrawal', false)

@@ -1,7 +1,7 @@
 // `inxt wallet`: the account that pays for transactions, in an encrypted file.
 
 import { type Command, Option } from 'commander'
-import { example, onChain, spending, withJson, withWallet } from './options.ts'
+import { example, onChain, spending, spendingFunds, withJson, withWallet } from './options.ts'
 
 const wallets = () => import('../commands/wallet/wallet.ts')
 
@@ -34,7 +34,7 @@ export function addWallet(program: Command): void {
     .action(async (address, options) => (await wallets()).walletBalance(address, options))
 
   example(
-    spending(wallet.command('send')),
+    spendingFunds(wallet.command('send')),
     'inxt wallet send 0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed 25 --currency inxt',
   )
     .description('send INXT or ETH to another account')

@@ -20,8 +20,8 @@ type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
 type Claim = ClaimedDomain['claim']
 
 /** Returns the team of an owner, or an empty one. Faults of the chain. */
-export async function teamOf({ rpc, addresses }: Chain, _owner: string): Promise<Team> {
-  return (await readTeam(rpc, addresses)) ?? new Team()
+export async function teamOf({ rpc, addresses }: Chain, owner: string): Promise<Team> {
+  return (await readTeam(rpc, addresses, [owner])) ?? new Team()
 }
 
 /** Faults: those of `RemoteZone.open`. */

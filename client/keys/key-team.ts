@@ -4,12 +4,18 @@ import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
+import { consentText, teamChangeCall } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
+import { signText } from '../../registry-contract/signed/signed-text.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps, type OnProgress } from '../progress.ts'
+import { deniedByTeam } from '../rights.ts'
+import { findTeam, usualTeam } from '../team/open-teams.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface KeySession {
@@ -18,29 +24,66 @@ export interface KeySession {
   /** Replaces `wallet.send`, for example to ask for consent to the cost. `what` is the title of the call. */
   readonly send?: (what: string, call: Call) => Promise<Receipt>
   readonly onProgress?: OnProgress
+  /** It chooses between the teams of an open network, like `findTeam`. */
+  readonly team?: string | undefined
 }
 
 export interface KeyTeam {
   readonly team: Team
   readonly roster: Roster
-  callFor(change: TeamChange): Call
+  /** Only a team of an open network has an account. */
+  readonly address?: string
+  /** Returns the names of the team. Faults of the chain. */
+  labels(): Promise<readonly string[]>
+  /** A new key of an open network signs its consent with `privateKey`. Fault access/denied. */
+  callFor(change: Extract<TeamChange, { kind: 'key' | 'revoked' }>, privateKey?: string): Call
 }
 
-/** Returns undefined if names belong to persons. Faults of the chain. */
-export async function findKeyTeam({ chain, wallet }: KeySession): Promise<KeyTeam | undefined> {
+/** On an open network, it is the team of `site` if that is given. Returns undefined if names belong to persons. */
+export async function findKeyTeam(session: KeySession, site?: string): Promise<KeyTeam | undefined> {
+  const { chain, wallet } = session
+  if (chain.addresses.builtIn === undefined || session.team !== undefined)
+    return findOpenKeyTeam(session, site)
   const team = await readTeam(chain.rpc, chain.addresses)
   const roster = team?.rosterOf(wallet.address.toLowerCase())
-  return team && roster && { team, roster, callFor: teamCall }
+  return team && roster && { team, roster, labels: async () => team.labels(), callFor: teamCall }
+}
+
+async function findOpenKeyTeam(
+  { chain, wallet, team: typed }: KeySession,
+  site?: string,
+): Promise<KeyTeam | undefined> {
+  const found =
+    typed === undefined ? await usualTeam(chain, wallet.address, site) : await findTeam(chain, typed)
+  if (found === undefined) return undefined
+  const { address, roster, rights: team } = found
+  return {
+    team,
+    roster,
+    address,
+    labels: async () => (await namesHeldBy(chain, address)).map(({ label }) => label),
+    callFor(change, privateKey) {
+      const refusal = changeRefusal(team, address, wallet.address, change, Date.now())
+      if (refusal !== undefined) throw deniedByTeam(refusal)
+      const consent = privateKey && signText(privateKey, consentText(address))
+      return teamChangeCall(chain.addresses, address, { ...change, consent })
+    },
+  }
 }
 
 /** Faults: input/invalid, and those of the chain. */
-export async function requireKeyTeam(session: KeySession): Promise<KeyTeam> {
-  const found = await findKeyTeam(session)
+export async function requireKeyTeam(session: KeySession, site?: string): Promise<KeyTeam> {
+  const found = await findKeyTeam(session, site)
   if (found !== undefined) return found
   const { suffix, builtIn } = session.chain.addresses
   const instead = '`inxt deploy-key new SITE` makes a key that publishes one site.'
-  throw new Fault('input/invalid', `keys belong to a team, and in ${suffix} your names belong to you alone`, {
-    hint: builtIn ? `Run \`inxt network convert\` on the sequencer. Until then, ${instead}` : instead,
+  const alone =
+    site === undefined || builtIn ? `in ${suffix} your names belong to you alone` : `no team owns ${site}`
+  const first = builtIn
+    ? '`inxt network convert` on the sequencer'
+    : '`inxt team create` and `inxt team move`'
+  throw new Fault('input/invalid', `keys belong to a team, and ${alone}`, {
+    hint: `Run ${first}. Until then, ${instead}`,
   })
 }
 

@@ -68,7 +68,7 @@ const unknown = {
 /** Keys of single sites and domains are listed for those that the wallet has a right to. Faults: wallet/*, chain/*. */
 export async function listKeys(session: KeySession, { site, hasEnded }: KeyFilter = {}): Promise<KeyList> {
   const { chain, wallet } = session
-  const [keyTeam, all] = await Promise.all([findKeyTeam(session), ownSites(chain, wallet.address)])
+  const [keyTeam, all] = await Promise.all([findKeyTeam(session, site), ownSites(chain, wallet.address)])
   const roster = keyTeam?.roster
   const sites = all.filter(({ name }) => site === undefined || name === site)
   const isForSite = (key: TeamKey): boolean =>

@@ -2,13 +2,17 @@
 
 import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
+import { amountText } from '../../base/text/token-amount.ts'
 import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { isKeyName, type KeyScope, keyScopes, type Sites } from '../../registry-contract/names/team-change.ts'
 import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { AppliedChange } from '../await-access-change.ts'
 import { setUpTsig } from '../domains/tsig-of-key.ts'
+import { listClaims } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { type KeySession, type KeyTeam, requireKeyTeam, sendChange } from './key-team.ts'
 
 export interface KeyTerms {
@@ -32,12 +36,12 @@ export interface NewKey extends KeyTerms, AppliedChange {
   readonly warnings: readonly string[]
 }
 
-/** Faults: input/invalid, name/invalid, access/denied, wallet/*, chain/*. */
-export async function newKey(session: KeySession, typed: KeyTerms): Promise<NewKey> {
+/** A key of an open network gets `gasWei`. Faults: input/invalid, name/invalid, access/denied, wallet/*, chain/*. */
+export async function newKey(session: KeySession, typed: KeyTerms, gasWei = 0n): Promise<NewKey> {
   const { chain } = session
   const terms = requireTerms(typed)
   const { name, sites, domains, scopes, untilAt } = terms
-  const keyTeam = await requireKeyTeam(session)
+  const keyTeam = await requireKeyTeam(session, sites === 'all' ? undefined : sites[0])
   const token = formatKeyToken(
     randomBytes(32),
     chain.addresses.suffix,
@@ -53,8 +57,12 @@ export async function newKey(session: KeySession, typed: KeyTerms): Promise<NewK
     scopes,
     ...(untilAt !== null && { untilAt }),
   } as const
-  const warnings = warningsOf(keyTeam, session.wallet.address.toLowerCase(), terms)
-  const applied = await sendChange(session, `make the key ${name}`, keyTeam.callFor(change))
+  const { address } = keyTeam
+  const warnings = address
+    ? await foreignParts(chain, address, terms)
+    : warningsOf(keyTeam, session.wallet.address.toLowerCase(), terms)
+  const applied = await sendChange(session, `make the key ${name}`, keyTeam.callFor(change, privateKey))
+  if (address !== undefined && gasWei > 0n) warnings.push(...(await sendGas(session, account, gasWei)))
   const made = { ...terms, account, token, ...applied, warnings }
   if (!scopes.includes('dns')) return made
   // The key exists by now, so the caller must get its token whatever happens.
@@ -64,6 +72,30 @@ export async function newKey(session: KeySession, typed: KeyTerms): Promise<NewK
     if (!isFault(error)) throw error
     return { ...made, warnings: [...warnings, `the key does not work for RFC 2136: ${error.message}`] }
   }
+}
+
+/** The key exists by now, so a failure is only a warning. */
+async function sendGas({ wallet, send }: KeySession, account: string, wei: bigint): Promise<string[]> {
+  const call = { to: account, data: '0x', value: `0x${wei.toString(16)}` }
+  try {
+    await (send?.(`send ${amountText(wei)} ETH to the key, for gas`, call) ?? wallet.send(call))
+    return []
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return [`the key needs ETH at ${account} to publish, and may have got none: ${error.message}`]
+  }
+}
+
+/** A key of an open network has no right to what its team does not own. */
+async function foreignParts(chain: OpenChain, team: string, { sites, domains }: KeyTerms): Promise<string[]> {
+  const warnings: string[] = []
+  for (const label of sites === 'all' ? [] : sites)
+    if ((await readName(chain.reader, chain.addresses, label)).owner !== team)
+      warnings.push(`the team does not own ${label} yet`)
+  for (const domain of domains)
+    if (!(await listClaims(chain, domain)).some(({ claim }) => claim.owner === team))
+      warnings.push(`the team has not claimed ${domain} yet`)
+  return warnings
 }
 
 /** Reads scopes that may be separated by commas. Fault input/invalid. */

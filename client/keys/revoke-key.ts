@@ -67,18 +67,18 @@ async function revoke(session: KeySession, name: string): Promise<Outcome> {
 }
 
 async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome> {
-  const { team, roster, callFor } = await requireKeyTeam(session)
+  const { labels: readLabels, roster, callFor } = await requireKeyTeam(session)
   // Only the newest key with a name can be valid, unless a clock is wrong.
   const named = roster.keys().filter(key => key.name === name)
   const key = named.findLast(one => stateOf(one, Date.now()) === 'valid') ?? named.at(-1)
   if (key === undefined)
     throw new Fault('input/invalid', `there is no key ${name}`, { hint: '`inxt key list` shows the names.' })
   const { account, sites, scopes, isRevoked } = key
+  const labels = (await readLabels()).filter(label => sites === 'all' || sites.includes(label))
   const sent = isRevoked
     ? { isChanged: false }
     : await sendChange(session, `revoke the key ${name}`, callFor({ kind: 'revoked', account }))
   const canPin = scopes.includes('pin')
-  const labels = team.labels().filter(label => sites === 'all' || sites.includes(label))
   return {
     ...sent,
     ...(await leftBehind(session, account, canPin || scopes.includes('publish') ? labels : [], canPin)),

@@ -12,6 +12,7 @@ import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { createReader, type Reader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
+import { withTeams } from '../../registry-contract/io/wallet/team-transactions.ts'
 import { createWallet, type Wallet, type WalletOptions } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
@@ -63,11 +64,12 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     await close()
     throw error
   })
-  const openWallet = async (): Promise<Wallet> => {
+  const openOwn = async (): Promise<Wallet> => {
     if (options.openWallet !== undefined) return options.openWallet(rpc, chainId)
     const key = await readWalletKey(walletFile, { chainId, passphrase: () => passphrase(walletFile) })
     return createWallet({ rpc, chainId, key, sentFolder: sentFolderFor(chainId), onEarlier })
   }
+  const openWallet = async (): Promise<Wallet> => withTeams(await openOwn(), addresses)
   return {
     rpc,
     endpoints,

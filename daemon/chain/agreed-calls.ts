@@ -35,15 +35,19 @@ export function agreedSenders(endpoints: readonly Rpc[], addresses: Addresses, c
     )
 }
 
+/** It is for calls whose result is a text. `what` completes "must agree on …". */
+export function agreedRpc(endpoints: readonly Rpc[], what: string): Pick<Rpc, 'call'> {
+  const voting = votingOf(endpoints)
+  return { call: (method, params) => voting.vote(what, one => one.call(method, params)) }
+}
+
 /** The version is requested once for each block that the edge has read, whose hash `head` returns. */
 export function recordsByBlock(
   endpoints: readonly Rpc[],
   addresses: Addresses,
   head: () => string | undefined,
 ): TextRecords {
-  const voting = votingOf(endpoints)
-  const call: Rpc['call'] = (method, params) => voting.vote('a text record', one => one.call(method, params))
-  const records = textRecordsAt({ call }, addresses)
+  const records = textRecordsAt(agreedRpc(endpoints, 'a text record'), addresses)
   let known: { hash: string | undefined; version: string } | undefined
   return {
     read: records.read,

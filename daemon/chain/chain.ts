@@ -14,8 +14,9 @@ import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { recordsByBlock } from './agreed-calls.ts'
+import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
 import type { BuiltIn } from './built-in-chain.ts'
+import { OpenTeamFollower } from './follow-open-teams.ts'
 import { TeamFollower } from './follow-team.ts'
 import { ChainTurns } from './take-turns.ts'
 
@@ -26,8 +27,10 @@ export interface ChainPart {
   readonly changeBlocks: ChangeBlocks
   /** Only a private network has it. It is the one endpoint there. */
   readonly builtIn?: BuiltIn | undefined
-  /** Returns the team at the block of the registry. That of an open network is empty. */
+  /** Returns the team at the block of the registry. That of an open network has a roster for each team. */
   readonly team: () => Team
+  /** Every change of a team up to this block is in force. */
+  readonly teamHeight: () => number
   readonly records: TextRecords
   /** It is undefined if this edge polls by itself. */
   readonly turns: ChainTurns | undefined
@@ -68,6 +71,17 @@ export async function openChain(
   const turns = takesTurns ? new ChainTurns({ settings, log }, records) : undefined
   const teams = builtIn && new TeamFollower(builtIn)
   await teams?.read()
+  const contract = addresses.contracts.TeamRegistry?.address
+  const openTeams =
+    contract === undefined
+      ? undefined
+      : await OpenTeamFollower.open({
+          rpc: agreedRpc(endpoints, 'the teams'),
+          contract,
+          file: join(folder, 'teams.json'),
+          log,
+          onChange: () => onChanges({ labels: [], edges: false, claims: false, teams: true, gaps: 0 }),
+        })
   const noTeam = new Team()
   let claims: unknown
   // A claim can change in a block without logs, which the registry does not report.
@@ -90,9 +104,14 @@ export async function openChain(
       if (changes.block !== undefined) turns?.changed(changes.block)
       onChanges(changes)
     },
-    onBlock({ block, labels }) {
-      if (block !== undefined) changeBlocks.add(block, labels)
+    onBlock(changes) {
+      const { block, labels } = changes
+      openTeams?.note(changes)
+      if (block === undefined) return
+      changeBlocks.add(block, labels)
+      if (changes.teams) turns?.changed(block)
     },
+    afterRound: openTeams && (head => openTeams.catchUp(head)),
     onProgress: createProgressLog(log, addresses),
     onFault: fault => log.warn({ code: fault.code, what: fault.message }, 'the chain'),
     onRecovered: () => log.info('names are saved to disk again'),
@@ -107,9 +126,11 @@ export async function openChain(
     const stopped = follower.stop()
     await close()
     await stopped
+    await openTeams?.close()
   })
-  const team = (): Team => teams?.at(follower.registry.head()?.number ?? -1) ?? noTeam
-  return { follower, endpoints, addresses, changeBlocks, builtIn, team, records, turns }
+  const team = (): Team => teams?.at(follower.registry.head()?.number ?? -1) ?? openTeams?.teams ?? noTeam
+  const teamHeight = (): number => openTeams?.height ?? follower.status().height
+  return { follower, endpoints, addresses, changeBlocks, builtIn, team, teamHeight, records, turns }
 }
 
 const progressLogMs = 5_000

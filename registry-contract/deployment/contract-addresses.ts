@@ -21,12 +21,13 @@ export const contractNames = [
   'SlashPolicy',
   'PaymentAccounts',
   'EdgePayments',
+  'TeamRegistry',
 ] as const
 
 export type ContractName = (typeof contractNames)[number]
 
 /** Contracts that not every deployment has. */
-type OptionalName = 'TokenSale' | 'Treasury' | 'NameResolver' | PaymentName
+type OptionalName = 'TokenSale' | 'Treasury' | 'NameResolver' | 'TeamRegistry' | PaymentName
 
 /** Both or none: earlier deployments have no payments for edges. */
 const paymentNames = ['PaymentAccounts', 'EdgePayments'] as const
@@ -99,8 +100,8 @@ export function parseAddresses(value: unknown, file: string): Addresses {
   } as const
   const { contracts: listed, format = 1, voucherContract } = (value ?? {}) as Partial<Addresses>
   const contracts = parseCreated(listed)
-  const optional: readonly ContractName[] =
-    format === 1 ? ['TokenSale', 'Treasury', 'NameResolver', ...paymentNames] : ['TokenSale', ...paymentNames]
+  const optional: ContractName[] = ['TokenSale', 'TeamRegistry', ...paymentNames]
+  if (format === 1) optional.push('Treasury', 'NameResolver')
   const isMissing = (name: ContractName): boolean =>
     !contracts.has(name) && !(optional.includes(name) && listed?.[name] === undefined)
   const missing =

@@ -132,6 +132,19 @@ export const edgePaymentCalls = [
   multicall,
 ] as const
 
+export const teamCalls = [
+  'function create(bytes name) returns (address team)',
+  'function change((address team, uint8 kind, uint8 role, uint40 madeAt, uint40 blockNumber, address by, ' +
+    'uint32 scopes, uint64 untilAt, address account, bytes name, bytes sites, bytes domains) wanted, ' +
+    'bytes consent)',
+  'function isTeam(address account) view returns (bool)',
+] as const
+
+export const teamAccountCalls = [
+  'function execute(address to, uint256 value, bytes data)',
+  multicall,
+] as const
+
 export const powerCalls = [
   'function grant(bytes32 power, address holder)',
   'function revoke(bytes32 power, address holder)',
@@ -254,6 +267,10 @@ export const errorTexts = [
   'error StatementTrue(bytes32 digest)',
   'error StringTooLong(string str)',
   'error StringsInsufficientHexLength(uint256 value, uint256 length)',
+  'error TeamChangeInvalid(address team, address account)',
+  'error TeamHasNoDelegates()',
+  'error TeamNeedsAdministrator(address team)',
+  'error TeamRightMissing(address team, address sender)',
   'error WithdrawalNotDue(address payer, uint40 withdrawableAt)',
 ] as const
 

@@ -176,6 +176,7 @@ export const constructorTypes: Readonly<Record<ContractName, readonly string[]>>
   SlashPolicy: ['address', 'uint256'],
   PaymentAccounts: ['address', 'address', 'address', 'uint40', 'uint40'],
   EdgePayments: ['address', 'address', 'address', 'address', 'uint40', 'uint256'],
+  TeamRegistry: ['address'],
 }
 
 export interface Construction {
@@ -232,6 +233,7 @@ export function constructorValues(
       return [at.NameRegistry, at.NameResolver, at.InxtToken, at.Treasury, suffixNode, policy]
     }
     case 'DomainClaims':
+    case 'TeamRegistry':
       return [at.NameRegistry]
     case 'EdgeRegistry':
       return [at.InxtToken, governor, at.SlashPolicy, edges.stakeMin, edges.unbondingS]

@@ -4,7 +4,7 @@ import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { topics } from '../names/event-signatures.ts'
+import { teamTopic, topics } from '../names/event-signatures.ts'
 import type { Chain } from '../sync/endpoint-quorum.ts'
 import { type MinedLog, parseData, parseHeader, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
 import type { Rpc } from './json-rpc.ts'
@@ -15,6 +15,7 @@ export { quantity }
 /** EIP-170 bounds code at 24,576 bytes; some chains allow more. */
 const codeBytesMax = 256 * 1024
 const logsMax = 100_000
+const followed = [[...topics, teamTopic]]
 
 /** Behind one URL are many nodes, and the next one may lack the block that the last one named (go-ethereum#27353). */
 const unknownBlock =
@@ -46,9 +47,9 @@ export function createChain(rpc: Rpc): Chain {
       const wanted = number === 'latest' ? number : quantity(number)
       return parseHeader(await rpc.call('eth_getBlockByNumber', [wanted, false]))
     },
-    logsOf: (blockHash, address) => logsOf({ blockHash, address, topics: [topics] }),
+    logsOf: (blockHash, address) => logsOf({ blockHash, address, topics: followed }),
     logsBetween: (from, to, address) =>
-      reader.read({ filter: { address, topics: [topics] }, from, to, logsMax }),
+      reader.read({ filter: { address, topics: followed }, from, to, logsMax }),
     async hasLogs(number, address) {
       const block = quantity(number)
       return (await logsOf({ fromBlock: block, toBlock: block, address })).length > 0

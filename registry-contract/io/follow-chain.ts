@@ -16,6 +16,7 @@ import type { Addresses } from '../deployment/contract-addresses.ts'
 import { isPrivateNetwork, knownChain } from '../deployment/known-chains.ts'
 import { followedContracts, sources } from '../names/event-signatures.ts'
 import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
+import type { BlockRef } from '../names/undo-log.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
 import { createEndpointQuorum, type EndpointQuorum } from '../sync/endpoint-quorum.ts'
 import { RegistrySync, type Snapshots, type SyncProgress } from '../sync/sync-registry.ts'
@@ -59,6 +60,8 @@ export interface FollowOptions {
   readonly onChanges?: (changes: Changes) => void
   /** It is called for each block with events, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
+  /** It is awaited when the registry has the newest block. Its Fault fails the round. */
+  readonly afterRound?: ((head: BlockRef) => Promise<void>) | undefined
   /** It is called while a long history is read. */
   readonly onProgress?: (progress: SyncProgress) => void
   /** It is called for a failed round, for missing logs, and for a checkpoint that could not be read or written. */
@@ -96,6 +99,8 @@ const missedMax = 10
 /** The chain id of anvil and other development chains. */
 const developmentChainId = 31_337
 
+const watched = [...sources, 'TeamRegistry'] as const
+
 /** Such a chain is read from one node, whose last blocks may be undone, and its timestamps decide nothing. */
 function isOwnChain(addresses: Addresses): boolean {
   return addresses.chainId === developmentChainId || isPrivateNetwork(addresses)
@@ -106,8 +111,9 @@ async function checkChain(chain: EndpointQuorum, { chainId, contracts }: Address
   if (found !== chainId) {
     throw new Fault('chain/mismatch', `${chain.host} is chain ${found}, not ${chainId}.`)
   }
-  for (const source of sources) {
-    const { address, codeHash } = contracts[source]
+  for (const source of watched) {
+    const { address, codeHash } = contracts[source] ?? {}
+    if (address === undefined) continue
     const there = await chain.codeHash(address)
     if (there === codeHash) continue
     const what = there ? `not the ${source}` : 'no contract'
@@ -277,6 +283,7 @@ export class Follower {
       if (!this.#isChainChecked) await checkChain(this.#chain, addresses)
       this.#isChainChecked = true
       const outcome = await this.#sync.round()
+      if (outcome === 'level') await this.#options.afterRound?.(this.registry.head()!)
       this.#fault = undefined
       this.#failures = 0
       // A chain that changed during the round is read again at once. If it keeps changing, the usual pause applies.
@@ -311,7 +318,7 @@ export class Follower {
       now: clock.now,
       confirm: () => checkChain(chain, addresses),
       confirmHistory: () => checkHistory(chain, addresses),
-      addresses: sources.map(source => addresses.contracts[source].address),
+      addresses: watched.flatMap(name => addresses.contracts[name]?.address ?? []),
       deployedAtBlock: addresses.deployedAtBlock,
       onGap: options.onFault,
       onRange: async progress => {

@@ -1,8 +1,9 @@
-// Reads the events of a team (names/team.ts) from the built-in chain.
+// Reads the events of a team (names/team.ts) from the built-in chain, or the teams of an open network.
 
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { Team, type TeamEvent } from '../names/team.ts'
+import { readOpenTeams } from './read-open-teams.ts'
 import type { Rpc, RpcAnswer } from './rpc-endpoint.ts'
 
 /** Its parameters are a tag for the last block to read, and the `hash` of an earlier answer. */
@@ -22,8 +23,17 @@ export function teamEventsIn(answer: RpcAnswer): TeamEvents | undefined {
   throw new Fault('chain/unreachable', `The built-in chain refused ${teamMethod}.`)
 }
 
-/** Returns undefined for an open network, and if the edge that answers is of release 0.3.0. Faults of the chain. */
-export async function readTeam(rpc: Pick<Rpc, 'request'>, { builtIn }: Addresses): Promise<Team | undefined> {
+/**
+ * On an open network, it reads the teams among `owners`. Returns undefined there if none is named, and if the edge that
+ * answers is of release 0.3.0. Faults of the chain.
+ */
+export async function readTeam(
+  rpc: Pick<Rpc, 'request' | 'call'>,
+  { builtIn, contracts }: Addresses,
+  owners: readonly string[] = [],
+): Promise<Team | undefined> {
+  const contract = contracts.TeamRegistry?.address
+  if (contract !== undefined && owners.length > 0) return readOpenTeams({ rpc, contract }, owners)
   const found = builtIn && teamEventsIn(await rpc.request(teamMethod, ['latest']))
   return found && new Team(found.events)
 }

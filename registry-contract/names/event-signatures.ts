@@ -72,7 +72,8 @@ export const sources = Object.keys(eventTexts) as readonly Source[]
 /** Returns what a registry must know of a deployment. */
 export function followedContracts({ chainId, suffixNode, contracts }: Addresses) {
   const entries = sources.map(source => [source, contracts[source].address])
-  return { chainId, suffixNode, contracts: Object.fromEntries(entries) as Record<Source, string> }
+  const followed = Object.fromEntries(entries) as Record<Source, string>
+  return { chainId, suffixNode, contracts: followed, teamRegistry: contracts.TeamRegistry?.address }
 }
 
 /** The inner keys are topics. */
@@ -83,8 +84,13 @@ export const eventsOf: Readonly<Record<Source, ReadonlyMap<string, Signature>>> 
   DomainClaims: byTopic('DomainClaims'),
 }
 
-/** The first topics of all events: the filter for endpoints. */
+/** The first topics of all events that the registry decodes. */
 export const topics: readonly string[] = Object.values(eventsOf).flatMap(events => [...events.keys()])
+
+/** The registry does not decode this event of TeamRegistry.sol. It only shows that teams must be read again. */
+export const teamTopic = signature(
+  'event TeamChanged(address indexed team, address indexed account, bytes change, uint64 sequence)',
+).hash
 
 function byTopic(source: Source): Map<string, Signature> {
   const texts = [...eventTexts[source], ...firstEventTexts[source]]

@@ -35,6 +35,8 @@ export interface RegistryOptions {
   readonly suffixNode: string
   /** The values are addresses. */
   readonly contracts: Readonly<Record<Source, string>>
+  /** A network with teams has this address. Its logs are only reported, in `Changes`. */
+  readonly teamRegistry?: string | undefined
   /** The seed is 32 secret bits, so that nobody can choose labels that collide in the hash table. */
   readonly seed?: number
   /** This many blocks can be undone. */
@@ -60,6 +62,8 @@ export interface Changes {
   readonly labels: readonly string[]
   readonly edges: boolean
   readonly claims: boolean
+  /** A team of an open network may have changed (open-teams.ts). */
+  readonly teams?: true
   /** Logs are missing at this many points. */
   readonly gaps: number
 }
@@ -225,8 +229,11 @@ export class Registry {
     assert(!head || block.number > head.number, `block ${block.number} on head ${head?.number}`)
     assert(head?.number !== block.number - 1 || block.parentHash === head.hash, `parent of ${block.number}`)
     let gaps = 0
+    let teams = false
     for (const log of block.logs) {
-      const outcome = this.#applyLog(log)
+      const isOfTeam = log.address === this.#options.teamRegistry
+      teams ||= isOfTeam
+      const outcome = isOfTeam ? undefined : this.#applyLog(log)
       if (outcome?.gap) gaps++
       if (outcome) this.#count(block.number, log, outcome)
     }
@@ -235,7 +242,8 @@ export class Registry {
     if (gaps > 0) this.#meter.count('registry.gap', gaps)
     this.#journal.push({ number: block.number, hash: block.hash }, undo)
     const labels = this.#table.labelsOf(undo)
-    return { block: block.number, labels, edges: undo.edges.length > 0, claims: undo.claims.length > 0, gaps }
+    const [edges, claims] = [undo.edges.length > 0, undo.claims.length > 0]
+    return { block: block.number, labels, edges, claims, gaps, ...(teams && { teams }) }
   }
 
   /** Undoes every block above `number`. Returns undefined and changes nothing if the journal is too short. */
@@ -249,7 +257,8 @@ export class Registry {
       this.#table.undo(undo)
     }
     const edges = undos.some(undo => undo.edges.length > 0)
-    return { labels: [...labels], edges, claims: undos.some(undo => undo.claims.length > 0), gaps: 0 }
+    const claims = undos.some(undo => undo.claims.length > 0)
+    return { labels: [...labels], edges, claims, gaps: 0, ...(undos.length > 0 && this.#anyTeam()) }
   }
 
   /** Yields the whole state in parts that are not copied. Write them before the next change. */
@@ -272,9 +281,14 @@ export class Registry {
       this.#table = draft.#table
       this.#journal = draft.#journal
       this.#refused = draft.#refused
-      return changes
+      return { ...changes, ...this.#anyTeam() }
     }
     return Object.assign(draft, { install })
+  }
+
+  /** The journal does not say which blocks have changed a team. */
+  #anyTeam(): Pick<Changes, 'teams'> {
+    return this.#options.teamRegistry === undefined ? {} : { teams: true }
   }
 
   /** Returns undefined for an event that the registry does not use. */

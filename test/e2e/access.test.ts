@@ -1,15 +1,18 @@
-// Scopes of deploy keys and the revocation of passwords, with the commands and the chain of a devnet.
+// Scopes of deploy keys, the revocation of passwords, and a team, with the commands and the chain of a devnet.
 
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import type { NetworkEdge } from '../../client/network-profile.ts'
 import { sendCommand } from './cache-load.ts'
 import { inxt, reservePlace, startDevnet, until } from './devnet.ts'
+import { fetchSite } from './reader.ts'
 
-describe('access to a site', { timeout: 400_000 }, () => {
+describe('access to a site', { timeout: 700_000 }, () => {
   const stack = new AsyncDisposableStack()
   let folder = ''
+  let edges: readonly NetworkEdge[] = []
   after(() => stack.disposeAsync())
   before(async () => {
     const place = await reservePlace(2)
@@ -17,6 +20,7 @@ describe('access to a site', { timeout: 400_000 }, () => {
     const devnet = await startDevnet(place)
     stack.defer(async () => void (await devnet.stop()))
     folder = place.folder
+    ;({ edges } = await devnet.network())
     await writeFile(join(folder, 'passphrase'), 'a long passphrase')
   })
 
@@ -76,5 +80,105 @@ describe('access to a site', { timeout: 400_000 }, () => {
     ])
     assert.match(await make('--scope', 'values'), /(\d+) of \1 edges have applied the change/)
     assert.match((await run('logs', 'welcome', ...asKey)).stderr, /lacks the scope "logs"/)
+  })
+
+  test('two people and a key publish the site of a team, until the key is revoked and a member removed', async () => {
+    const json = async (...words: string[]) => JSON.parse(await succeed(...words, '--json'))
+    const site = join(folder, 'shop')
+    const asBob = ['--wallet', join(folder, '.inxt', 'edge-1', 'operator.json')]
+    const [bob] = /0x[0-9a-f]{40}/.exec(await succeed('wallet', 'show', ...asBob))!
+    const publish = async (text: string, ...words: string[]) => {
+      await writeFile(join(site, 'index.html'), text)
+      return run('publish', site, 'shop', ...words)
+    }
+    const served = (text: string) =>
+      until(`every edge serves "${text}"`, 30_000, async () => {
+        const pages = await Promise.all(edges.map(edge => fetchSite(edge, 'shop.inxt', '/')))
+        return pages.every(({ body }) => `${body}` === text) || undefined
+      })
+    const publishes = async (text: string, ...words: string[]): Promise<void> => {
+      const { code, stderr } = await publish(text, ...words)
+      assert.equal(code, 0, stderr)
+      await served(text)
+    }
+    await mkdir(site)
+    await publishes('of Ada')
+    const [ofAda] = (await json('redis', 'shop')).urls
+    await until('the store opens', 30_000, async () => (await works(ofAda)) || undefined)
+    await sendCommand(ofAda, 'SET', 'stock', '7')
+    await succeed('redis', 'shop', '--revoke', '--yes')
+    await writeFile(join(folder, 'secrets.env'), 'TOKEN=1\n')
+    await succeed('secret', 'import', join(folder, 'secrets.env'), 'shop')
+    const own = await json('domain', 'claim', 'shop.example', 'shop', '--yes')
+
+    const { team } = await json('team', 'create', 'ada', '--yes')
+    assert.match((await run('team', 'move', team, 'shop')).stderr, /secrets.*Nothing was sent/s)
+    assert.deepEqual((await json('team', 'move', team, 'shop', '--yes')).unconfirmedEdges, [])
+    const kept = await json('domain', 'claim', 'shop.example', 'shop', '--yes')
+    assert.deepEqual([kept.token, kept.transaction], [own.token, undefined])
+    assert.match((await publish('too early', ...asBob)).stderr, /neither a member nor a key/)
+    const { code } = await json('team', 'join', 'shop', ...asBob)
+    await succeed('team', 'add', 'shop', code, 'bob', '--site', 'shop', '--yes')
+    assert.match(await succeed('team', 'members', ...asBob), /ada .* administrator .*bob .* publisher +shop/s)
+    assert.match(await succeed('kv', 'get', 'stock', 'shop', ...asBob), /7/)
+    assert.match(await succeed('secret', 'list', 'shop', ...asBob), /TOKEN/)
+    assert.equal(await works(ofAda), false)
+    await publishes('of Bob', ...asBob)
+    assert.match(
+      (await run('domain', 'claim', 'b.example', 'shop', '--yes', ...asBob)).stderr,
+      /administrator/,
+    )
+    await succeed('domain', 'claim', 'b.example', 'shop', '--yes')
+    await succeed('dns', 'add', 'b.example', 'www', 'TXT', 'of Bob', ...asBob)
+
+    await succeed('wallet', 'send', team, '30', '--yes')
+    assert.match(
+      (await run('account', 'deposit', '20', '--team', 'shop', ...asBob)).stderr,
+      /not an administrator/,
+    )
+    const account = await json('account', 'deposit', '20', '--team', 'shop', '--yes')
+    assert.deepEqual([account.address, account.balanceWei], [team, `${20n * 10n ** 18n}`])
+    assert.equal((await json('wallet', 'send', bob, '10', '--team', 'shop', '--yes')).from, team)
+
+    const key = await json(
+      'key',
+      'new',
+      'ci',
+      '--site',
+      'shop',
+      '--scope',
+      'publish,values',
+      '--yes',
+      ...asBob,
+    )
+    const asKey = ['--wallet', join(folder, 'token')]
+    await writeFile(asKey[1]!, key.token)
+    await publishes('of the key', ...asKey)
+    await succeed('rollback', 'shop', '--yes', ...asKey)
+    await served('of Bob')
+    const [listed] = (await json('key', 'list')).keys
+    assert.deepEqual([listed.name, listed.madeBy, listed.usedAt > 0], ['ci', 'bob', true])
+    const [ofKey] = (await json('redis', 'shop', ...asKey)).urls
+    assert.deepEqual(
+      [await works(ofKey), await works(ofKey.replace(/:[^:/]+@/, `:${key.token}@`))],
+      [true, false],
+    )
+    const revoked = await json('key', 'revoke', 'ci', '--yes')
+    assert.deepEqual([revoked.unconfirmedEdges, revoked.liveVersions.length], [[], 1])
+    assert.equal(await works(ofKey), false)
+    assert.match((await publish('revoked', ...asKey)).stderr, /the key ci was revoked/)
+
+    const [password] = (await json('redis', 'shop', ...asBob)).urls
+    assert.equal(await works(password), true)
+    await succeed('team', 'remove', 'shop', 'bob', '--yes')
+    assert.equal(await works(password), false)
+    assert.match((await publish('too late', ...asBob)).stderr, /bob was removed/)
+    assert.match(await succeed('dns', 'list', 'b.example'), /of Bob/)
+    assert.match((await run('team', 'remove', 'shop', 'ada', '--yes')).stderr, /last administrator/)
+
+    await succeed('name', 'transfer', 'shop', bob, '--yes')
+    assert.doesNotMatch((await run('kv', 'get', 'stock', 'shop', ...asBob)).stdout, /7/)
+    assert.doesNotMatch(await succeed('secret', 'list', 'shop', ...asBob), /TOKEN/)
+    await publishes('of the buyer', ...asBob)
   })
 })

@@ -21,6 +21,7 @@ import {
   releaseCall,
   requireDomain,
 } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { callAsTeam } from '../../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
@@ -54,6 +55,7 @@ interface ShowOptions extends AccountOptions {
 interface ClaimOptions extends SpendOptions {
   watch: boolean
   cname: boolean
+  owner?: 'team' | 'wallet'
   roots?: string
 }
 
@@ -74,17 +76,22 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   const { addresses } = chain
   let claimant: string | undefined
   const spent = await spend(chain, options, `claim ${domain} for ${label}`, async wallet => {
-    const existing = await ownClaim(chain, domain, wallet.address)
-    // On an open network, the account of a team sends the transactions for its sites.
-    const isByTeam =
-      addresses.builtIn === undefined && (await teamOf(chain, owner)).rosterOf(owner) !== undefined
-    claimant = existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
+    const roster = addresses.builtIn ? undefined : (await teamOf(chain, owner)).rosterOf(owner)
+    if (options.owner !== undefined && roster === undefined)
+      throw new Fault(
+        'input/invalid',
+        `--owner is for sites of a team on an open network, and ${label} is none.`,
+      )
+    const chosen = options.owner && { team: owner, wallet: wallet.address }[options.owner]
+    const existing = await ownClaim(chain, domain, wallet.address, chosen)
+    const isByTeam = (roster?.member(wallet.address) ?? roster?.key(wallet.address)) !== undefined
+    claimant = chosen ?? existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
     const claim = claimOf(addresses, domain, claimant, label)
     if (existing?.claim.site === claim.site) return undefined
     if (existing !== undefined) await keepZoneOf(existing, chain, wallet, options)
     return existing?.isInherited
       ? inheritedClaimCall(addresses, claim, claim.site)
-      : claimCall(addresses, claim)
+      : callOf(chain, claimant, wallet, claimCall(addresses, claim))
   })
   const claim = claimOf(addresses, domain, claimant!, label)
   const edges = await listEdges(chain)
@@ -131,7 +138,7 @@ export async function domainRelease(
     if (!options.dropMx) await requireMailMoved(existing, chain, options)
     return existing.isInherited
       ? inheritedClaimCall(addresses, existing.claim)
-      : releaseCall(addresses, domain)
+      : callOf(chain, existing.claim.owner, wallet, releaseCall(addresses, domain))
   })
   if (options.json) return printJson({ domain, ...spent })
   terminal.line(
@@ -139,9 +146,16 @@ export async function domainRelease(
   )
 }
 
+/** On an open network, the account of a team makes its claims. A sequencer finds the claimant by itself. */
+function callOf({ addresses }: OpenChain, claimant: string, wallet: Wallet, call: Call): Call {
+  return addresses.builtIn || claimant === wallet.address ? call : callAsTeam(claimant, call)
+}
+
 /** Fault access/denied if the account made a claim that another one has inherited. */
-async function ownClaim(chain: OpenChain, domain: string, account: string) {
-  const claims = await listClaims(chain, domain)
+async function ownClaim(chain: OpenChain, domain: string, account: string, claimant?: string) {
+  const claims = (await listClaims(chain, domain)).filter(
+    ({ claim }) => claim.owner === (claimant ?? claim.owner),
+  )
   const own = await ownClaims(chain, claims, account)
   // The sequencer makes the same choice.
   const first = own.find(({ claim }) => claim.owner === account) ?? own[0]

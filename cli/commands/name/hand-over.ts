@@ -4,7 +4,10 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireRight } from '../../../client/rights.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { handoverApi, offerText } from '../../../services/handover/api.ts'
 import { offerMs } from '../../../services/tenures.ts'
@@ -18,17 +21,7 @@ const concurrentMax = 50
 const listedMax = 10
 
 /** Any edge may hold logs, statistics or a volume, so the command names those that have not confirmed. */
-export async function nameHandOver(
-  typed: string,
-  toTyped: string,
-  options: AccountOptions & { json: boolean },
-): Promise<void> {
-  const to = toTyped === 'none' ? null : requireAddress(toTyped, 'an address or none')
-  const { label } = await normalizeLabel(typed)
-  await using chain = await openChainFor(options)
-  const wallet = await chain.openWallet()
-  await requireRight(chain, wallet.address, 'manage', label)
-  if (to === wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
+export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: string, to: string | null) {
   const edges = await listEdges(chain)
   const terms = { to, at: Date.now() }
   const body = {
@@ -64,7 +57,22 @@ export async function nameHandOver(
       hint: `These edges ${meaning}. Repeat the command before you transfer the name.`,
     })
   }
-  const untilAt = terms.at + offerMs
+  return { untilAt: terms.at + offerMs, edges, unconfirmed, report }
+}
+
+export async function nameHandOver(
+  typed: string,
+  toTyped: string,
+  options: AccountOptions & { json: boolean },
+): Promise<void> {
+  const to = toTyped === 'none' ? null : requireAddress(toTyped, 'an address or none')
+  const { label } = await normalizeLabel(typed)
+  await using chain = await openChainFor(options)
+  const wallet = await chain.openWallet()
+  await requireRight(chain, wallet.address, 'manage', label)
+  if (to === (await readName(chain.reader, chain.addresses, label)).owner)
+    throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
+  const { untilAt, edges, unconfirmed, report } = await offerHandOver(chain, wallet, label, to)
   if (options.json)
     return printJson({
       name: label,
@@ -79,12 +87,16 @@ export async function nameHandOver(
       : [
           `If ${to} owns ${label} before ${dayText(untilAt)}, that account gets`,
           'its server code, stored values, cached responses, logs, statistics and volumes, but not its secrets.',
+          ...(chain.addresses.contracts.TeamRegistry
+            ? ['A team also gets the secrets that its own members have set.']
+            : []),
           `Next: inxt name transfer ${label} ${to}`,
         ]
   const late =
     to === null
       ? 'Until they have caught up, they still hand the data to the account of an earlier offer.'
       : `They get the offer from the others if they return before ${dayText(untilAt)}.`
-  if (failures.length > 0) lines.unshift(...report, late, 'An edge of release 0.3.0 does not catch up.', '')
+  if (unconfirmed.length > 0)
+    lines.unshift(...report, late, 'An edge of release 0.3.0 does not catch up.', '')
   createTerminal().line(`\n  ${lines.join('\n  ')}\n`)
 }

@@ -185,8 +185,9 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
   await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
     await requireRight(session.chain, session.wallet.address, 'manage', label)
-    if (to === session.wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
-    const call = await session.registrar.calls.transfer(label, to)
+    const { owner } = await session.registrar.record(label)
+    if (to === owner) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
+    const call = await session.registrar.calls.transfer(label, to, owner)
     // Standard error, so that the notice also appears with --json.
     createTerminal(process.stderr).line(
       `\n  The new owner gets the content and the zone of ${label}, and none of its secrets.` +

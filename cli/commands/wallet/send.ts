@@ -3,9 +3,11 @@
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import { amountText, parseAmount } from '../../../base/text/token-amount.ts'
+import { payingTeam } from '../../../client/team/change-open-team.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { tokenCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import type { Call } from '../../../registry-contract/io/wallet/contract-reader.ts'
+import { callAsTeam } from '../../../registry-contract/io/wallet/team-transactions.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireAddress } from './parse-address.ts'
@@ -33,7 +35,7 @@ export function requireAmount(text: string): bigint {
 export async function walletSend(
   recipient: string,
   amount: string,
-  options: SendingOptions & { currency: 'inxt' | 'eth' },
+  options: SendingOptions & { currency: 'inxt' | 'eth'; team?: string },
 ): Promise<void> {
   const { currency } = options
   const to = requireAddress(recipient, 'an address')
@@ -41,7 +43,8 @@ export async function walletSend(
   await using chain = await openChainFor(options)
   requireReceiver(chain.addresses, to, currency)
   const wallet = await chain.openWallet()
-  const from = wallet.address
+  const from =
+    options.team === undefined ? wallet.address : await payingTeam(chain, options.team, wallet.address)
   const { eth, inxt } = await chain.balancesOf(from)
   const balance = currency === 'eth' ? eth : inxt
   if (balance < wei) {
@@ -54,8 +57,10 @@ export async function walletSend(
       ? { to, data: '0x', value: `0x${wei.toString(16)}` }
       : { to: token, data: calls.encodeFunctionData('transfer', [to, wei]) }
   const what = `send ${amount} ${currency.toUpperCase()} to ${to}`
-  const step = { what, call, inxt: currency === 'eth' ? 0n : wei, attempt: { isPayment: true } }
-  const { transaction } = (await sendSteps(wallet, [step], options, inxt))[0]!
+  const isOwn = from === wallet.address
+  const paid = isOwn ? { call, inxt: currency === 'eth' ? 0n : wei } : { call: callAsTeam(from, call) }
+  const step = { what, ...paid, attempt: { isPayment: true } }
+  const { transaction } = (await sendSteps(wallet, [step], options, isOwn ? inxt : undefined))[0]!
   if (options.json) return printJson({ from, to, currency, amountWei: `${wei}`, transaction })
   createTerminal().line(`  transaction ${transaction}\n`)
 }

@@ -51,7 +51,15 @@ const settings = {
 
 /** Both take about the same time. */
 const shares: readonly (readonly CompiledName[])[] = [
-  ['NameRegistry', 'NameRegistrar', 'SlashPolicy', 'Treasury', 'EdgePayments', 'LastingNameRegistry'],
+  [
+    'NameRegistry',
+    'NameRegistrar',
+    'SlashPolicy',
+    'Treasury',
+    'EdgePayments',
+    'LastingNameRegistry',
+    'TeamRegistry',
+  ],
   ['TokenSale', 'EdgeRegistry', 'InxtToken', 'NameResolver', 'DomainClaims', 'PaymentAccounts', 'Members'],
 ]
 

@@ -19,6 +19,7 @@ import {
   registryCalls,
   saleCalls,
   slashCalls,
+  teamCalls,
   tokenCalls,
   treasuryCalls,
 } from '../../deployment/contract-functions.ts'
@@ -57,6 +58,7 @@ test('every call, error and constructor in contract-functions.ts exists in the c
     ['PaymentAccounts', [...accountCalls, ...powerCalls]],
     ['Treasury', [...treasuryCalls, ...powerCalls]],
     ['EdgePayments', edgePaymentCalls],
+    ['TeamRegistry', teamCalls],
     ['Members', memberCalls],
   ] as const
   const lines = (one: Interface, type: string): string[] =>

@@ -1,7 +1,6 @@
 // Replaces the EdgePayments of a deployed network. Accounts and stakes stay in their permanent contracts. The new
 // contract pays nothing until the governor has moved the power to collect, and never a period that the old one paid.
 
-import { createHash } from 'node:crypto'
 import { AbiCoder, encodeBytes32String, Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
@@ -12,7 +11,7 @@ import { createViewCaller } from '../contract-call.ts'
 import type { Rpc } from '../json-rpc.ts'
 import type { Receipt, Wallet } from '../wallet/wallet.ts'
 import type { Artifacts } from './compile.ts'
-import { codeHashAt } from './deploy-contracts.ts'
+import { createdBy } from './deploy-contracts.ts'
 
 /** Returns the creation code of the successor. Fault `input/invalid` while an earlier replacement is pending. */
 export async function successorCreation(
@@ -54,13 +53,9 @@ export async function successorCreation(
 export async function withSuccessor(
   { rpc, addresses }: { readonly rpc: Rpc; readonly addresses: Addresses },
   creation: string,
-  { contract, blockNumber, transaction }: Receipt,
+  receipt: Receipt,
 ): Promise<Addresses> {
-  const codeHash = contract && (await codeHashAt(rpc, contract))
-  if (!contract || !codeHash)
-    throw new Fault('chain/reverted', `Transaction ${transaction} has created no contract.`)
-  const creationHash = createHash('sha256').update(creation).digest('hex')
-  const EdgePayments = { address: contract, codeHash, creationHash, blockNumber }
+  const EdgePayments = await createdBy(rpc, creation, receipt)
   const { voucherContract } = new PaymentContracts({ rpc, addresses })
   const contracts = { ...addresses.contracts, EdgePayments }
   return { ...addresses, paymentFormat: 2, ...(voucherContract && { voucherContract }), contracts }

@@ -66,9 +66,9 @@ export function createNameCalls(wallet: Wallet, addresses: Addresses, payment: P
         { to: registrar.address, data },
       ]
     },
-    /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. */
-    async transfer(label: string, to: string): Promise<Call> {
-      const words = [wallet.address, requireHex(to, 'an address', 20, 20), node(label)]
+    /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. `from` may be a team. */
+    async transfer(label: string, to: string, from = wallet.address): Promise<Call> {
+      const words = [from, requireHex(to, 'an address', 20, 20), node(label)]
       // In the first deployment the registrar is the ERC-721 contract.
       if (!isFirst) return toRegistry('safeTransferFrom', ...words)
       return { to: registrar.address, data: registrar.calls.encodeFunctionData('safeTransferFrom', words) }

@@ -182,8 +182,8 @@ export class NameTransactions {
     return this.#wallet.send(call, renewalAttempt(call, label, years))
   }
 
-  async transfer(label: string, to: string): Promise<Receipt> {
-    return this.#wallet.send(await this.calls.transfer(label, to))
+  async transfer(label: string, to: string, from?: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.transfer(label, to, from))
   }
 
   async setContenthash(label: string, contenthash: string): Promise<Receipt> {

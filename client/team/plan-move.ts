@@ -1,0 +1,102 @@
+// What it takes to move a name into a team of an open network.
+//
+// A transfer ends the claims of domains for the name. The wallet makes its own claims again, so that their name
+// servers and records stay. It cannot do that for other claimants. A transfer also clears the counts of revocations,
+// so that revoked passwords of a wallet that is in the team would be valid again.
+
+import { Fault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { setTextCall } from '../../registry-contract/io/text-records.ts'
+import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
+import {
+  claimCall,
+  confirmClaims,
+  logsFrom,
+} from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { refusalOf } from '../../registry-contract/names/rights.ts'
+import { generationKey } from '../../registry-contract/signed/access-rules.ts'
+import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { readGeneration } from '../key-generation.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import type { OpenTeam } from './open-teams.ts'
+
+export interface MovePlan {
+  /** An earlier run has transferred the name. */
+  readonly isMoved: boolean
+  /** The wallet claims these domains again. */
+  readonly domains: readonly string[]
+  /** These calls follow the transfer. `repair` says what to do if one is not sent. */
+  readonly after: readonly { readonly what: string; readonly call: Call; readonly repair: string }[]
+  /** These claims of other accounts end. */
+  readonly ended: readonly ClaimEntry[]
+  readonly hasDelegates: boolean
+}
+
+/** Anybody can claim a domain for a site, so only the oldest claims of others are checked. */
+const otherClaimsMax = 100
+
+async function claimsFor(
+  { rpc, reader, addresses }: OpenChain,
+  label: string,
+  node: string,
+  account: string,
+) {
+  const logs = await logsFrom(rpc, addresses, 'DomainClaims', [null, null, null, node])
+  const events = logs.flatMap(log => {
+    const event = decodeEvent('DomainClaims', log)
+    return event?.event === 'DomainClaimed' ? [event] : []
+  })
+  const all = [...new Map(events.map(event => [event.domain + event.owner, event])).values()]
+  const others = all.filter(({ owner }) => owner !== account).slice(0, otherClaimsMax)
+  const claims: ClaimEntry[] = []
+  for (const { name, owner } of [...all.filter(event => event.owner === account), ...others])
+    claims.push(...(await confirmClaims(reader, addresses, name, [{ owner, label }])))
+  return claims
+}
+
+/** Faults: name/taken, access/denied, and those of the chain. */
+export async function planMove(
+  chain: OpenChain,
+  account: string,
+  label: string,
+  team: OpenTeam,
+): Promise<MovePlan> {
+  const { node, owner, delegate, zoneDelegate } = await readName(chain.reader, chain.addresses, label)
+  if (owner === team.address) return { isMoved: true, domains: [], after: [], ended: [], hasDelegates: false }
+  if (owner !== account)
+    throw new Fault('name/taken', `${label} does not belong to the wallet ${account}`, {
+      meaning: 'Only the owner of a name can move it.',
+      hint: 'Use the wallet of the owner. Between teams, use `inxt name hand-over` and `inxt name transfer`.',
+    })
+  const refusal = refusalOf(team.rights, account, 'manage', { owner: team.address, label }, Date.now())
+  if (refusal !== undefined)
+    throw new Fault('access/denied', refusal, {
+      meaning: `You would lose ${label}. Nothing was changed.`,
+      hint: 'An administrator of the team gives you the right with `inxt team add` or `inxt team role`.',
+    })
+  const claims = await claimsFor(chain, label, node, account)
+  const own = claims.filter(claim => claim.owner === account)
+  const after = own.map(claim => ({
+    what: `claim ${claim.name} again`,
+    call: claimCall(chain.addresses, claim),
+    repair: `${claim.name} is not served. Run: inxt domain claim ${claim.name} ${label} --owner wallet`,
+  }))
+  for (const [kind, key] of Object.entries({ redis: generationKey, purge: purgeGenerationKey })) {
+    const count = await readGeneration(chain, label, key)
+    if (count > 0)
+      after.push({
+        what: `keep the revoked keys of ${kind} revoked`,
+        call: setTextCall(chain.addresses, label, key, `${count}`),
+        repair: `Revoked keys are valid again. Run this ${count} times: inxt key revoke ${kind}:${label}`,
+      })
+  }
+  return {
+    isMoved: false,
+    domains: own.map(({ name }) => name),
+    after,
+    ended: claims.filter(claim => claim.owner !== account),
+    hasDelegates: delegate !== zeroAddress || zoneDelegate !== zeroAddress,
+  }
+}
