@@ -29,6 +29,7 @@ import { createClientLimits } from './http/api-rate-limits.ts'
 import { createGrantCheck } from './http/check-grant.ts'
 import type { Network } from './live-network.ts'
 import type { PaymentPart } from './payments/payments.ts'
+import type { TeamPrivacy } from './privacy/team-privacy.ts'
 import type { Reputation } from './reputation/reputation.ts'
 import type { AdmittedTo } from './selection/admitted-edges.ts'
 import type { EdgeSelector } from './selection/select-edges.ts'
@@ -39,6 +40,7 @@ export interface HostParts {
   readonly network: Network
   readonly access: SiteAccess
   readonly content: ContentPart
+  readonly privacy: TeamPrivacy
   readonly health: Health
   readonly reputation: Reputation
   readonly clients: EdgeSelector

@@ -56,6 +56,7 @@ import { createNetwork } from './live-network.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
 import { openPayments } from './payments/payments.ts'
+import { openPrivacy } from './privacy/privacy.ts'
 import { observePorts } from './reachability/io/check-other-edges.ts'
 import { createBlockSigner, type SignBlock } from './reputation/block-signer.ts'
 import { createEvidenceFolder } from './reputation/io/evidence-folder.ts'
@@ -241,8 +242,17 @@ async function openNaming(context: ServiceContext, core: Core) {
     zones,
     isPending,
   })
+  const privacy = openPrivacy({
+    isPrivate,
+    network,
+    access,
+    content,
+    otherVersions,
+    zones: () => ownerZones.roots(),
+  })
   const { labelOf } = domains
   return {
+    privacy,
     previews,
     otherVersions,
     subdomains,

@@ -6,7 +6,7 @@
 import type { RouteDefinition } from '../base/api/route.ts'
 import type { BodyPart } from '../base/file-part.ts'
 import type { OriginAnswer, OriginRequest } from './proxy/origin-messages.ts'
-import type { Field, Handler, Source, Tunnel } from './semantics/message.ts'
+import type { Field, Handler, IngressRequest, Source, Tunnel } from './semantics/message.ts'
 
 interface ServedVersion {
   readonly root: string
@@ -33,6 +33,20 @@ export interface Sites {
   mayRun?(label: string, root: string): Promise<boolean>
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
+}
+
+/** What a private network keeps from strangers once it is a team. */
+export interface Privacy {
+  isTeam(): boolean
+  /**
+   * Says who may open `<hostLabel>.ipfs.<suffix>`. A preview is 'linked' if one of the tokens is valid, and 'inside'
+   * for a request that needs none. Faults: net/limited, chain/unreachable.
+   */
+  accessTo(
+    hostLabel: string,
+    tokens: readonly string[],
+    request: IngressRequest,
+  ): Promise<'open' | 'linked' | 'inside' | 'needs link' | 'withheld' | 'unknown'>
 }
 
 export type Resolved =
@@ -108,8 +122,13 @@ export interface SiteFunctions {
 }
 
 export interface FunctionTable {
-  /** The function for a decoded path; 'source' for the files of the functions themselves. */
-  match(segments: readonly string[]): { readonly route: string } | 'source' | undefined
+  /**
+   * The function for a decoded path; 'source' for the files of the functions themselves. `guardsFiles` is true if
+   * a middleware runs there and the files behind it are not encrypted.
+   */
+  match(
+    segments: readonly string[],
+  ): { readonly route: string; readonly guardsFiles?: boolean } | 'source' | undefined
   /** Whether a function answers what the site has no file for. */
   readonly answersRest: boolean
 }

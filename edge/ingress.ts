@@ -5,10 +5,10 @@
 //   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router
-//   └─ versionHosts/cidHosts/findSite ─ earlierFiles ─ rulesAndSecurityHeaders ─ accessRules ─ functions ─┐
-//   ┌─────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect ─ chooseCompression ─ preconditions ─ serveRange ─┐
-//                                               └─ the HTTP origin of a site (proxy/origin-pull.ts)     sendFile ─┘
+//   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ earlierFiles ─ rulesAndSecurityHeaders ─ accessRules ─┐
+//   ┌────────────────────────────────────────────────────────────────────────────────────────────────────────┘
+//   └─ functions ─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect (or proxy/origin-pull.ts) ─
+//      protectedFiles ─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
@@ -16,11 +16,11 @@
 
 import type { Meter } from '../base/meter.ts'
 import { joinSteps } from '../base/pipeline.ts'
-import type { Content, Routes, SiteFunctions, Sites } from './dependencies.ts'
+import type { Content, Privacy, Routes, SiteFunctions, Sites } from './dependencies.ts'
 import { cidHosts, labelIn } from './gateway/cid-subdomains.ts'
 import type { GatewayOptions } from './gateway/dags.ts'
 import { gateway } from './gateway/gateway.ts'
-import { accessRules, type CountryOf } from './pipeline/access-rules.ts'
+import { AccessGuard, accessRules, type CountryOf } from './pipeline/access-rules.ts'
 import { type AcmeChallenges, acmeChallenge } from './pipeline/acme-challenge.ts'
 import { allowedMethods } from './pipeline/allowed-methods.ts'
 import { chooseCompression } from './pipeline/choose-compression.ts'
@@ -37,6 +37,8 @@ import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { preconditions } from './pipeline/preconditions.ts'
+import { previewLinks } from './pipeline/preview-links.ts'
+import { protectedFiles } from './pipeline/protected-files.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
 import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
 import { readPart, sendFile } from './pipeline/send-file.ts'
@@ -66,6 +68,7 @@ export interface IngressOptions {
   readonly versions?: SiteVersions
   readonly routes: Routes
   readonly gateway?: GatewayOptions
+  readonly privacy?: Privacy
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
   readonly pull?: OriginPull | undefined
   /** Without it the files of functions are served as any other. */
@@ -111,13 +114,9 @@ export function createIngress(options: IngressOptions): Handler {
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
   const pull = limitPreviews(pullByName(options.pull, { isByHash, suffixes, atEdge }), sites, ruleCache)
   const { countryOf, httpsPort } = options
-  const access = accessRules({
-    secretsOf: options.functions?.secretsOf,
-    countryOf,
-    httpsPort,
-    isByHash,
-    atEdge,
-  })
+  const accessSources = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
+  const guard = new AccessGuard(accessSources)
+  const access = accessRules(accessSources, guard)
   const otherHosts = options.findSite ?? cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
@@ -135,6 +134,7 @@ export function createIngress(options: IngressOptions): Handler {
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes),
       tunnelledService(options.findTunnelled),
+      previewLinks(options.privacy, suffixes),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
       earlierFiles(sites, content),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
@@ -143,6 +143,7 @@ export function createIngress(options: IngressOptions): Handler {
       originForOtherMethods(pull),
       allowedMethods(),
       fileOrRedirect(options.versions ?? new SiteVersions(content), securityFields, pull),
+      protectedFiles(options.privacy, guard, options.functions),
       chooseCompression(content, options.variants),
       preconditions(),
       serveRange(read),

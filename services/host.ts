@@ -158,7 +158,7 @@ export interface HostedContent {
   /** Returns the holders of a site, or else this edge if it has the block. It is cheap for unknown CIDs. */
   providersOf(cid: CID): Promise<readonly Peer[]>
   /** Returns the live versions that this edge stores completely. */
-  publishedRoots(): readonly string[]
+  publishedRoots(): Promise<readonly string[]>
   /** Stores a version as if it were uploaded. Faults: content/*, bytes/too-large, store/full, publish/refused. */
   store(label: string, root: CID, download: (options: DagOptions) => Promise<void>): Promise<void>
 }

@@ -288,7 +288,10 @@ export const edgeApi = defineRoutes({
     path: '/inxt/holders/<cid>',
     summary: 'Lists the serving edges that store all of the content with this root.',
     caller: 'page',
-    response: v.object({ holders: v.array(v.object({ peer: v.string(), address: v.string() })) }),
+    response: v.object({
+      holders: v.array(v.object({ peer: v.string(), address: v.string() })),
+      isWithheld: about(v.optional(v.boolean()), 'A private network gives strangers no blocks of this root.'),
+    }),
   },
   records: {
     method: 'GET',

@@ -18,6 +18,7 @@ export const peerApi = defineRoutes({
     path: '/inxt/blocks',
     summary: 'Returns the listed blocks that the edge stores, up to a few megabytes. It fetches none.',
     caller: 'anybody',
+    isForTeam: true,
     bytesMax: 32 * 1024,
     body: v.object({ cids: v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(listedMax)) }),
     response: 'application/vnd.ipld.car; version=1',

@@ -129,6 +129,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/versions/<name>',
     summary: 'Returns the notes of the previews and kept versions that this edge serves, the newest first.',
     caller: 'anybody',
+    isForTeam: true,
     rate: { perS: 50, burst: 200 },
     response: v.object({
       notes: v.pipe(v.array(versionNote), v.maxLength(100)),

@@ -57,6 +57,8 @@ export type RouteDefinition = Access &
     readonly response?: Schema | string
     /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
     readonly isBelowSites?: true
+    /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */
+    readonly isForTeam?: true
     /** This protocol takes the connection over if the request names it in `Upgrade`. */
     readonly upgrade?: string
     /** The code for a caller or a request that the edge refuses. The default is `access/denied`. */

@@ -4,7 +4,7 @@
 // costs it 24 MB of memory, `fetch` 15, `node:http` 2.5 (docs/decisions/0003). Errors are plain, so that the caller can
 // describe them. Nothing is retried, and no redirect is followed.
 
-import type { ClientRequest, IncomingHttpHeaders } from 'node:http'
+import type { Agent, AgentOptions, ClientRequest, IncomingHttpHeaders } from 'node:http'
 import * as https from 'node:https'
 import { isIPv6, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -33,6 +33,8 @@ export interface HttpRequestOptions {
   readonly body?: string | Uint8Array
   /** The request uses this stream instead of a connection, and closes it. */
   readonly stream?: Duplex | undefined
+  /** Opens a stream in place of a connection. It is kept for later requests to the same origin that have `connect`. */
+  readonly connect?: () => Promise<Duplex>
   /** This limits the body of the response. */
   readonly bytesMax: number
   readonly connectMs?: number
@@ -78,6 +80,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
     request: https.request,
     agent: new https.Agent({ ...pool, ...(authorities && { ca: authorities }) }),
   }
+  const streams = streamAgent(pool)
   const running = new Set<ClientRequest>()
   return {
     async request(url, requestOptions) {
@@ -85,8 +88,9 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const literal = guard && literalOf(new URL(url).hostname)
       if (literal !== undefined && !guard?.permits(literal)) throw new NotPublic()
       const { request: send, agent } = url.startsWith('https:') ? secure : plain
-      const { method = 'GET', headers = {}, stream } = requestOptions
-      const way = stream === undefined ? { agent } : { createConnection: () => stream }
+      const { method = 'GET', headers = {}, stream, connect } = requestOptions
+      const pooled = connect === undefined ? { agent } : { agent: streams, connect }
+      const way = stream === undefined ? pooled : { createConnection: () => stream }
       const request = send(url, { method, headers, ...way })
       running.add(request)
       try {
@@ -99,9 +103,22 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
     close() {
       for (const request of running) request.destroy(new Error('the HTTP client was closed'))
       plain.agent.destroy()
+      streams.destroy()
       secure.agent.destroy()
     },
   }
+}
+
+/** An agent calls these methods of a connection that it keeps. */
+const socketMethods = { setKeepAlive() {}, ref() {}, unref() {} }
+
+/** Keeps the streams that the option `connect` of its requests opens. */
+function streamAgent(options: AgentOptions): Agent {
+  return Object.assign(new http.Agent(options), {
+    createConnection({ connect }: HttpRequestOptions, done: (error: unknown, stream?: Duplex) => void) {
+      connect!().then(stream => done(null, Object.assign(stream, socketMethods)), done)
+    },
+  })
 }
 
 /** Answers every look-up with `address`, in the form that the caller wants. */

@@ -4,6 +4,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../client/network-profile.ts'
+import { openToRead } from '../../client/open-to-read.ts'
 import {
   type EdgeState,
   followPins,
@@ -127,8 +128,10 @@ function sourceOf(typed: string): string {
 async function warningsOf(network: Network, states: readonly EdgeState[]): Promise<string[]> {
   const root = (states.find(({ isCurrent }) => isCurrent) ?? states[0])?.root
   if (!root) return []
+  await using chain = await openToRead(network)
   using blocks = readBlocksFrom(
     network.edges.filter(edge => states.some(one => one.address === edge.address)),
+    chain,
   )
   try {
     return await versionWarnings(blocks.get, parseCid(root))

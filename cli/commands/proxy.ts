@@ -72,7 +72,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const name = await siteLabel(typed)
   const network = await findEdges(options)
   await using chain = await openChainFor(options)
-  using blocks = readBlocksFrom(await liveEdges(network))
+  using blocks = readBlocksFrom(await liveEdges(network), chain)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   const live = await RuleFiles.read(blocks.get, await liveVersion(network.edges, name, contenthash))
   const terminal = options.json ? quiet : createTerminal()

@@ -5,6 +5,7 @@ import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { withoutLinkToken } from '../../edge/sites/version-hosts.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
@@ -42,7 +43,9 @@ export function sessionOptions(
 /** A CID, `/ipfs/…`, `ipfs://…`, or the address of a preview; undefined for other text. */
 export function versionIn(text: string): string | undefined {
   const [, cid] =
-    /^(?:\/ipfs\/|ipfs:\/\/|https?:\/\/)?([a-zA-Z0-9]{46,})(?:\.ipfs\.[\w.:-]+)?\/?$/.exec(text) ?? []
+    /^(?:\/ipfs\/|ipfs:\/\/|https?:\/\/)?([a-zA-Z0-9]{46,})(?:\.ipfs\.[\w.:-]+)?\/?$/.exec(
+      withoutLinkToken(text),
+    ) ?? []
   if (cid === undefined) return undefined
   try {
     return formatCid(parseCid(cid))

@@ -235,7 +235,9 @@ class PublishCommand {
     this.#printNotes(preview)
     line(`\n  ${sizeOf(preview)}, as a preview until ${timeText(expiresAt)}`)
     this.#printServerCode(preview)
-    if (preview.serverCode?.guardedFiles)
+    if (preview.isPrivate)
+      line(`  Only those who have a link can see it. To end all links: inxt preview-link ${name} --revoke`)
+    else if (preview.serverCode?.guardedFiles)
       line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
     this.#printPages(pages, name)
     this.#printAddresses(urls, 'this branch', readerLinks(preview.branchUrls, siteKey))
@@ -328,12 +330,13 @@ async function requestPages(
 ): Promise<RequestedPages> {
   const edge = network.edges.find(({ address }) => address === holders[0])
   if (edge === undefined || url === undefined) return {}
-  const { hostname } = new URL(url)
-  const startPage = await requestStartPage(edge, hostname)
+  const { hostname, search } = new URL(url)
+  const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))
+  const startPage = await request('/')
   const path = serverCode?.guardedPath
   if (path === undefined) return { startPage }
   return {
     startPage,
-    guardedPage: { path, ...(path === '/' ? startPage : await requestStartPage(edge, hostname, path)) },
+    guardedPage: { path, ...(path === '/' ? startPage : await request(path)) },
   }
 }

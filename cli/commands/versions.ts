@@ -8,13 +8,14 @@ import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
-import type { Network } from '../../client/network-profile.ts'
+import { addressesOf, type Network } from '../../client/network-profile.ts'
 import { ownSites } from '../../client/own-sites.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { commitSubjects } from '../../client/project/git-source.ts'
 import { compareVersions, type SiteTree } from '../../client/publish/compare-versions.ts'
 import { liveVersion } from '../../client/publish/follow-source.ts'
 import { hashFiles } from '../../client/publish/hash-folder.ts'
+import { keepsPrivate, seesVersions } from '../../client/publish/preview-links.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { localTree } from '../../client/publish/read-local-folder.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
@@ -39,7 +40,7 @@ import {
   openChainFor,
 } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
-import { createTerminal, printJson, resultTerminal } from '../terminal.ts'
+import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
 import { type NameOptions, nameSet } from './name/name.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
@@ -195,9 +196,11 @@ export async function history(
   const network = await findNetwork(options)
   const described = await describeVersions(chain, network.edges, name, options.limit)
   const [versions, previews] = await Promise.all([
-    withSizes(network.edges, described.versions),
-    withSizes(network.edges, described.previews),
+    withSizes(network.edges, described.versions, chain),
+    withSizes(network.edges, described.previews, chain),
   ])
+  if (!(await seesVersions(chain, name)))
+    printWarning(`${name} shows its previews and messages only to its team, so they are left out.`)
   if (options.json) return printJson(options.previews ? previews : versions)
   const terminal = createTerminal()
   const texts = await sourceTexts([...versions, ...previews])
@@ -233,6 +236,7 @@ export async function history(
         texts[versions.length + i]!,
       ]),
     )
+    if (await keepsPrivate(chain)) terminal.line(`\n  A preview opens with a link: inxt preview-link ${name}`)
   }
   terminal.line()
 }
@@ -272,7 +276,10 @@ export async function diff(
   options: NetworkOptions & { json: boolean },
 ): Promise<void> {
   const network = await findEdges(options)
-  using blocks = readBlocksFrom(await liveEdges(network))
+  // Two CIDs of an open network can be compared without its chain.
+  await using chain =
+    (await addressesOf(network)).builtIn === undefined ? undefined : await openChainFor(options)
+  using blocks = readBlocksFrom(await liveEdges(network), chain)
   const treeOf = async (text: string, other: string): Promise<SiteTree> => {
     const cid = versionIn(text) ?? (await versionAt(text, network, options))?.root
     if (cid !== undefined) return { root: parseCid(cid), get: blocks.get }

@@ -44,11 +44,15 @@ export function createDashboard(
   const payments = new PaymentAnswers(options)
   const visitor = new VisitorRoutes(findNetwork, options, () => payments.forget())
 
-  type Read = (parameters: Readonly<Record<string, string>>, now: number) => Promise<unknown>
+  type Read = (
+    parameters: Readonly<Record<string, string>>,
+    now: number,
+    request: IngressRequest,
+  ) => Promise<unknown>
   const reads: Readonly<Record<string, Read>> = {
     '/network': (_, now) => network.edges(now),
     '/why': parameters => network.why(parameters),
-    '/site': ({ name = '' }) => network.site(name),
+    '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.isSignedIn(request)),
     '/sites': ({ owner = '' }) => network.sitesOf(owner),
     '/site-page': ({ owner = '', search = '', first = '' }) => network.sitePage(owner, search, first),
     '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),
@@ -67,7 +71,7 @@ export function createDashboard(
     if (method === 'GET' || method === 'HEAD') {
       const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
-      if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now))
+      if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now, request))
       if (pathname === '/spending.csv') {
         const { spending } = await payments.account(parameters['address'])
         const type = ['Content-Type', 'text/csv; charset=utf-8'] as const

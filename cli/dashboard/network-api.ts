@@ -57,10 +57,14 @@ export class NetworkAnswers {
     return callEdge(edge!, edgeApi.why, { query })
   }
 
-  async site(typed: string): Promise<SiteOverview> {
+  /** The wallet of this machine reads what a team keeps private, so that is shown only after a sign-in. */
+  async site(typed: string, isSignedIn: boolean): Promise<SiteOverview> {
     const network = await this.#findNetwork()
     const name = await siteLabel(typed)
-    await using chain = await openChainFor(this.#options)
+    await using own = await openChainFor(this.#options)
+    const chain = isSignedIn
+      ? own
+      : { ...own, usedWallet: () => Promise.reject(new Fault('wallet/refused', 'nobody has signed in')) }
     const edges = await liveEdges(network)
     const described = await describeVersions(chain, edges, name, versionsMax)
     const open = (url: string | null): string | null => (url && browserUrl([url], network)) ?? null
@@ -79,8 +83,8 @@ export class NetworkAnswers {
       : { holders: [] }
     return {
       name,
-      versions: await withSizes(edges, versions),
-      previews: await withSizes(edges, previews),
+      versions: await withSizes(edges, versions, chain),
+      previews: await withSizes(edges, previews, chain),
       holders: holders.map(({ address }) => address),
     }
   }

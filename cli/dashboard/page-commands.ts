@@ -63,6 +63,7 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
   proxy: { arguments: [site, text], options: ['host', 'replace'] },
   origin: { arguments: [site], options: ['url', 'rules=-'] },
   purge: { arguments: [site], more: text, options: ['prefix', 'tag', 'all'] },
+  'preview-link': { arguments: [site], options: ['revoke'] },
   'purge-key': { arguments: [site], options: ['revoke'] },
   'secret list': { arguments: [site] },
   'secret set': { arguments: [text, site], options: ['preview', 'yes'] },

@@ -3,7 +3,7 @@
 
 import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { WalletAnswer } from '../../client/dashboard/action-events.ts'
 import type { PlanOverview, VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { Network } from '../../client/network-profile.ts'
@@ -49,6 +49,16 @@ export class VisitorRoutes implements AsyncDisposable {
     this.#options = options
     this.#signIn = new SignIn(() => readMembers(options))
     this.#onAction = onAction
+  }
+
+  /** On a private network, only members can sign in. */
+  async isSignedIn({ fields, receivedAt }: IngressRequest): Promise<boolean> {
+    try {
+      await this.#signIn.memberOf(fieldValue(fields, 'authorization'), receivedAt, 0)
+      return true
+    } catch (error) {
+      return withoutFault(error) ?? false
+    }
   }
 
   /** Faults as the actions, and `wallet/refused` without a sign-in. */

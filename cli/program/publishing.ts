@@ -61,7 +61,7 @@ export function addPublishing(program: Command): void {
       '--reader-passphrase-file <file>',
       'with --encrypt: file with the passphrase for readers, or their link',
     )
-    .option('-m, --message <text>', 'public note on this version, for `inxt history`')
+    .option('-m, --message <text>', 'note on this version, for `inxt history`; public except in a team')
     .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
     .option(
@@ -129,6 +129,12 @@ function addVersions(program: Command): void {
     .argument('[name]', 'name of the site, or the address of a preview')
     .argument('[version]', 'CID or address of the preview (default: the last one from this machine)')
     .action(async (name, version, options) => (await versions()).promote(name, version, options))
+
+  example(spending(program.command('preview-link')), 'inxt preview-link mysite')
+    .description('print links to the previews of a site in a private network, or revoke them')
+    .argument(...siteWords)
+    .option('--revoke', 'make all earlier links of the site invalid', false)
+    .action(async (name, options) => (await import('../commands/preview-link.ts')).previewLink(name, options))
 
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')
     .description('return to an earlier version of a site')

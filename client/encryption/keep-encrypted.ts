@@ -54,7 +54,7 @@ export async function keepEncrypted(
   if (makePublic && (publisher === undefined || rights.refusal(publisher, 'manage') === undefined)) return
   // An expired name is new to everybody but its last owner.
   if (rights.isFree && publisher?.toLowerCase() !== owner) return
-  using stored = readBlocksFrom(edges)
+  using stored = readBlocksFrom(edges, chain)
   const folder = 'blocks' in version ? version : undefined
   const root = 'blocks' in version ? version.root : version
   const present = { cid: cidOf(contenthash), follows: followsText(contenthash) }
@@ -126,7 +126,7 @@ export async function becomesEncrypted(
   edges: readonly NetworkEdge[],
   { name, version }: Pick<NextVersion, 'name' | 'version'>,
 ): Promise<boolean> {
-  using stored = readBlocksFrom(edges)
+  using stored = readBlocksFrom(edges, chain)
   const [root, get] = 'blocks' in version ? [version.root, localTree(version).get] : [version, stored.get]
   if (!(await isEncrypted(root, get))) return false
   const { contenthash } = await readName(chain.reader, chain.addresses, name)

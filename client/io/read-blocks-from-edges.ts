@@ -3,6 +3,7 @@
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
+import { withChannelFallback } from '../../base/io/channel-fallback.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
@@ -10,37 +11,55 @@ import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { edgeOrigin } from '../edge-origin.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { wayAsMember } from './as-member.ts'
 
 export interface BlockReader extends Disposable {
-  /** Fault content/missing if no edge sends the block. */
+  /** Fault content/missing if no edge sends the block, access/denied if a team keeps it to itself. */
   readonly get: GetBlock
 }
 
 const connectionsMax = 8
 const totalMs = 20_000
 
-export function readBlocksFrom(edges: readonly EdgeEndpoint[]): BlockReader {
+/** Without `chain`, a team sends only the blocks of public versions and of zones. */
+export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain): BlockReader {
   const client = createHttpClient({ connectionsMax })
+  const send = withChannelFallback(client)
   /** The edge that had the last block is queried first. */
   let first = 0
-  const ask = async (edge: EdgeEndpoint, cid: CID): Promise<Uint8Array | undefined> => {
+  const ask = async (
+    edge: EdgeEndpoint,
+    cid: CID,
+  ): Promise<Uint8Array | 'refused' | 'lacking' | undefined> => {
     const url = `${edgeOrigin(edge)}/ipfs/${formatCid(cid)}?format=raw`
     const request = { bytesMax: blockBytesMax, totalMs }
-    const answer = await client.request(url, request).catch(() => undefined)
-    const isIt = answer?.status === 200 && answer.body !== undefined && verifies(cid, answer.body)
-    return isIt ? answer.body : undefined
+    const answer = await send(url, request, () => chain && wayAsMember(chain, edge)).catch(() => undefined)
+    if (answer === undefined) return undefined
+    if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body
+    return answer.status === 403 ? 'refused' : 'lacking'
   }
   return {
     async get(cid) {
       const inline = inlineBytes(cid)
       if (inline !== undefined) return inline
+      const failures = new Set<string>()
       for (let i = 0; i < edges.length; i++) {
         const index = (first + i) % edges.length
         const bytes = await ask(edges[index]!, cid)
-        if (bytes === undefined) continue
+        if (typeof bytes === 'string') failures.add(bytes)
+        if (typeof bytes !== 'object') continue
         first = index
         return bytes
       }
+      if (failures.has('refused') && !failures.has('lacking'))
+        throw new Fault(
+          'access/denied',
+          `the edges give the block ${formatCid(cid)} only to their team, if they have it`,
+          {
+            hint: 'Use the key of a member, or a key with the scope "previews" or "publish".',
+          },
+        )
       throw new Fault('content/missing', `no edge stores the block ${formatCid(cid)}`)
     },
     [Symbol.dispose]: () => client.close(),

@@ -53,7 +53,7 @@ export async function planPublication(
   const rights = await readRights(chain, name)
   const { record, isFree } = rights
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
-  using blocks = readBlocksFrom(edges)
+  using blocks = readBlocksFrom(edges, chain)
   const changes = await compareVersions(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
     localTree(imported),

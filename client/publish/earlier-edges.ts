@@ -89,6 +89,6 @@ async function liveAccess(network: Network, name: string): Promise<VersionAccess
   await using chain = await openToRead(network)
   const root = cidOf((await readName(chain.reader, chain.addresses, name)).contenthash)
   if (root === undefined) return { hasFunctions: false, keyId: undefined, guards: new Set() }
-  using blocks = readBlocksFrom(network.edges)
+  using blocks = readBlocksFrom(network.edges, chain)
   return await readAccess(blocks.get, parseCid(root)).catch(withoutFault)
 }

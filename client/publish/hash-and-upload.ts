@@ -7,12 +7,14 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
-import type { Network, NetworkEdge } from '../network-profile.ts'
+import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
+import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
 import { isCodePrivate } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
+import { keepsPrivate } from './preview-links.ts'
 import type { PrivateValueOptions } from './private-values.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { requireNotReserved } from './reserved-labels.ts'
@@ -114,10 +116,20 @@ export async function importFor(request: FolderRequest) {
   requireNotReserved(name)
   const imported =
     request.imported ??
-    (await importSite(request.folder, request, createSteps(request.onProgress), () =>
-      isCodePrivate(request, name),
+    (await importSite(
+      request.folder,
+      request,
+      createSteps(request.onProgress),
+      () => isCodePrivate(request, name),
+      () => isTeam(request.network),
     ))
   return { name, imported, edges: await edgesFor(imported, request.network) }
+}
+
+async function isTeam(network: Network): Promise<boolean> {
+  if ((await addressesOf(network)).builtIn === undefined) return false
+  await using chain = await openToRead(network)
+  return await keepsPrivate(chain)
 }
 
 export function summaryOf(name: string, imported: Imported): FolderSummary {

@@ -71,6 +71,7 @@ export async function importSite(
     PrivateValueOptions & { readonly isTemporary?: boolean; readonly sender?: string | undefined },
   steps: Steps,
   isCodePrivate: () => Promise<boolean> = async () => false,
+  isTeam?: () => Promise<boolean>,
 ): Promise<ImportedSite> {
   const plain = await scanFolder(folder, selection)
   if (plain.files.size === 0) {
@@ -78,7 +79,7 @@ export async function importSite(
       hint: 'Name the folder that contains your site.',
     })
   }
-  const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated)
+  const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated, isTeam)
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const counted = rulesText(rules)

@@ -5,6 +5,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
+import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
@@ -15,10 +16,12 @@ export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, Stored
   /** It uses HTTPS if the edges listen at the usual port, and HTTP otherwise. */
   readonly url: string
   readonly cid: string
-  /** The host is `<cid>.ipfs.<suffix>` for files alone. Functions and origins need a host that names the site. */
+  /** The host is `<cid>.ipfs.<suffix>` for files alone. With functions, origins or a team, it names the site. */
   readonly urls: readonly string[]
   /** These URLs always show the newest preview of the same git branch. */
   readonly branchUrls: readonly string[]
+  /** A team shows the preview only to those who have one of the URLs, which contain a token. */
+  readonly isPrivate: boolean
   /** Edges serve the preview until this time, in ms since the epoch. */
   readonly expiresAt: number
   /** The edges at these addresses serve the preview. */
@@ -35,6 +38,11 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   // A label of a host has at most 63 characters.
   const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
   const ownHost = versionHost(cid, name, suffix)
+  const { chain, wallet } = session.account
+  const isPrivate = await keepsPrivate(chain)
+  // A team serves no version with access rules under its CID.
+  const isByHash = !needsSite && !(isPrivate && ownHost !== undefined)
+  const linksTo = async (urls: string[]) => (isPrivate ? withLinkTokens(chain, wallet, name, urls) : urls)
   if (needsSite && ownHost === undefined)
     throw new Fault(
       'name/invalid',
@@ -47,19 +55,21 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
     const note = { at: Date.now(), isPreview: true, versions: [{ ...request.source, root: cid }] }
     const sent = await sendNote(session, name, note)
     const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
-    const earlier = needsSite ? new Map<NetworkEdge, number>() : await announceByHash(session, others, grant)
+    const earlier =
+      needsSite || isPrivate ? new Map<NetworkEdge, number>() : await announceByHash(session, others, grant)
     const edges = [...sent.edges, ...earlier.keys()]
     if (edges.length === 0) throw sent.refusal ?? new Fault('net/unreachable', 'no edge answers any more')
     if (earlier.size < others.length)
       rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
-    const urls = siteUrls(needsSite ? ownHost! : `${cid}.ipfs.${suffix}`, edges)
+    const urls = await linksTo(siteUrls(isByHash ? `${cid}.ipfs.${suffix}` : ownHost!, edges))
     const branch = branchHost(request.source?.branch, name, suffix)
     return {
       url: bestUrl(urls)!,
       cid,
       ...summary,
       urls,
-      branchUrls: branch === undefined ? [] : siteUrls(branch, sent.edges),
+      branchUrls: branch === undefined ? [] : await linksTo(siteUrls(branch, sent.edges)),
+      isPrivate,
       expiresAt: Math.min(sent.expiresAt ?? Number.POSITIVE_INFINITY, ...earlier.values()),
       edges: edges.map(({ address }) => address),
     }

@@ -101,7 +101,7 @@ class StoredVersion {
   /** A version whose key the edges of this name lack would answer with errors only. */
   async ensureCodeKey(): Promise<void> {
     const { name, folder } = this.#request
-    using blocks = readBlocksFrom(this.#session.monitor.live())
+    using blocks = readBlocksFrom(this.#session.monitor.live(), this.#session.account.chain)
     const { keyId } = await readAccess(blocks.get, parseCid(this.#root))
     if (keyId === undefined) return
     const { hasCodeKey, sendCodeKey } = await import('./code-key.ts')

@@ -27,7 +27,8 @@ export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion 
   const { name, network, file } = request
   const edges = await liveEdges(network)
   const before = parseCid(request.root)
-  using reader = readBlocksFrom(edges)
+  await using session = await openSession(request, edges)
+  using reader = readBlocksFrom(edges, session.account.chain)
   const node = decodeNode(before, await reader.get(before))
   if (node.kind !== 'directory') throw new Fault('content/unsupported', `${request.root} is not a folder`)
   const blocks = new Map<string, { bytes: number; from: Block }>()
@@ -37,7 +38,6 @@ export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion 
   add(changed)
   const entry = { name: file, cid: changed.cid, totalBytes: changed.bytes.length }
   const { cid } = await buildDirectory([...node.links.filter(link => link.name !== file), entry], add)
-  await using session = await openSession(request, edges)
   const { account, confirm, steps } = session
   const owned = await ownName(account, name, cid, confirm, steps)
   const root = formatCid(cid)

@@ -13,5 +13,5 @@ export function siteUrls(host: string, edges: readonly NetworkEdge[]): string[] 
 
 /** Prefers HTTPS at the usual port. */
 export function bestUrl(urls: readonly string[]): string | undefined {
-  return urls.find(url => /^https:\/\/[^:]+\/$/.test(url)) ?? urls[0]
+  return urls.find(url => /^https:\/\/[^:]+\/(\?|$)/.test(url)) ?? urls[0]
 }

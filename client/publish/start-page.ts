@@ -22,11 +22,17 @@ const entities: Record<string, string> = {
   '&#39;': "'",
 }
 
-/** Never throws. */
-export async function requestStartPage(edge: NetworkEdge, host: string, path = '/'): Promise<StartPage> {
+/** `cookie` has the token of a preview. Never throws. */
+export async function requestStartPage(
+  edge: NetworkEdge,
+  host: string,
+  path = '/',
+  cookie = '',
+): Promise<StartPage> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
-    const request = { headers: { host, accept: 'text/html,*/*', 'user-agent': 'inxt' }, bytesMax, totalMs }
+    const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
+    const request = { headers: sent, bytesMax, totalMs }
     const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
     const text = body?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()

@@ -17,6 +17,7 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import { callAsMember } from '../io/as-member.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { lastPublication } from '../live-publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -28,7 +29,7 @@ import { readAccess } from './version-access.ts'
 
 type NoteSession = Delivery & { readonly account: Account }
 
-/** Anybody can read these members. */
+/** Anybody can read these members, except in a team. */
 export type VersionSource = Omit<NotedVersion, 'root'>
 
 export interface SentNote {
@@ -60,12 +61,12 @@ export async function readNotes(
   edges: readonly NetworkEdge[],
   name: string,
 ): Promise<VersionNote[]> {
-  return signedNotes(chain, name, await askForNotes(edges, name))
+  return signedNotes(chain, name, await askForNotes(chain, edges, name))
 }
 
-function askForNotes(edges: readonly NetworkEdge[], name: string) {
+function askForNotes(chain: OpenChain, edges: readonly NetworkEdge[], name: string) {
   const ask = (edge: NetworkEdge) =>
-    callEdge(edge, publisherApi.keptVersions, { params: { name }, timeoutMs }).catch(withoutFault)
+    callAsMember(chain, edge, publisherApi.keptVersions, { params: { name }, timeoutMs }).catch(withoutFault)
   return Promise.all(edges.slice(0, edgesAsked).map(ask))
 }
 
@@ -115,7 +116,7 @@ export async function keepVersions(
   name: OwnedName,
   { root, source, dropEarlier }: NextLiveVersion,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
-  const answers = await askForNotes(session.monitor.live(), name.label)
+  const answers = await askForNotes(session.account.chain, session.monitor.live(), name.label)
   const notes = await signedNotes(session.account.chain, name.label, answers)
   const live = cidOf(name.contenthash)
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
@@ -142,9 +143,9 @@ export async function keepVersions(
 }
 
 /** A version that cannot be read counts as one without guards. */
-async function addsGuard({ monitor }: NoteSession, live: string, next: string): Promise<boolean> {
+async function addsGuard({ monitor, account }: NoteSession, live: string, next: string): Promise<boolean> {
   if (live === next) return false
-  using blocks = readBlocksFrom(monitor.live())
+  using blocks = readBlocksFrom(monitor.live(), account.chain)
   const guardsOf = async (root: string) =>
     (await readAccess(blocks.get, parseCid(root)).catch(withoutFault))?.guards ?? new Set<string>()
   const wanted = await guardsOf(next)

@@ -5,6 +5,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 
 interface Version {
   readonly cid: string | null
@@ -15,8 +16,9 @@ interface Version {
 export async function withSizes<V extends Version>(
   edges: readonly NetworkEdge[],
   versions: readonly V[],
+  chain?: OpenChain,
 ): Promise<(V & { readonly bytes: number | null })[]> {
-  using blocks = readBlocksFrom(edges)
+  using blocks = readBlocksFrom(edges, chain)
   const sizeOf = async (root: string): Promise<number | undefined> => {
     const cid = parseCid(root)
     const node = decodeNode(cid, await blocks.get(cid))

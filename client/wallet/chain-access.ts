@@ -45,6 +45,10 @@ export interface OpenChain extends AsyncDisposable {
   readonly reader: Reader
   balancesOf(address: string): Promise<{ eth: bigint; inxt: bigint }>
   openWallet(): Promise<Wallet>
+  /** Returns the wallet that was opened last, which saves a second passphrase, or else opens it. */
+  usedWallet(): Promise<Wallet>
+  /** What is added here ends with the chain. */
+  readonly stack: AsyncDisposableStack
   openRegistrar(): Promise<{ wallet: Wallet; registrar: NameTransactions }>
 }
 
@@ -64,12 +68,15 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     await close()
     throw error
   })
+  let lastWallet: Wallet | undefined
+  const stack = new AsyncDisposableStack()
+  stack.defer(close)
   const openOwn = async (): Promise<Wallet> => {
     if (options.openWallet !== undefined) return options.openWallet(rpc, chainId)
     const key = await readWalletKey(walletFile, { chainId, passphrase: () => passphrase(walletFile) })
     return createWallet({ rpc, chainId, key, sentFolder: sentFolderFor(chainId), onEarlier })
   }
-  const openWallet = async (): Promise<Wallet> => withTeams(await openOwn(), addresses)
+  const openWallet = async (): Promise<Wallet> => (lastWallet = withTeams(await openOwn(), addresses))
   return {
     rpc,
     endpoints,
@@ -90,7 +97,9 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
       const wallet = await openWallet()
       return { wallet, registrar: new NameTransactions({ wallet, addresses }) }
     },
-    [Symbol.asyncDispose]: close,
+    usedWallet: async () => lastWallet ?? openWallet(),
+    stack,
+    [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
 }
 

@@ -7,8 +7,9 @@
 // edges are kept open by small requests, and their TCP window is enlarged once by the warm-up block.
 
 import { isIP } from 'node:net'
-import { Readable } from 'node:stream'
+import { type Duplex, Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
+import { withChannelFallback } from '../../base/io/channel-fallback.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
 import { formatCid } from '../dag/cid.ts'
 import { warmupBytes, warmupCid } from '../fetch/connection-warmup.ts'
@@ -21,6 +22,8 @@ export type GatewayOptions = {
   readonly idleMs: number
   /** The limit applies to each provider. */
   readonly connectionsMax: number
+  /** Opens the encrypted channel, over which the edges of a team get the blocks that strangers do not get. */
+  readonly connect?: (provider: Provider) => Promise<Duplex>
 }
 
 /** Edges keep an idle connection open for this long. */
@@ -40,8 +43,10 @@ export interface WarmGateway extends Gateway {
 }
 
 export function createGateway(options: GatewayOptions): WarmGateway {
-  const { connectMs, idleMs, connectionsMax } = options
+  const { connectMs, idleMs, connectionsMax, connect } = options
   const client = createHttpClient({ connectionsMax, idleConnectionMs })
+  const request = withChannelFallback(client)
+  const wayTo = (provider: Provider) => () => connect && { connect: () => connect(provider) }
   return {
     async get(provider, { cid, root, bytesMax, signal, onStatement }) {
       const url = `${originOf(provider)}/ipfs/${formatCid(cid)}?format=raw`
@@ -51,7 +56,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         ...(onStatement && { 'inxt-sign': 'yes' }),
       }
       const question = { headers, bytesMax, connectMs, idleMs, signal }
-      const answer = await client.request(url, question).catch(cause => {
+      const answer = await request(url, question, wayTo(provider)).catch(cause => {
         throw unreachable(provider, cause)
       })
       const statement = answer.headers['inxt-statement']
@@ -75,7 +80,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         signal: both,
         onChunk: (chunk: Buffer) => chunks.push(chunk),
       }
-      const failing = client.request(url, question).then(
+      const failing = request(url, question, wayTo(provider)).then(
         ({ status, body }) => (status === 200 && body !== undefined ? undefined : refusal(status, provider)),
         cause => unreachable(provider, cause),
       )
@@ -112,8 +117,8 @@ function bytesOf({ status, body }: HttpResponse, provider: Provider, bytesMax: n
 }
 
 function refusal(status: number, { id }: Provider): Fault {
-  // 451: the operator does not serve this content.
-  const lacks = [404, 410, 412, 451].includes(status)
+  // 403: a team keeps the block to itself. 451: the operator does not serve this content.
+  const lacks = [403, 404, 410, 412, 451].includes(status)
   return new Fault(lacks ? 'content/missing' : 'net/unreachable', `provider ${id} answered ${status}`)
 }
 

@@ -61,6 +61,8 @@ const behindMsMax = 120_000
 export interface ContentPart {
   readonly store: BlockStore
   readonly blocks: Blocks
+  /** Returns the stored versions that contain a block. */
+  readonly rootsWith: (cid: CID) => readonly CID[]
   readonly gateway: Gateway
   readonly suppliers: ReverseConnections
   readonly pinnedSites: PinnedSites
@@ -105,6 +107,7 @@ export async function openContent(
     connectMs: 2000,
     idleMs: settings['content.fetchTimeoutMs'],
     connectionsMax: settings['content.requestsPerProviderMax'],
+    connect: ({ id }) => network.overlay.channel.connect(id, 'api'),
   })
   stack.defer(async () => gateway.close())
   const suppliers = createReverseConnections()
@@ -152,6 +155,7 @@ export async function openContent(
   return {
     store,
     blocks,
+    rootsWith: cid => store.pinnedBy(cid),
     gateway,
     suppliers,
     pinnedSites,

@@ -11,11 +11,17 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import { createUploadQuota } from '../http/upload-quota.ts'
 import type { Network } from '../live-network.ts'
+import type { TeamPrivacy } from '../privacy/team-privacy.ts'
 import type { ContentPart } from './content.ts'
 
 export function hostedContent(
   { settings }: EdgeContext,
-  { events, network, content }: { events: EdgeEvents; network: Network; content: ContentPart },
+  {
+    events,
+    network,
+    content,
+    privacy,
+  }: { events: EdgeEvents; network: Network; content: ContentPart; privacy: TeamPrivacy },
 ): HostedContent {
   const { store, replication, denied, pinnedSites } = content
   const bytesMax = settings['content.siteBytesMax']
@@ -38,17 +44,20 @@ export function hostedContent(
     holdersOf: network.providers,
     async providersOf(cid) {
       const root = formatCid(cid)
-      if (denied.has(root)) return []
+      if (denied.has(root) || !((await privacy.isPublic(root)) || (await privacy.isPublicBlock(cid))))
+        return []
       // Invented CIDs must not cause searches in the P-Grid.
       const holders = network.named.has(root) ? await network.providers(root) : []
       const self = network.self()
       return holders.length === 0 && self !== undefined && (await store.has(cid)) ? [self] : holders
     },
-    publishedRoots: () =>
-      pinnedSites
-        .roots()
-        .complete.map(formatCid)
-        .filter(root => network.named.isLive(root) && !denied.hasRoot(root)),
+    async publishedRoots() {
+      const published: string[] = []
+      for (const root of pinnedSites.roots().complete.map(formatCid))
+        if (network.named.isLive(root) && !denied.hasRoot(root) && (await privacy.isPublic(root)))
+          published.push(root)
+      return published
+    },
     async store(label, cid, download) {
       const root = formatCid(cid)
       if (denied.hasName(label) || denied.has(root)) throw deniedFault(`this version of ${label}`)

@@ -1,6 +1,6 @@
 // Sends listed blocks as a CAR to an edge that stores a whole site (content/dag/block-batch-car.ts).
 //
-// Like the trustless gateway, it serves every stored block to everybody and fetches none.
+// It serves every stored block and fetches none. In a team, only edges may call it.
 
 import { peerApi } from '../../base/api/peers.ts'
 import { exportBlocks } from '../../content/dag/block-batch-car.ts'

@@ -9,22 +9,27 @@ import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 
 /** These requests bypass the limits of the HTTP server. A command that follows logs sends one each second. */
 const requests = { perS: 50, burst: 200, clientsMax: 8192 }
+/** A command that compares two versions reads a block for each folder. */
+const blockRequests = { perS: 2000, burst: 10_000, clientsMax: 8192 }
 
-/** `address` is that of the edge. Only its own interface is reachable, and no site. */
+/** `address` is that of the edge. Only its own interface is reachable, and no site. Trusted peers have no limit. */
 export function serveApiOverChannel(
   channel: Pick<PeerChannel, 'listen'>,
   address: string,
   ingress: Handler,
   log: Pick<Log, 'error'>,
+  isTrusted: (peer: string) => boolean = () => false,
 ): void {
   const server = new StreamServer(err => log.error({ err }, 'a request of a command failed because of a bug'))
-  const limiter = new RateLimiter(requests)
+  const limiters = { inxt: new RateLimiter(requests), ipfs: new RateLimiter(blockRequests) }
   channel.listen('api', {
     isPublic: true,
     accept: from => stream =>
       server.serve(stream, request => {
-        if (!limiter.take(networkOf(from.address, 24), performance.now())) return emptyResponse(429, [])
-        if (!request.target.startsWith('/inxt/')) return emptyResponse(404, [])
+        const limiter = request.target.startsWith('/ipfs/') ? limiters.ipfs : limiters.inxt
+        if (!isTrusted(from.peer) && !limiter.take(networkOf(from.address, 24), performance.now()))
+          return emptyResponse(429, [])
+        if (!/^\/(inxt|ipfs)\//.test(request.target)) return emptyResponse(404, [])
         const fields: Field[] = [
           ['Host', address],
           ...request.fields.filter(([name]) => !/^host$/i.test(name)),

@@ -101,6 +101,7 @@ function openEdge() {
     usage: { read: () => assert.fail('nobody asks'), days: () => [] },
     trafficDetails: { read: () => assert.fail('nobody asks'), days: () => [] },
     functionLog: () => assert.fail('nobody asks'),
+    isPublic: async () => true,
     holders: lookUp,
     records: lookUp,
     certificate: async () => assert.fail('nobody asks'),

@@ -19,6 +19,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
+  readonly isPublic: (root: string) => Promise<boolean>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
   /** Returns the certificate of a host, sealed for the edge that requests it. */
   readonly certificate: (host: string, question: string) => Promise<ResponseOf<typeof peerApi.certificate>>
@@ -32,7 +33,8 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...serve(edgeApi.status, status),
     ...serve(edgeApi.holders, async ({ params, client }) => {
       const cid = formatCid(parseCid(params.cid))
-      return { holders: await limits.lookUp(client, cid, () => options.holders(cid)) }
+      const holders = await limits.lookUp(client, cid, () => options.holders(cid))
+      return { holders, ...(!(await options.isPublic(cid)) && { isWithheld: true }) }
     }),
     ...serve(edgeApi.records, async ({ query: { key }, client }) => ({
       records: await limits.lookUp(client, `key ${key}`, () => options.records(key)),

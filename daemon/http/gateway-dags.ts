@@ -6,7 +6,7 @@ import { writeCar } from '../../content/dag/car.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { exportCar } from '../../content/dag/export-car.ts'
 import { findPathEnd, type GetBlock } from '../../content/dag/resolve-path.ts'
-import type { Dags } from '../../edge/gateway/dags.ts'
+import type { Dags, GatewayOptions } from '../../edge/gateway/dags.ts'
 
 /** `local` must not fetch: it returns undefined for blocks that are not stored. */
 export function dagsOver(local: (cid: CID) => Promise<Uint8Array | undefined>): Dags {
@@ -37,6 +37,15 @@ export function dagsOver(local: (cid: CID) => Promise<Uint8Array | undefined>): 
   async function* single(cid: CID): AsyncGenerator<Uint8Array> {
     yield* writeCar([cid], [{ cid, bytes: await get(cid) }])
   }
+}
+
+/** Returns the gateway's sources for a caller who may read the blocks that pass `require`. Nothing is fetched. */
+export function limitedBlocks(
+  local: (cid: CID) => Promise<Uint8Array | undefined>,
+  require: (cid: CID) => Promise<void>,
+): ReturnType<NonNullable<GatewayOptions['limitedFor']>> {
+  const permitted = (cid: CID) => require(cid).then(() => local(cid))
+  return { dags: dagsOver(permitted), content: { block: cid => permitted(CID.parse(cid)) } }
 }
 
 /** A root whose codec has no paths here, such as dag-cbor and dag-json. */

@@ -34,6 +34,7 @@ import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { PaymentPart } from '../payments/payments.ts'
+import type { TeamPrivacy } from '../privacy/team-privacy.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
 import type { CountryOf } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
@@ -42,7 +43,7 @@ import { countTraffic, siteOfHost } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
 import { serveApiOverChannel } from './channel-api.ts'
 import { createRoutes } from './edge-api.ts'
-import { dagsOver } from './gateway-dags.ts'
+import { dagsOver, limitedBlocks } from './gateway-dags.ts'
 import { HttpListeners } from './http-listeners.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
 import { openOrigins } from './origins.ts'
@@ -55,6 +56,7 @@ export interface HttpSources {
   readonly network: Network
   readonly access: SiteAccess
   readonly content: ContentPart
+  readonly privacy: TeamPrivacy
   readonly health: Pick<Health, 'guard' | 'setHttp3'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
@@ -86,7 +88,7 @@ export interface HttpSources {
 
 /** Throws Fault `net/port-taken`. */
 export async function openHttp(context: ServiceContext, sources: HttpSources): Promise<void> {
-  const { network, content, certificates, subdomains, services } = sources
+  const { network, content, certificates, subdomains, services, privacy } = sources
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
   const routes = createRoutes({
@@ -95,6 +97,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     trafficDetails: context.trafficDetails,
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
+    isPublic: root => privacy.isPublic(root),
     records: key => recordsAnswer(network, key),
     access: sources.access,
     preview: sources.preview,
@@ -147,17 +150,24 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     },
     content: served,
     versions,
-    routes: sources.health.guard({
-      ...routes,
-      ...sources.routes,
-      ...sources.payments.routes,
-      ...services.routes,
-      ...createPortCheck(),
-      ...registryRoutes,
-    }),
+    privacy,
+    routes: privacy.guard(
+      sources.health.guard({
+        ...routes,
+        ...sources.routes,
+        ...sources.payments.routes,
+        ...services.routes,
+        ...createPortCheck(),
+        ...registryRoutes,
+      }),
+    ),
     gateway: {
       dags: dagsOver(content.blocks.local),
       denied: (cid, path) => (content.denied.has(cid, path) ? 'legal' : undefined),
+      limitedFor: request =>
+        privacy.isUnlimited(request)
+          ? undefined
+          : limitedBlocks(content.blocks.local, cid => privacy.requireBlock(cid, request)),
       sign: sources.sign,
       ...(subdomains && { isServed: subdomains.isServed }),
     },
@@ -168,7 +178,13 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     edgeName: settings['edge.address'],
   })
   services.proxy?.connect(ingress)
-  serveApiOverChannel(network.overlay.channel, settings['edge.address'], ingress, log)
+  serveApiOverChannel(
+    network.overlay.channel,
+    settings['edge.address'],
+    ingress,
+    log,
+    peer => privacy.isTeam() && privacy.isUnlimited({ peer }),
+  )
   countStorage(context, network, content.pinnedSites)
   const onResponse = trafficCount(context, sites, sources.countryOfClient, host =>
     services.tunnels?.siteOf(host),

@@ -3,7 +3,7 @@
 // Storage, service workers and permissions are separated by origin (IPFS "Subdomain Gateway" specification). Requests
 // for a page under `/ipfs/<cid>/` are redirected there. Each CID has one label, base32 or (if that is too long) base36,
 // because two labels would be two origins. Cookies are separated less well: a script can set one for `ipfs.<suffix>`
-// unless the suffix is on the Public Suffix List; edges read no cookies. The request then takes the steps of every
+// unless the suffix is on the Public Suffix List. The request then takes the steps of every
 // site, but responses never expire.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'

@@ -3,6 +3,9 @@
 // Only locally stored blocks are served. A gateway that fetches for strangers would be an open relay, and two edges
 // without a block would ask each other forever (specification, "Recursion").
 
+import type { Content } from '../dependencies.ts'
+import type { IngressRequest } from '../semantics/message.ts'
+
 /** Content under a hash never changes: 48 weeks, as the specification recommends. */
 export const immutableForever = `public, max-age=${48 * 7 * 24 * 3600}, immutable`
 
@@ -48,6 +51,10 @@ export interface GatewayOptions {
    * served by CID.
    */
   readonly isServed?: (root: string) => boolean
+  /** Returns the sources for a caller who may not read every block. They throw Fault access/denied for the others. */
+  readonly limitedFor?: (
+    request: IngressRequest,
+  ) => { readonly dags: Dags; readonly content: Pick<Content, 'block'> } | undefined
   /** Content that the operator refuses to serve: 'gone' is answered with 410, 'legal' with 451. */
   readonly denied?: (cid: string, path?: string) => 'gone' | 'legal' | undefined
   /**

@@ -7,6 +7,7 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Content } from '../dependencies.ts'
+import { faultJson } from '../json-response.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { allowsRange, matchesWeakly } from '../semantics/entity-tag.ts'
 import {
@@ -56,7 +57,8 @@ export function gateway(
     }
     if (format.form === 'refused') return refusal.unsupportedFormat(format)
     const requested = { context, root, path: segments.slice(2).join('/') }
-    return withFields(await answer(requested, format, { ...options, content }), corsFields)
+    const sources = { ...options, content, ...options.limitedFor?.(context.request) }
+    return withFields(await answer(requested, format, sources), corsFields)
   }
 }
 
@@ -95,6 +97,7 @@ async function answer(
     return statement === undefined ? response : withFields(response, [['Inxt-Statement', statement]])
   } catch (error) {
     if (isFault(error, 'content/missing')) return refusal.notHeld(root, context.request.fields)
+    if (isFault(error, 'access/denied')) return faultJson(error)
     if (isFault(error, 'content/unsupported')) return refusal.unsupported(error)
     if (isFault(error, 'bytes/malformed')) return refusal.malformedNode(error)
     throw error

@@ -44,8 +44,7 @@ const bucketsMax = 100_000
 /** A client may try this many wrong passwords at one site. */
 const wrongPasswords = { count: 20, periodS: 60 }
 
-export function accessRules(sources: AccessSources): IngressStep {
-  const guard = new Guard(sources)
+export function accessRules(sources: AccessSources, guard = new AccessGuard(sources)): IngressStep {
   return (context, next) => {
     const { proxy } = required(context, 'rules')
     if (proxy === undefined || context.request.isForFiles) return next(context)
@@ -80,7 +79,7 @@ function rulesFor(context: RequestContext, proxy: ProxySettings): readonly Numbe
   return [...new Set(both)].filter(isFor([method, 'GET', 'PUT', 'DELETE']))
 }
 
-const isFor = (used: readonly string[]) => (rule: AccessRule) =>
+export const isFor = (used: readonly string[]) => (rule: AccessRule) =>
   rule.methods?.some(one => used.includes(one)) ?? true
 
 /** A proxy in front of the edge would give a shared response to visitors whom the rules refuse. */
@@ -106,7 +105,7 @@ function toHttps(context: RequestContext, port: number | undefined): IngressResp
 
 type Rate = NonNullable<AccessRule['rate']>
 
-class Guard {
+export class AccessGuard {
   readonly #sources: AccessSources
   /** Most edges never need it, and it allocates its tables at once. */
   #buckets: LRUCache<string, TokenBucket> | undefined
@@ -115,10 +114,11 @@ class Guard {
     this.#sources = sources
   }
 
-  /** Requests with a wrong password count against the rate limits too. */
+  /** Requests with a wrong password count against the rate limits too. `password` is the field Authorization. */
   async refusal(
     context: RequestContext,
     rules: readonly NumberedAccessRule[],
+    password = fieldValue(context.request.fields, 'authorization'),
   ): Promise<IngressResponse | undefined> {
     const { client, receivedAt } = context.request
     try {
@@ -134,7 +134,7 @@ class Guard {
       if (rate !== undefined && !this.#bucket(context, `${number}`, rate).take(receivedAt))
         return tooMany(rate)
     for (const { passwordSecret } of rules) {
-      const refusal = passwordSecret && (await this.#checkPassword(context, passwordSecret))
+      const refusal = passwordSecret && (await this.#checkPassword(context, passwordSecret, password))
       if (refusal) return refusal
     }
     return undefined
@@ -150,15 +150,19 @@ class Guard {
     return list.includes((await countryOf(client)) ?? '')
   }
 
-  async #checkPassword(context: RequestContext, secret: string): Promise<IngressResponse | undefined> {
+  async #checkPassword(
+    context: RequestContext,
+    secret: string,
+    password = '',
+  ): Promise<IngressResponse | undefined> {
     const { secretsOf, isByHash } = this.#sources
-    const { fields, receivedAt } = context.request
+    const { receivedAt } = context.request
     const { host } = required(context, 'authority')
     if (isByHash(host)) return closed('a path with a password is served only under the name of its site')
     const secrets = await readSecrets(secretsOf, required(context, 'site').label)
     if (secrets === undefined) return closed('this edge cannot read the secrets of the site')
     if (!Object.hasOwn(secrets, secret)) return closed(`the secret ${secret} is not set`)
-    const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(fieldValue(fields, 'authorization') ?? '')?.[1]
+    const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(password)?.[1]
     if (sent === undefined) return passwordRequired(host)
     const tries = this.#bucket(context, 'password', wrongPasswords)
     if (!tries.take(receivedAt)) return tooMany(wrongPasswords)

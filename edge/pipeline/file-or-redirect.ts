@@ -44,7 +44,12 @@ export function fileOrRedirect(
       // Anybody can invent any number of paths that lead to an error page.
       const isKept = located.file.status === 200
       // HTTP threads repeat a file that has a version, and know no rules of access.
-      const isOpen = rules.proxy === undefined || rules.proxy.accessRulesFor(requested.segments).length === 0
+      const { proxy } = rules
+      const isOpen =
+        proxy === undefined ||
+        proxy.accessRulesFor(requested.segments).length +
+          proxy.accessRulesForFile(located.file.segments).length ===
+          0
       const file = new SiteFile(located.file, {
         site: { ...site, label: detachedString(site.label) },
         segments: requested.segments,
@@ -73,7 +78,7 @@ const titles = {
   451: 'This page may not be shown',
 } as const
 
-function missing(status: keyof typeof titles, { segments, directory }: Target): IngressResponse {
+export function missing(status: keyof typeof titles, { segments, directory }: Target): IngressResponse {
   const path = `/${segments.join('/')}${directory && segments.length > 0 ? '/' : ''}`
   return errorPage({
     status,

@@ -2,7 +2,8 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { IngressStep } from '../request-context.ts'
-import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
+import { type IngressRequest, type IngressResponse, withChanges } from '../semantics/message.ts'
+import { withoutLinkToken } from '../sites/version-hosts.ts'
 
 export interface RequestLog {
   /** Whether anybody follows any site. */
@@ -13,7 +14,9 @@ export interface RequestLog {
 
 export function logRequests(log: RequestLog | undefined): IngressStep {
   return (context, next) => {
-    const end = log?.isFollowed && !context.request.isForFiles ? log.begin(context.request) : undefined
+    const { request } = context
+    if (!log?.isFollowed || request.isForFiles) return next(context)
+    const end = log.begin(withChanges(request, { target: withoutLinkToken(request.target) }))
     if (end === undefined) return next(context)
     return andThen(next(context), response => {
       end(response)

@@ -63,7 +63,7 @@ function withoutIndexing({ representation: _, ...response }: IngressResponse): I
   return { ...response, fields: [...response.fields, ['X-Robots-Tag', 'noindex']] }
 }
 
-function notKept(host: string): IngressResponse {
+export function notKept(host: string): IngressResponse {
   return errorPage({
     status: 404,
     title: 'This version is not served',

@@ -38,6 +38,8 @@ export interface IngressRequest {
   readonly acceptsFiles?: boolean
   /** A function of the site or another edge sent this request, so neither functions nor rules of access apply. */
   readonly isForFiles?: boolean
+  /** Another edge has checked the link to the preview, or a function of a preview sent the request. */
+  readonly isFromTeam?: boolean
   /** Another edge uses this one as its shield, and wants the response as the cache has it. */
   readonly isFromEdge?: boolean
   /** It is set once `target` is the one at an origin. */

@@ -10,6 +10,7 @@ import { restricts, unguardedRewrites } from './unguarded-rewrites.ts'
 export function checkProxySettings(
   { redirects, proxy }: SiteRules,
   files: ReadonlySet<string>,
+  isTeam = false,
 ): { errors: string[]; notes: string[] } {
   const errors: string[] = []
   const notes: string[] = []
@@ -39,7 +40,7 @@ export function checkProxySettings(
     if (folder === '' || folder === path) notes.push(what)
     else errors.push(`${what}, or "${folder}" for this page alone`)
   }
-  notes.push(...overruledCachePaths(proxy), ...unguardedRewrites(redirects, proxy))
+  notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const pages = [...files].filter(path => !ruleFiles.some(name => name === path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
@@ -50,9 +51,10 @@ export function checkProxySettings(
       `the origin answers in place of files such as ${hidden}: remove the "!" of its rule in _redirects`,
     )
   const exposed = pages.find(path => proxy.accessRulesFor(path.split('/')).some(restricts))
-  if (exposed !== undefined)
+  if (exposed !== undefined && !isTeam)
     notes.push(
-      `access rules do not hide published files such as ${exposed}: anybody can read them by their CID`,
+      `access rules do not hide published files such as ${exposed}: anybody can read them by their CID. ` +
+        'Only encryption protects them (a middleware, or --encrypt), unless the network is private and a team',
     )
   return { errors, notes }
 }

@@ -67,6 +67,17 @@ export class ProxySettings {
       .map(({ rule }) => rule)
   }
 
+  /** Returns the rules for a file, which a rule or its exception may name by its clean URL. */
+  accessRulesForFile(segments: Segments): readonly NumberedAccessRule[] {
+    if (this.#access.length === 0) return []
+    const [folder, name] = [segments.slice(0, -1), segments.at(-1) ?? '']
+    const clean = name === 'index.html' ? folder : [...folder, name.replace(/\.html$/, '')]
+    const names = [segments.map(folded), clean.map(folded)]
+    return this.#access
+      .filter(({ paths, exceptions }) => names.some(isIn(paths)) && !names.some(isIn(exceptions)))
+      .map(({ rule }) => rule)
+  }
+
   /** Returns the rules for a path, and those that could apply to anything below it. */
   accessRulesWithin(segments: Segments): readonly NumberedAccessRule[] {
     const readings = readingsOf(segments)

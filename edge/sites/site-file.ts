@@ -29,6 +29,8 @@ export interface FileAddress {
 
 export class SiteFile {
   readonly site: Site
+  /** The decoded path of the file in the site. */
+  readonly segments: readonly string[]
   readonly cid: string
   readonly sizeBytes: number
   readonly isCompressible: boolean
@@ -57,6 +59,7 @@ export class SiteFile {
     const fields = [...own.filter(isKept), ...(changes?.set ?? []), ...securityFields.filter(isKept)]
     assert(areValid(fields), 'the rules of a site allow valid header fields only')
     this.site = site
+    this.segments = found.segments.map(detachedString)
     this.cid = cid
     this.sizeBytes = sizeBytes
     this.isCompressible = isCompressible(mediaType, sizeBytes)

@@ -9,6 +9,20 @@ const separator = '--'
 const labelLengthMax = 63
 const idLength = 8
 
+/** The token of a link to a preview has this name, in the query and as a cookie. */
+export const linkParameter = 'inxt-preview'
+
+/** `target` is a URL, a path with a query, or a query with its "?". */
+export function withoutLinkToken(target: string): string {
+  const at = target.indexOf('?')
+  if (at < 0 || !target.includes(linkParameter, at)) return target
+  const others = target
+    .slice(at + 1)
+    .split('&')
+    .filter(pair => !pair.startsWith(`${linkParameter}=`))
+  return target.slice(0, at) + (others.length > 0 ? `?${others.join('&')}` : '')
+}
+
 export const versionId = (root: string): string => root.slice(-idLength)
 
 /** Returns undefined for a label without a prefix, such as a CID. */

@@ -45,7 +45,6 @@ export const teamChangeSchema = v.variant('kind', [
   v.strictObject({
     kind: v.literal('founded'),
     administrators: v.pipe(v.array(account), v.maxLength(listMax)),
-    hasPublicPreviews: v.optional(v.boolean()),
   }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),

@@ -37,6 +37,8 @@ export const secretsRoot = 'secretnames'
 export const valuesRoot = 'storedvalues'
 /** The signer may read when the keys of its teams and sites were last used. The name is `allSites`. */
 export const keyUseRoot = 'lastkeyuses'
+/** The signer may read the previews and protected versions of a team. The name is `allSites`. */
+export const versionsRoot = 'readversions'
 /** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
 export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
@@ -60,15 +62,15 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   if (grant.root === secretsRoot) return `INXT secret names\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === valuesRoot) return `INXT stored values\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === keyUseRoot) return `INXT use of keys\nname: ${grant.name}\nuntil: ${until}`
+  if (grant.root === versionsRoot) return `INXT read versions\nname: ${grant.name}\nuntil: ${until}`
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
 }
 
 export function isGrantText(text: string): boolean {
-  return /^INXT (upload|statistics|logs|secret names|stored values|use of keys|command|statements of use)\n/.test(
-    text,
-  )
+  const kinds = 'upload|statistics|logs|secret names|stored values|use of keys|read versions|command'
+  return new RegExp(`^INXT (${kinds}|statements of use)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -91,7 +93,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('is malformed')
   }
   const { name, root, untilAt, holder, signature } = grant
-  const isForAll = name === allSites && (root === statisticsRoot || root === keyUseRoot)
+  const isForAll = name === allSites && [statisticsRoot, keyUseRoot, versionsRoot].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

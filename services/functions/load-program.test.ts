@@ -32,10 +32,10 @@ describe('the functions of a site', () => {
       }),
     )
     const rows: readonly (readonly [path: string, match: unknown])[] = [
-      ['', to([], [0])],
-      ['other/file.txt', to([], [0])],
-      ['users/7', to([0], [0, 1])],
-      ['users/7/photo.png', to([], [0, 1])],
+      ['', { ...to([], [0]), guardsFiles: true }],
+      ['other/file.txt', { ...to([], [0]), guardsFiles: true }],
+      ['users/7', { ...to([0], [0, 1]), guardsFiles: true }],
+      ['users/7/photo.png', { ...to([], [0, 1]), guardsFiles: true }],
       ['functions/_middleware.js', 'source'],
       ['_functions.json', 'source'],
     ]

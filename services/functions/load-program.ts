@@ -117,7 +117,9 @@ export class ProgramTable implements FunctionTable {
     if (this.program === undefined)
       return ['functions', workerName, optionsFile, routesFile].includes(segments[0]!) ? 'source' : undefined
     const match = this.program.routes.match(segments)
-    return typeof match === 'object' ? { route: JSON.stringify(match) } : match
+    if (typeof match !== 'object') return match
+    const guardsFiles = match.middleware.length > 0 && this.program.options.private === undefined
+    return { route: JSON.stringify(match), ...(guardsFiles && { guardsFiles }) }
   }
 
   get answersRest(): boolean {

@@ -21,13 +21,14 @@ export function withOwnSite(
   internet: Binding,
   pipeline: Pipeline,
   ownHost: (hostname: string) => string | undefined,
+  isPreview = false,
 ): Binding {
   return request => {
     const { hostname, port, pathname, search, protocol } = new URL(request.url)
     const host = ownHost(hostname)
     if (host === undefined) return internet(request)
     const sent = { target: pathname + search, secure: protocol === 'https:', client: '127.0.0.1' }
-    return send(pipeline, request, port === '' ? host : `${host}:${port}`, sent)
+    return send(pipeline, request, port === '' ? host : `${host}:${port}`, { ...sent, isFromTeam: isPreview })
   }
 }
 

@@ -15,6 +15,7 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
 import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../../client/network-profile.ts'
+import { openToRead } from '../../../client/open-to-read.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
 import { replaceFile } from '../../../client/publish/replace-file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
@@ -382,8 +383,9 @@ export async function appScale(name: string, count: number, options: PublishingO
   await finish(network, name, options, terminal)
 }
 
-async function readPublished({ edges }: Network, root: string): Promise<string> {
-  using reader = readBlocksFrom(edges)
+async function readPublished(network: Network, root: string): Promise<string> {
+  await using chain = await openToRead(network)
+  using reader = readBlocksFrom(network.edges, chain)
   const { get } = reader
   const found = await resolvePath(get, parseCid(root), applicationFile)
   if (found.kind !== 'file') throw new Fault('content/missing', `${root} contains no ${applicationFile}`)

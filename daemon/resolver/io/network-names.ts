@@ -143,11 +143,12 @@ export async function openNetworkNames(
   }
   // The gateway takes as long to load as everything else, and few people use it.
   const load = () => import('./site-gateway.ts')
+  const isPrivate = addresses.builtIn !== undefined
   const sites =
     gatewayOptions &&
     (await (
       await load()
-    ).openSiteGateway({ ...gatewayOptions, suffix, names, near, onMismatch, meter, log }, stack))
+    ).openSiteGateway({ ...gatewayOptions, isPrivate, suffix, names, near, onMismatch, meter, log }, stack))
   const addressed = (address: string, httpsPort: number) =>
     isIP(address) === 6 ? { ipv6: address, httpsPort } : { ipv4: address, httpsPort }
   // Read when the first name with a zone is asked for.

@@ -5,7 +5,7 @@ import { connect } from 'node:tls'
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Blocks } from '../../../content/store/get-block.ts'
-import type { SiteFunctions } from '../../../edge/dependencies.ts'
+import type { FunctionTable, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOtherEdges, type OtherEdge } from '../../../services/functions/io/forward-to-edge.ts'
 import { loadProgram, ProgramTable } from '../../../services/functions/load-program.ts'
 import { siteFiles } from '../../../services/site-files.ts'
@@ -16,6 +16,8 @@ export interface RemoteFunctionsOptions {
   readonly suffix: string
   /** Returns the live edges, the nearest first. */
   readonly near: () => readonly EdgeTime[]
+  /** Whether an edge answers every path of a version, because it gives strangers none of its blocks. */
+  readonly isWithheld?: (root: string) => boolean
   readonly headMs: number
   readonly idleMs: number
 }
@@ -23,6 +25,7 @@ export interface RemoteFunctionsOptions {
 const sitesMax = 1000
 const edgesMax = 8
 const connectMs = 2000
+const everyPath: FunctionTable = { match: () => ({ route: '' }), answersRest: true }
 
 export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFunctions & { close(): void } {
   const { blocks, suffix, near, headMs, idleMs } = options
@@ -54,6 +57,7 @@ export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFuncti
   return {
     connect() {},
     find({ root }, { signal }) {
+      if (options.isWithheld?.(root)) return everyPath
       const known = tables.get(root)
       if (known !== undefined) return known.table
       return load(root, signal)

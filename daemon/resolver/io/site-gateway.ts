@@ -3,8 +3,11 @@
 // Each site has an origin of its own, its name. The name is proved by the chain, which gives the root hash, and every
 // block is verified against it, also those with the site's rules and headers. So no edge can change a site, and one
 // that sends wrong bytes is reported. Visited sites stay on disk, up to a limit, and can be read offline.
+//
+// A team gives strangers no blocks of a version with access rules. An edge answers the requests for such a site.
 
 import { join } from 'node:path'
+import { LRUCache } from 'lru-cache'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -13,6 +16,7 @@ import type { ListenAddress } from '../../../base/io/listen.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Meter } from '../../../base/meter.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
 import type { Provider } from '../../../content/fetch/provider-lookup.ts'
 import { openDiskStore } from '../../../content/io/disk-store.ts'
 import { createGateway } from '../../../content/io/edge-gateway-client.ts'
@@ -44,6 +48,8 @@ export interface SiteGatewayOptions extends ContentOptions {
   readonly http: ListenAddress
   /** Visited sites are shared with the local network at this address. */
   readonly share?: ListenAddress | undefined
+  /** Only the edges of a private network are believed if they withhold a version. */
+  readonly isPrivate?: boolean
   readonly suffix: string
   readonly names: RegistryNames
   readonly log: Log
@@ -52,6 +58,9 @@ export interface SiteGatewayOptions extends ContentOptions {
 /** Edges that are queried for the providers of a site, and for its blocks if there are none. */
 const askedMax = 3
 const holdersMs = 2000
+const withheldMax = 1000
+/** A network can become a team while the resolver runs. */
+const askedAgainMs = 60_000
 
 /** Faults: net/port-taken, config/*. */
 export async function openSiteGateway(
@@ -65,8 +74,28 @@ export async function openSiteGateway(
   const blocks = await openContent({ ...options, neighbours: findNeighbours }, stack)
   if (options.share !== undefined)
     neighbours = stack.use(await openNeighbours(blocks, { share: options.share, meter, log }))
+  const withheld = new LRUCache<string, true>({ max: withheldMax })
+  const asked = new LRUCache<string, Promise<void>>({ max: withheldMax, ttl: askedAgainMs })
+  const prepare = async (label: string): Promise<void> => {
+    await names.find(label).catch(withoutFault)
+    const root = names.latest(label)?.site?.contentCid
+    if (!options.isPrivate || root === undefined) return
+    const ask = async (): Promise<void> => {
+      const answer = await askForHolders(root, near())
+      if (answer?.isWithheld) withheld.set(root, true)
+      else if (answer !== undefined) withheld.delete(root)
+    }
+    if (!asked.has(root)) asked.set(root, ask())
+    // What is on the disk can be read while no edge answers.
+    if ((await blocks.local(parseCid(root))) === undefined) await asked.get(root)
+  }
+  const content = contentFor(
+    { meter, settings },
+    { blocks, isResponsible: () => false, replication: { siteRequested() {} } },
+  )
   const functions = openRemoteFunctions({
     blocks,
+    isWithheld: root => withheld.has(root),
     suffix,
     near,
     headMs: settings['functions.answerMs'],
@@ -96,16 +125,17 @@ export async function openSiteGateway(
         },
       ),
     ),
-    content: contentFor(
-      { meter, settings },
-      { blocks, isResponsible: () => false, replication: { siteRequested() {} } },
-    ),
+    content: {
+      ...content,
+      resolve: async (root, ...rest) =>
+        withheld.has(root) ? { kind: 'missing' } : content.resolve(root, ...rest),
+    },
     routes: {},
     meter,
   })
   return {
     suffix,
-    handler: withProvenName(ingress, suffix, names),
+    handler: withProvenName(ingress, suffix, prepare),
     serves: name => names.latest(labelOf(name, suffix) ?? '')?.site !== undefined,
     authorityFolder: join(folder, 'authority'),
   }
@@ -159,10 +189,10 @@ function labelOf(host: string, suffix: string): string | undefined {
 }
 
 /** A browser may know the address from an earlier visit, so the name is proved for the request too. */
-function withProvenName(ingress: Handler, suffix: string, names: RegistryNames): Handler {
+function withProvenName(ingress: Handler, suffix: string, prove: (label: string) => Promise<void>): Handler {
   return async request => {
     const label = labelOf(fieldValue(request.fields, 'host') ?? '', suffix)
-    if (label !== undefined) await names.find(label).catch(withoutFault)
+    if (label !== undefined) await prove(label)
     return ingress(request)
   }
 }
@@ -171,6 +201,16 @@ function providersOf(near: readonly EdgeTime[]): Provider[] {
   return near.slice(0, askedMax).map(({ edge: { address, httpPort }, rttMs = 0 }) => {
     return { id: address, host: address, port: httpPort, rttMs }
   })
+}
+
+/** Returns the answer of the nearest edge that gives one. */
+async function askForHolders(root: string, near: readonly EdgeTime[]) {
+  const call = { params: { cid: root }, timeoutMs: holdersMs }
+  for (const { edge } of near.slice(0, askedMax)) {
+    const answer = await callEdge(edge, edgeApi.holders, call).catch(withoutFault)
+    if (answer !== undefined) return answer
+  }
+  return undefined
 }
 
 /** Returns the edges that store a root, as the nearest ones know them. */

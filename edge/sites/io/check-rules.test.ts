@@ -34,6 +34,20 @@ describe('checking the rules of a folder', () => {
     ])
   })
 
+  test('outside a team, publishing says that only encryption protects files', async () => {
+    await writeFile(join(folder, '_redirects'), '/go/* /staging/:splat 200')
+    const access = [{ path: '/staging/*', passwordSecret: 'WORD' }]
+    await writeFile(join(folder, '_proxy.json'), JSON.stringify({ access }))
+    const all = new Set(['_redirects', '_proxy.json', 'staging/a.html'])
+    const notesIn = async (isTeam: boolean) =>
+      (await checkRules(folder, all, undefined, async () => isTeam)).notes.join('\n')
+    assert.match(
+      await notesIn(false),
+      /staging\/a.html: anybody can read them by their CID. Only encryption protects/,
+    )
+    assert.doesNotMatch(await notesIn(true), /by their CID|does not apply/)
+  })
+
   test('a rewrite that serves a protected path at an open one is reported', async () => {
     const notesFor = async (redirects: string, path = ['/staging/*']): Promise<string[]> => {
       await writeFile(join(folder, '_redirects'), redirects)

@@ -12,6 +12,7 @@ import { proxyFileName } from '../proxy-file.ts'
 import { findRedirectLoops } from '../redirect-loops.ts'
 import type { LineError } from '../redirects.ts'
 import { type RuleError, type RuleFile, readRules, ruleFiles, type SiteRules } from '../rule-files.ts'
+import { restricts } from '../unguarded-rewrites.ts'
 
 const shownMax = 100
 
@@ -28,12 +29,13 @@ const otherRuleFiles = [
 
 /**
  * `files` are the paths that the site will have, joined by '/'. Throws Fault config/invalid with a line
- * `FILE:LINE: WHAT` for each error, or config/unreadable.
+ * `FILE:LINE: WHAT` for each error, or config/unreadable. `isTeam` is called if rules restrict access.
  */
 export async function checkRules(
   folder: string,
   files: ReadonlySet<string>,
   generated?: ReadonlyMap<string, Uint8Array>,
+  isTeam: () => Promise<boolean> = async () => false,
 ): Promise<CheckedRules> {
   const published = ruleFiles.filter(name => files.has(name))
   const given = await Promise.all(
@@ -45,7 +47,7 @@ export async function checkRules(
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))
   const inFile = (file: RuleFile) => (one: LineError) => ({ file, ...one })
-  const proxy = checkProxySettings(rules, files)
+  const proxy = checkProxySettings(rules, files, rules.proxy?.file.access.some(restricts) && (await isTeam()))
   const inProxyFile = (what: string): RuleError => ({ file: proxyFileName, line: 0, what })
   const all = [...errors, ...loops.errors.map(inFile('_redirects')), ...proxy.errors.map(inProxyFile)].sort(
     byLine,

@@ -37,7 +37,12 @@ export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources):
           const isBelieved =
             isIP(visitor) !== 0 && sites.edgesOf(label).some(({ peer }) => peer === from.peer)
           const secure = fieldValue(fields, 'x-forwarded-proto') === 'https'
-          return handler({ ...request, secure, client: isBelieved ? visitor : from.address })
+          return handler({
+            ...request,
+            secure,
+            isFromTeam: true,
+            client: isBelieved ? visitor : from.address,
+          })
         })
     },
   })

@@ -351,7 +351,9 @@ export class FunctionRunner implements SiteFunctions {
         assets: counted(
           assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, { label, root, filesRoot }),
         ),
-        internet: counted(withOwnSite(internet, this.#pipeline, hostname => this.#ownHost(label, hostname))),
+        internet: counted(
+          withOwnSite(internet, this.#pipeline, hostname => this.#ownHost(label, hostname), isPreview),
+        ),
       },
       onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),

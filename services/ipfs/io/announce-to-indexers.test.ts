@@ -78,7 +78,9 @@ test('an indexer learns of added and removed sites, also after it failed and aft
   const address = '/ip4/192.0.2.1/tcp/80/http'
   const start = () => {
     const settings = { 'ipfs.indexers': `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
-    const host = Object.assign(network.start(1, { settings }), { content: { publishedRoots: () => roots } })
+    const host = Object.assign(network.start(1, { settings }), {
+      content: { publishedRoots: async () => roots },
+    })
     return announceToIndexers(host, () => ['/dns/edge.test/tcp/443/tls/http', address])
   }
   const announcement = (count: number) =>

@@ -62,7 +62,7 @@ export async function announceToIndexers(
     if (addresses().length === 0) return
     const before = chain.head
     const isAnnounced = indexers.some(({ head }) => head === before?.toString())
-    await chain.update(host.content.publishedRoots(), addresses(), isAnnounced)
+    await chain.update(await host.content.publishedRoots(), addresses(), isAnnounced)
     const { head } = chain
     if (head !== before) file.write()
     if (head !== undefined) await Promise.all(indexers.map(indexer => announce(indexer, head.toString())))

@@ -1,0 +1,59 @@
+// Lets a command read what a team keeps from strangers: it sends the grant of its wallet over the encrypted channel.
+
+import type { JsonRoute } from '../../base/api/response.ts'
+import type { ResponseOf } from '../../base/api/route.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import type { ChannelWay } from '../../base/io/channel-fallback.ts'
+import { callEdge, type EdgeCall, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { allSites, grantLifeMsMax, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { signedGrant } from '../signed-grant.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+type WayTo = (edge: EdgeEndpoint) => Required<ChannelWay>
+
+/** One grant serves a whole command. */
+const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
+
+/** Returns undefined on an open network, or if no wallet signs. Throws the Faults of the chain. */
+export async function wayAsMember(
+  chain: OpenChain,
+  edge: EdgeEndpoint,
+): Promise<Required<ChannelWay> | undefined> {
+  if (chain.addresses.builtIn === undefined) return undefined
+  if (!ways.has(chain)) ways.set(chain, openWay(chain))
+  return (await ways.get(chain))?.(edge)
+}
+
+async function openWay(chain: OpenChain): Promise<WayTo | undefined> {
+  const wallet = await chain.usedWallet().catch(withoutFault)
+  if (wallet === undefined) return undefined
+  // The encrypted channel takes time to load, and most commands need none.
+  const { PrivateEdges } = await import('./private-edges.ts')
+  const edges = chain.stack.use(await PrivateEdges.open(chain))
+  const terms = {
+    name: allSites,
+    root: versionsRoot,
+    untilAt: Date.now() + grantLifeMsMax,
+    holder: edges.holder,
+  }
+  const authorization = await signedGrant(wallet, terms).catch(withoutFault)
+  if (authorization === undefined) return undefined
+  return edge => ({ connect: edges.encrypted(edge).connect, authorization })
+}
+
+/** Calls a route with `isForTeam`. Faults as `callEdge`. */
+export async function callAsMember<R extends JsonRoute>(
+  chain: OpenChain,
+  edge: EdgeEndpoint,
+  route: R,
+  call: EdgeCall<R>,
+): Promise<ResponseOf<R>> {
+  const send = callEdge as (edge: EdgeEndpoint, route: R, call: EdgeCall<R>) => Promise<ResponseOf<R>>
+  try {
+    return await send(edge, route, call)
+  } catch (error) {
+    const way = isFault(error, 'access/denied') ? await wayAsMember(chain, edge) : undefined
+    if (way === undefined) throw error
+    return send({ ...edge, connect: way.connect }, route, { ...call, authorization: way.authorization })
+  }
+}

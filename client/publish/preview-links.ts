@@ -1,0 +1,94 @@
+// Makes and revokes the links with which people outside a team see its previews.
+
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { linkParameter } from '../../edge/sites/version-hosts.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { setTextCall } from '../../registry-contract/io/text-records.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { encodeLinkToken, linkGenerationKey, linkText } from '../../registry-contract/signed/preview-link.ts'
+import { readGeneration } from '../key-generation.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { readRights, requireRight } from '../rights.ts'
+import type { Signer } from '../signed-grant.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { bestUrl, siteUrls } from './site-urls.ts'
+import { describeVersions, type SitePreview } from './version-history.ts'
+
+type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
+
+/** Whether the network is a team, which keeps previews and protected files from strangers. Faults: chain/*. */
+export async function keepsPrivate({ rpc, addresses }: Chain): Promise<boolean> {
+  return addresses.builtIn !== undefined && (await readTeam(rpc, addresses))?.rosterOf('') !== undefined
+}
+
+/** Whether the edges tell the wallet the previews of a site, and the notes of its versions. Faults: chain/*. */
+export async function seesVersions(chain: OpenChain, name: string): Promise<boolean> {
+  if (!(await keepsPrivate(chain))) return true
+  const wallet = await chain.usedWallet().catch(withoutFault)
+  return (
+    wallet !== undefined && (await readRights(chain, name)).refusal(wallet.address, 'previews') === undefined
+  )
+}
+
+/** Adds a token to URLs of the previews of a site. Faults of the chain and of the wallet. */
+export async function withLinkTokens(
+  chain: Chain,
+  wallet: Signer,
+  name: string,
+  urls: readonly string[],
+): Promise<string[]> {
+  const generation = await readGeneration(chain, name, linkGenerationKey)
+  const network = networkIdOf(chain.addresses)
+  const tokens = new Map<string, string>()
+  const links: string[] = []
+  for (const url of urls) {
+    const hostLabel = new URL(url).hostname.split('.')[0]!
+    if (!tokens.has(hostLabel))
+      tokens.set(
+        hostLabel,
+        encodeLinkToken(generation, await wallet.sign(linkText({ network, hostLabel, generation }))),
+      )
+    links.push(`${url}?${linkParameter}=${tokens.get(hostLabel)}`)
+  }
+  return links
+}
+
+/** Returns the previews of a site with links, the newest first. Faults: input/invalid, access/denied, chain/*. */
+export async function linkPreviews(
+  chain: OpenChain,
+  wallet: Pick<Wallet, 'sign' | 'address'>,
+  edges: readonly NetworkEdge[],
+  name: string,
+): Promise<SitePreview[]> {
+  await requireLinks(chain)
+  await requireRight(chain, wallet.address, 'previews', name)
+  const { previews } = await describeVersions(chain, edges, name, 1)
+  const urls = previews.map(({ cid, url, branchUrl }) => [
+    url ?? bestUrl(siteUrls(`${cid}.ipfs.${chain.addresses.suffix}`, edges))!,
+    ...(branchUrl === null ? [] : [branchUrl]),
+  ])
+  const links = await withLinkTokens(chain, wallet, name, urls.flat())
+  return previews.map((preview, i) => {
+    const [url, branchUrl = null] = links.splice(0, urls[i]!.length)
+    return { ...preview, url: url!, branchUrl }
+  })
+}
+
+/** Returns the transaction that ends all links to the previews of a site. Faults as `linkPreviews`. */
+export async function revokeLinksCall(chain: OpenChain, account: string, name: string) {
+  await requireLinks(chain)
+  await requireRight(chain, account, 'manage', name)
+  const generation = (await readGeneration(chain, name, linkGenerationKey)) + 1
+  return { generation, call: setTextCall(chain.addresses, name, linkGenerationKey, `${generation}`) }
+}
+
+async function requireLinks(chain: Chain): Promise<void> {
+  if (await keepsPrivate(chain)) return
+  throw new Fault('input/invalid', 'the previews of this network are public, and have no links', {
+    hint:
+      chain.addresses.builtIn === undefined
+        ? '`inxt history` lists their addresses. On an open network, only --encrypt keeps strangers out.'
+        : '`inxt history` lists their addresses. They become private with: inxt network convert',
+  })
+}

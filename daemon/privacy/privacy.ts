@@ -1,0 +1,58 @@
+// Connects the privacy of a team (team-privacy.ts) to the registry, the kept versions and the block store.
+
+import { realClock } from '../../base/io/clock.ts'
+import { siteFiles } from '../../services/site-files.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import type { ContentPart } from '../content/content.ts'
+import type { VersionsPart } from '../content/open-kept-versions.ts'
+import { createClientLimits } from '../http/api-rate-limits.ts'
+import type { Network } from '../live-network.ts'
+import { TeamPrivacy } from './team-privacy.ts'
+import { VersionVisibility } from './version-visibility.ts'
+
+interface Parts {
+  readonly isPrivate: boolean
+  readonly network: Network
+  readonly access: SiteAccess
+  readonly content: Pick<ContentPart, 'blocks' | 'rootsWith'>
+  readonly otherVersions: VersionsPart
+  readonly zones: () => Iterable<string>
+}
+
+export function openPrivacy({
+  isPrivate,
+  network,
+  access,
+  content,
+  otherVersions,
+  zones,
+}: Parts): TeamPrivacy {
+  const { registry } = network.follower
+  const roster = () => (isPrivate ? network.team().rosterOf('') : undefined)
+  const versions = new VersionVisibility({
+    *sites() {
+      for (const name of registry.names()) yield [name.label, network.rootOf(name)]
+    },
+    notesOf: label => otherVersions.kept.notesOf(label),
+    wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
+    zones,
+    foundedAt: () =>
+      roster()?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')?.at ?? 0,
+    files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
+  })
+  network.onChange(() => versions.changed())
+  return new TeamPrivacy({
+    isTeam: () => roster() !== undefined,
+    isEdge: peer => network.registered().some(edge => edge.peer === peer),
+    may: (key, action, label) => network.may(key, action, label),
+    *labels() {
+      for (const { label } of registry.names()) yield label
+    },
+    access,
+    versions,
+    findVersion: hostLabel => otherVersions.find(hostLabel),
+    rootsWith: content.rootsWith,
+    countSignature: createClientLimits(realClock.now).countSignature,
+    now: Date.now,
+  })
+}

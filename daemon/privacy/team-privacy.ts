@@ -1,0 +1,170 @@
+// What a stranger can read from a network that is a team. docs/decisions/0052 has the reasons.
+//
+// There is one rule for blocks: a stranger gets those of public versions (version-visibility.ts). Edges and members get
+// more over the encrypted channel, which proves an edge's key and binds a member's grant.
+
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import { Fault } from '../../base/fault.ts'
+import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
+import { warmupCid } from '../../content/fetch/connection-warmup.ts'
+import type { Privacy, Route, Routes, Site } from '../../edge/dependencies.ts'
+import { canonicalCid } from '../../edge/gateway/cid-host-names.ts'
+import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
+import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import {
+  type LinkToken,
+  linkGenerationKey,
+  readLinkToken,
+} from '../../registry-contract/signed/preview-link.ts'
+import { decodeGrant, signerOf, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import type { VersionVisibility } from './version-visibility.ts'
+
+export interface TeamPrivacyOptions {
+  readonly isTeam: () => boolean
+  readonly isEdge: (peer: string) => boolean
+  readonly may: (key: string, action: 'previews' | 'publish', label: string) => boolean
+  readonly labels: () => Iterable<string>
+  readonly access: Pick<SiteAccess, 'network' | 'watchGeneration' | 'caughtUp'>
+  readonly versions: VersionVisibility
+  readonly findVersion: (hostLabel: string) => Promise<Site | undefined>
+  /** Returns the stored versions that contain a block. */
+  readonly rootsWith: (cid: CID) => readonly CID[]
+  /** Fault net/limited. */
+  readonly countSignature: (client: string) => void
+  readonly now: () => number
+}
+
+type Caller = Pick<IngressRequest, 'fields' | 'client' | 'peer'>
+
+const signaturesMax = 2000
+
+export class TeamPrivacy implements Privacy {
+  readonly #options: TeamPrivacyOptions
+  readonly #grants = new LRUCache<string, string>({ max: signaturesMax })
+  readonly #links = new LRUCache<string, LinkToken | false>({ max: signaturesMax })
+
+  constructor(options: TeamPrivacyOptions) {
+    this.#options = options
+  }
+
+  isTeam(): boolean {
+    return this.#options.isTeam()
+  }
+
+  /** Whether the caller may read everything: it is an edge, or the network is no team. */
+  isUnlimited({ peer }: Pick<Caller, 'peer'>): boolean {
+    return !this.isTeam() || (peer !== undefined && this.#options.isEdge(peer))
+  }
+
+  async isPublic(root: string): Promise<boolean> {
+    return !this.isTeam() || this.#options.versions.isPublic(root)
+  }
+
+  async isPublicBlock(cid: CID): Promise<boolean> {
+    if (!this.isTeam() || inlineBytes(cid) !== undefined || formatCid(cid) === warmupCid) return true
+    for (const root of this.#options.rootsWith(cid)) if (await this.isPublic(formatCid(root))) return true
+    return false
+  }
+
+  /** Faults: access/denied, also for a block that is not stored; net/limited. */
+  async requireBlock(cid: CID, caller: Caller): Promise<void> {
+    if (this.isUnlimited(caller) || (await this.isPublicBlock(cid))) return
+    const { rootsWith, versions, labels, may } = this.#options
+    const key = await this.#signerOf(caller)
+    const sites = rootsWith(cid).flatMap(root => versions.usesOf(formatCid(root)))
+    if (sites.some(({ label }) => may(key, 'previews', label))) return
+    // A publisher could put any stored block into a site of its own. It also needs uploads that no site names yet.
+    for (const label of labels()) if (may(key, 'publish', label)) return
+    throw new Fault('access/denied', `${key} may not read this version`)
+  }
+
+  /** Adds the check to the routes that are for the team. One without a name in its path is for edges only. */
+  guard(routes: Routes): Routes {
+    const guarded = ({ definition, answer }: Route): Route => ({
+      definition,
+      answer: async request => {
+        if (!this.isUnlimited(request)) {
+          const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
+          if (!this.#options.may(key, 'previews', name))
+            throw new Fault('access/denied', `${key} may not see the versions of this site`)
+        }
+        return answer(request)
+      },
+    })
+    const all = Object.entries(routes)
+    return Object.fromEntries(all.map(([key, one]) => [key, one.definition.isForTeam ? guarded(one) : one]))
+  }
+
+  async accessTo(
+    hostLabel: string,
+    tokens: readonly string[],
+    { client, isFromTeam }: Pick<IngressRequest, 'client' | 'isFromTeam'>,
+  ): ReturnType<Privacy['accessTo']> {
+    const sites = await this.#previewingSites(hostLabel)
+    if (typeof sites === 'string') return sites
+    if (isFromTeam) return 'inside'
+    for (const token of tokens) {
+      const link = this.#linkOf(token, hostLabel, client)
+      for (const label of sites) if (link && (await this.#isValid(link, label))) return 'linked'
+    }
+    return 'needs link'
+  }
+
+  /** Returns the sites whose links open a host, if it shows a preview. */
+  async #previewingSites(hostLabel: string): Promise<readonly string[] | 'open' | 'withheld' | 'unknown'> {
+    const { versions, findVersion } = this.#options
+    if (splitVersionLabel(hostLabel) !== undefined) {
+      const site = await findVersion(hostLabel)
+      if (site === undefined) return 'unknown'
+      const uses = versions.usesOf(site.root)
+      const wasOpen = uses.some(({ label, kind }) => label === site.label && kind === 'open preview')
+      return site.isPreview && !wasOpen ? [site.label] : 'open'
+    }
+    const root = canonicalCid(hostLabel)
+    if (root === undefined || (await versions.isPublic(root))) return 'open'
+    const previews = versions.usesOf(root).filter(({ kind }) => kind.endsWith('preview'))
+    // No function runs under a CID, so its code would be served as files.
+    if (previews.length === 0 || (await versions.needsProtection(root))) return 'withheld'
+    return previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews.map(({ label }) => label)
+  }
+
+  #linkOf(token: string, hostLabel: string, client: string): LinkToken | false {
+    const id = `${hostLabel} ${token.slice(0, 200)}`
+    if (!this.#links.has(id)) {
+      this.#options.countSignature(client)
+      this.#links.set(id, readLinkToken(token, { network: this.#options.access.network, hostLabel }) ?? false)
+    }
+    return this.#links.get(id)!
+  }
+
+  /** A link of a later generation would survive the next revocation, so only the present one counts. */
+  async #isValid({ signer, generation }: LinkToken, label: string): Promise<boolean> {
+    await this.#options.access.caughtUp()
+    if (!this.#options.may(signer, 'previews', label)) return false
+    const holds = async (one: number) =>
+      (await this.#options.access.watchGeneration(label, one, linkGenerationKey))()
+    return (await holds(generation)) && !(await holds(generation - 1))
+  }
+
+  /** Faults: access/denied, net/limited. */
+  async #signerOf({ fields, client, peer }: Caller): Promise<string> {
+    const { access, now, countSignature } = this.#options
+    const authorization = fieldValue(fields, 'authorization')
+    if (peer === undefined || authorization === undefined)
+      throw new Fault('access/denied', 'this private network gives that only to its team', {
+        hint: 'Open the site by its name. The commands of a member can read previews and protected versions.',
+      })
+    const grant = decodeGrant(authorization, now())
+    if (grant.root !== versionsRoot || grant.holder?.network !== access.network || grant.holder.key !== peer)
+      throw new Fault('access/denied', 'the grant is for another purpose, network or holder')
+    if (!this.#grants.has(authorization)) {
+      countSignature(client)
+      this.#grants.set(authorization, signerOf(grant) ?? 'nobody')
+    }
+    const signer = this.#grants.get(authorization)!
+    await access.caughtUp()
+    return signer
+  }
+}

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { VersionNote } from '../../base/api/publisher.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { VersionVisibility } from './version-visibility.ts'
+
+const foundedAt = 1000
+const rules = (rule: object) => ({ '_proxy.json': JSON.stringify({ access: [{ path: '/a/*', ...rule }] }) })
+const contents: Record<string, Record<string, string>> = {
+  password: rules({ passwordSecret: 'USERS' }),
+  addresses: rules({ allow: '192.0.2.0/24' }),
+  rate: rules({ rate: '10/min' }),
+  brokenRules: { '_proxy.json': '{' },
+  readableCode: { '_functions.json': '{}' },
+  brokenOptions: { '_functions.json': '{' },
+  encryptedCode: { '_functions.json': '{ "private": { "keyId": "a" } }' },
+}
+
+function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>()) {
+  return new VersionVisibility({
+    sites: () => [['site', live]],
+    notesOf: () => notes as VersionNote[],
+    wasLive: async (_, root) => root !== 'neverLive',
+    zones: () => ['zone'],
+    foundedAt: () => foundedAt,
+    files: {
+      async read(root, path) {
+        if (absent.has(root)) throw new Fault('content/missing', 'no edge has it')
+        const text = contents[root]?.[path]
+        return new Map(text === undefined ? [] : [[path, utf8(text)]])
+      },
+    },
+  })
+}
+
+test('a live version is public unless it keeps visitors out or has readable code', async () => {
+  const found = []
+  for (const root of ['files', ...Object.keys(contents)])
+    if (await visibilityOf(root).isPublic(root)) found.push(root)
+  assert.deepEqual(found, ['files', 'rate', 'encryptedCode'])
+})
+
+test('earlier versions and previews from before the team are public only while the live version is', async () => {
+  const notes = [
+    { at: foundedAt + 1, isPreview: false, versions: [{ root: 'earlier' }, { root: 'neverLive' }] },
+    { at: foundedAt - 1, isPreview: true, versions: [{ root: 'oldPreview' }] },
+    { at: foundedAt + 1, isPreview: true, versions: [{ root: 'newPreview' }] },
+  ]
+  for (const [live, expected] of [
+    ['files', ['earlier', 'oldPreview', 'zone']],
+    ['password', ['zone']],
+  ] as const) {
+    const found = []
+    for (const root of ['earlier', 'neverLive', 'oldPreview', 'newPreview', 'upload', 'zone'])
+      if (await visibilityOf(live, notes).isPublic(root)) found.push(root)
+    assert.deepEqual(found, expected)
+  }
+})
+
+test('a version that cannot be read is not public until it can', async () => {
+  const absent = new Set(['files'])
+  const visibility = visibilityOf('files', [], absent)
+  assert.equal(await visibility.isPublic('files'), false)
+  absent.clear()
+  assert.equal(await visibility.isPublic('files'), true)
+})

@@ -1,0 +1,109 @@
+// Decides which versions of a team's sites anybody may read by hash.
+//
+// A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
+// or in the live version of its site needs protection. Zones are public too.
+
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import type { VersionNote } from '../../base/api/publisher.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
+import { optionsBytesMax } from '../../services/functions/options-file.ts'
+import type { SiteFiles } from '../../services/site-files.ts'
+
+export interface VersionSources {
+  /** Returns each name with the root that it points to. */
+  readonly sites: () => Iterable<readonly [label: string, root: string | undefined]>
+  readonly notesOf: (label: string) => readonly VersionNote[]
+  readonly wasLive: (label: string, root: string) => Promise<boolean>
+  readonly zones: () => Iterable<string>
+  /** The network became a team at this time. */
+  readonly foundedAt: () => number
+  readonly files: SiteFiles
+}
+
+/** How a site refers to a version. */
+export interface VersionUse {
+  readonly label: string
+  readonly kind: 'live' | 'kept' | 'preview' | 'open preview'
+  readonly live: string | undefined
+}
+
+const rootsMax = 20_000
+const readMs = 10_000
+const withPrivateCode = v.object({ private: v.object({}) })
+
+export class VersionVisibility {
+  readonly #sources: VersionSources
+  readonly #protections = new LRUCache<string, Promise<boolean>>({ max: rootsMax })
+  #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
+
+  constructor(sources: VersionSources) {
+    this.#sources = sources
+  }
+
+  /** Call this when a name, a note or a zone has changed. */
+  changed(): void {
+    this.#index = undefined
+  }
+
+  usesOf(root: string): readonly VersionUse[] {
+    return (this.#index ??= this.#readIndex()).uses.get(root) ?? []
+  }
+
+  async isPublic(root: string): Promise<boolean> {
+    if ((this.#index ??= this.#readIndex()).zones.has(root)) return true
+    for (const { label, kind, live } of this.usesOf(root)) {
+      if (kind === 'preview' || (await this.needsProtection(root))) continue
+      if (live !== undefined && (await this.needsProtection(live))) continue
+      if (kind !== 'kept' || (await this.#sources.wasLive(label, root))) return true
+    }
+    return false
+  }
+
+  /** Whether a version has rules that keep visitors out, or code that is not encrypted. In doubt it has. */
+  async needsProtection(root: string): Promise<boolean> {
+    if (!this.#protections.has(root)) this.#protections.set(root, this.#readProtection(root))
+    try {
+      return await this.#protections.get(root)!
+    } catch {
+      this.#protections.delete(root)
+      return true
+    }
+  }
+
+  async #readProtection(root: string): Promise<boolean> {
+    const signal = AbortSignal.timeout(readMs)
+    const read = async (path: string, bytesMax: number): Promise<string | undefined> => {
+      const bytes = (await this.#sources.files.read(root, path, { bytesMax, filesMax: 1 }, signal)).get(path)
+      return bytes && (fromUtf8(bytes) ?? 'invalid')
+    }
+    try {
+      const rules = await read(proxyFileName, proxyFileBytesMax)
+      if (rules && parseProxyFile(rules).settings?.access.some(restricts) !== false) return true
+      const options = await read(optionsFile, optionsBytesMax)
+      return options !== undefined && !v.is(withPrivateCode, parseJsonText(options))
+    } catch (error) {
+      if (isFault(error, 'bytes/too-large') || error instanceof SyntaxError) return true
+      throw error
+    }
+  }
+
+  #readIndex() {
+    const { sites, notesOf, zones, foundedAt } = this.#sources
+    const uses = new Map<string, VersionUse[]>()
+    for (const [label, live] of sites()) {
+      const add = (root: string, kind: VersionUse['kind']): void =>
+        void uses.set(root, [...(uses.get(root) ?? []), { label, kind, live }])
+      if (live !== undefined) add(live, 'live')
+      for (const { isPreview, at, versions } of notesOf(label))
+        for (const { root } of versions)
+          add(root, !isPreview ? 'kept' : at < foundedAt() ? 'open preview' : 'preview')
+    }
+    return { uses, zones: new Set(zones()) }
+  }
+}

@@ -1,0 +1,311 @@
+// What a stranger can read from a private network. Each thing that must stay private contains a marker.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { createMeter } from '../../base/meter.ts'
+import { dashboardOfEdge } from '../../cli/dashboard/edge-dashboard.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { edgeSettings } from '../../cli/read-edge-settings.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
+import type { Preview } from '../../client/publish/preview.ts'
+import type { Publication } from '../../client/publish/publish.ts'
+import type { SitePreview } from '../../client/publish/version-history.ts'
+import { signedGrant } from '../../client/signed-grant.ts'
+import { blockOf } from '../../content/dag/block.ts'
+import { formatCid, rawCodec } from '../../content/dag/cid.ts'
+import { openSiteGateway } from '../../daemon/resolver/io/site-gateway.ts'
+import type { RegistryNames } from '../../daemon/resolver/registry-names.ts'
+import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { allSites, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { apiTables } from '../manual/api-tables.ts'
+import { until } from './devnet.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
+
+const marker = `marker${randomBytes(8).toString('hex')}`
+const rules = JSON.stringify({ access: [{ path: ['/staging/*', '/plan.html'], passwordSecret: 'USERS' }] })
+const middleware = `export const onRequest = () => new Response('no', { status: 403 }) // ${marker}`
+const folders = {
+  open: { 'index.html': 'for everybody' },
+  draft: { 'index.html': `draft ${marker}`, [`${marker}.txt`]: 'a name', 'a.css': `/* ${marker} */` },
+  closed: {
+    'index.html': 'start page',
+    'staging/index.html': `staging ${marker}`,
+    'staging/404.html': `lost ${marker}`,
+    [`staging/${marker}.bin`]: marker + randomBytes(1 << 20).toString('hex'),
+    'plan.html': `plan ${marker}`,
+    '_proxy.json': rules,
+    _redirects: '/go/* /staging/:splat 200\n/lost /staging/404.html 404\n',
+  },
+  sealed: {
+    '_functions.json': '{}',
+    'functions/inner/_middleware.js': middleware,
+    'inner/a.html': `inner ${marker}`,
+    _redirects: '/go/* /inner/:splat 200\n',
+  },
+  readable: {
+    '_functions.json': '{}',
+    'functions/inner/_middleware.js': middleware,
+    'inner/a.html': `readable ${marker}`,
+    _redirects: '/go/* /:splat 200\n',
+  },
+}
+const paths = [
+  '',
+  'staging/',
+  'plan',
+  'plan.html',
+  'lost',
+  'a.css',
+  'inner/a',
+  'functions/inner/_middleware.js',
+]
+const cidOf = (text: string): string => formatCid(blockOf(rawCodec, Buffer.from(text)).cid)
+const markedBlocks = Object.values(folders)
+  .flatMap(files => Object.values(files))
+  .flatMap(text => (text.includes(marker) && text.length < 1000 ? cidOf(text) : []))
+
+describe('a stranger at a private network', () => {
+  const stack = new AsyncDisposableStack()
+  const client = createHttpClient({ connectionsMax: 4 })
+  const roots: Record<string, string> = {}
+  let network: TeamNetwork
+  let preview: Preview
+  let closed: Publication
+
+  async function ask(edge: TeamEdge, target: string, options: Partial<HttpRequestOptions> = {}) {
+    const url = `http://${edge.address}:${edge.httpPort}${target}`
+    const { status, headers, body } = await client.request(url, {
+      bytesMax: 1e8,
+      totalMs: 30_000,
+      ...options,
+    })
+    return { status, headers, text: body!.toString('latin1') }
+  }
+
+  function visit(url: string, headers: Record<string, string> = {}, edge = network.edges.at(-1)!) {
+    const { host, pathname, search } = new URL(url)
+    return ask(edge, pathname + search, { headers: { host, ...headers } })
+  }
+
+  async function answerOf(handler: Handler, host: string, target: string) {
+    const { status, body } = await handler({
+      method: 'GET',
+      target,
+      version: '1.1',
+      secure: false,
+      client: '127.0.0.1',
+      body: noBody,
+      fields: [['Host', host]],
+      receivedAt: Date.now(),
+      signal: AbortSignal.timeout(30_000),
+    })
+    return { status, text: body === undefined ? '' : `${Buffer.from(await collect(chunksOf(body), 1e7))}` }
+  }
+
+  before(async () => {
+    stack.defer(() => client.close())
+    network = await startTeamNetwork(2, stack)
+    for (const [name, files] of Object.entries(folders))
+      for (const [path, text] of Object.entries(files)) {
+        await mkdir(dirname(join(network.folder, name, path)), { recursive: true })
+        await writeFile(join(network.folder, name, path), text)
+      }
+    await writeFile(join(network.folder, 'users'), 'USERS=sesame')
+    await network.json('ada', `network join ${network.invitation} --as ada`)
+    const publish = async (name: string, more = '') => {
+      const done = await network.json<Publication>('ada', `publish ${name} ${name} -m ${marker}${more}`)
+      roots[name] = done.root
+      return done
+    }
+    await publish('open')
+    closed = await publish('closed')
+    await publish('sealed')
+    await publish('readable', ' --public-code')
+    await network.json('ada', 'secret import users closed')
+    preview = await network.json('ada', `publish draft open --preview --branch next -m ${marker}`)
+    roots['draft'] = preview.cid
+    const [{ address, httpPort }] = network.edges as [TeamEdge]
+    await network.json('eve', `network add http://${address}:${httpPort}/.well-known/inxt-network.json`)
+  })
+  after(() => stack.disposeAsync())
+
+  test('edges copy what strangers cannot read, and publishing does not warn of a disclosure', async () => {
+    for (const edge of network.edges)
+      await until(`${edge.address} stores all versions`, 60_000, async () => {
+        const { holds } = (await callEdge(edge, edgeApi.status)).content
+        return Object.values(roots).every(root => holds.includes(root)) || undefined
+      })
+    assert.doesNotMatch(closed.ruleNotes.join('\n'), /by their CID|does not apply/)
+  })
+
+  test('no route of the API has the marker, also not over the channel with a grant of a stranger', async () => {
+    const [edge] = network.edges as [TeamEdge]
+    await using chain = await openChainFor({ data: edge.data })
+    await using channel = await PrivateEdges.open(chain)
+    const key = { privateKey: `0x${randomBytes(32).toString('hex')}` }
+    const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
+    const terms = {
+      name: allSites,
+      root: versionsRoot,
+      untilAt: Date.now() + 600_000,
+      holder: channel.holder,
+    }
+    const authorization = await signedGrant(wallet, terms)
+    const ways = [{}, { connect: channel.encrypted(edge).connect, headers: { authorization } }]
+    const cids = [...Object.values(roots), ...markedBlocks]
+    const routes = (await apiTables()).flatMap(table => table.routes)
+    assert.ok(routes.length > 50)
+    for (const { method, path, isForTeam } of routes) {
+      const values = /<(cid|hash|id)>/.test(path) ? cids : path.includes('<') ? Object.keys(roots) : ['']
+      const body = method === 'POST' && JSON.stringify({ cids, roots: cids })
+      for (const value of values)
+        for (const way of ways) {
+          const target = path.replace(/<\w+>/g, value)
+          const { status, text } = await until(`${target} is within its rate`, 30_000, async () => {
+            const answer = await ask(edge, target, { method, ...way, ...(body && { body }) })
+            return answer.status === 429 ? undefined : answer
+          })
+          assert.ok(!text.includes(marker), `${method} ${target}`)
+          if (isForTeam) assert.equal(status, 403, `${method} ${target}: ${text}`)
+        }
+    }
+    for (const way of ways)
+      for (const cid of [...markedBlocks, roots['closed'], roots['readable'], roots['draft']])
+        assert.equal((await ask(edge, `/ipfs/${cid}?format=raw`, way)).status, 403, cid)
+  })
+
+  test('the gateway sends public versions, and no block, CAR or listing of the others', async () => {
+    for (const edge of network.edges) {
+      assert.match((await ask(edge, `/ipfs/${roots['open']}?format=car`)).text, /for everybody/)
+      const sealed = await ask(edge, `/ipfs/${roots['sealed']}?format=car`)
+      assert.deepEqual([sealed.status, sealed.text.includes(marker)], [200, false])
+      const hidden = [roots['closed'], roots['readable'], roots['draft'], ...markedBlocks]
+      for (const target of [...hidden, `${roots['closed']}/plan.html`, cidOf('a guess')])
+        for (const format of ['raw', 'car']) {
+          const headers = { 'inxt-root': roots['open']! }
+          assert.equal((await ask(edge, `/ipfs/${target}?format=${format}`, { headers })).status, 403, target)
+        }
+      assert.doesNotMatch((await ask(edge, `/routing/v1/providers/${markedBlocks[0]}`)).text, /Addrs/)
+    }
+  })
+
+  test('no host and no rewrite leads to a protected file or a preview', async () => {
+    const hosts = Object.entries(roots).flatMap(([name, root]) => {
+      const site = name === 'draft' ? 'open' : name
+      return [site, `${root}.ipfs`, `${root.slice(-8)}--${site}.ipfs`, `next--${site}.ipfs`]
+    })
+    for (const host of new Set(hosts))
+      for (const path of paths.flatMap(one => [one, `go/${one}`])) {
+        const url = `http://${host}.${network.suffix}/${path}`
+        assert.ok(!(await visit(url)).text.includes(marker), url)
+      }
+    const authorization = `Basic ${Buffer.from(':sesame').toString('base64')}`
+    for (const path of ['staging/', 'go/', 'plan']) {
+      const url = `http://closed.${network.suffix}/${path}`
+      assert.match((await visit(url, { authorization })).text, new RegExp(marker), url)
+      assert.equal((await visit(url)).status, 401, url)
+    }
+    assert.equal((await visit(`http://${roots['open']}.ipfs.${network.suffix}/`)).text, 'for everybody')
+  })
+
+  test('commands and the dashboard show versions to a member, and not to a stranger', async () => {
+    for (const line of ['history open', `diff open ${preview.cid}`]) {
+      assert.match(JSON.stringify(await network.json('ada', line)), new RegExp(marker), line)
+      const { stdout, stderr } = await network.run('eve', `${line} --network ${network.suffix}`)
+      assert.doesNotMatch(stdout + stderr, new RegExp(marker))
+      assert.match(stdout + stderr, /only to (its|their) team/)
+    }
+    await network.json('ada', 'publish open closed')
+    assert.equal((await network.json<Publication>('ada', 'rollback closed')).root, roots['closed'])
+    const { data } = network.edges[0]!
+    const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
+    await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings)
+    const site = await answerOf(dashboard.handler, '127.0.0.1', '/site?name=open')
+    assert.deepEqual([site.status, JSON.parse(site.text).previews], [200, []], site.text)
+    assert.ok(!site.text.includes(marker))
+  })
+
+  test('the resolver of a stranger checks public sites, and passes the others to an edge', async () => {
+    const latest = (label: string) => ({ site: { contentCid: roots[label], sequence: 1 } })
+    const meter = createMeter()
+    const { handler } = await openSiteGateway(
+      {
+        http: { address: '127.0.0.1', port: 0 },
+        suffix: network.suffix,
+        isPrivate: true,
+        folder: join(network.folder, 'resolver'),
+        bytesMax: 1e8,
+        meter,
+        log: silentLog,
+        names: { latest, find: async () => ({}) } as unknown as RegistryNames,
+        near: () => network.edges.map(edge => ({ edge: { ...edge, dnsPort: 0, httpsPort: 0 }, rttMs: 1 })),
+        onMismatch: assert.fail,
+      },
+      stack,
+    )
+    const read = (site: string, path = '/') => answerOf(handler, `${site}.${network.suffix}`, path)
+    assert.equal((await read('open')).text, 'for everybody')
+    assert.equal((await read('closed')).text, 'start page')
+    assert.equal((await read('closed', '/go/')).status, 401)
+  })
+
+  test('a link opens one preview, for curl and for a browser, and no shared cache keeps it', async () => {
+    const { origin, search } = new URL(preview.url)
+    for (const edge of network.edges) {
+      const { text, headers } = await visit(preview.url, {}, edge)
+      assert.equal(text, folders.draft['index.html'])
+      assert.deepEqual(
+        [headers['cache-control'], headers['referrer-policy']],
+        ['private, no-cache', 'no-referrer'],
+      )
+      assert.equal((await visit(`${origin}/`, {}, edge)).status, 403)
+    }
+    const first = await visit(`${origin}/a.css${search}&a=1`, { accept: 'text/html' })
+    assert.deepEqual([first.status, first.headers.location], [303, `${origin}/a.css?a=1`])
+    const [cookie, ...attributes] = first.headers['set-cookie']![0]!.split('; ')
+    assert.ok(attributes.includes('HttpOnly'))
+    const second = await visit(first.headers.location!, { cookie: `other=1; ${cookie}` })
+    assert.deepEqual(
+      [second.text, second.headers['cache-control']],
+      [folders.draft['a.css'], 'private, no-cache'],
+    )
+    const [branch] = preview.branchUrls as [string]
+    assert.equal((await visit(branch)).status, 200)
+    assert.equal((await visit(new URL(branch).origin + search)).status, 403)
+  })
+
+  test('links end by a command, and with the rights of their maker', async () => {
+    await network.json('ada', 'preview-link open --revoke')
+    for (const edge of network.edges) assert.equal((await visit(preview.url, {}, edge)).status, 403)
+    const [ofAda] = await network.json<SitePreview[]>('ada', 'preview-link open')
+    assert.equal((await visit(ofAda!.url!)).status, 200)
+    await network.json('bob', `network join ${network.invitation} --as bob`)
+    await using chain = await openChainFor({ data: network.edges[0]!.data })
+    const members = (await readTeam(chain.rpc, chain.addresses))!.people.members()
+    const { account } = members.find(({ name }) => name === 'bob')!
+    await network.change({ kind: 'role', account, role: 'viewer', sites: ['open'] })
+    const [ofBob] = await network.json<SitePreview[]>('bob', 'preview-link open')
+    await until(
+      'the link of a viewer',
+      10_000,
+      async () => (await visit(ofBob!.url!)).status === 200 || undefined,
+    )
+    assert.match(JSON.stringify(await network.json('bob', `diff open ${preview.cid}`)), new RegExp(marker))
+    assert.match((await network.run('bob', `diff open ${roots['closed']}`)).stderr, /only to their team/)
+    await network.change({ kind: 'role', account, role: 'viewer', sites: ['closed'] })
+    await until('its end', 10_000, async () => (await visit(ofBob!.url!)).status === 403 || undefined)
+    assert.equal((await visit(ofAda!.url!)).status, 200)
+    assert.equal((await network.json<Publication>('ada', `promote ${ofAda!.url}`)).root, preview.cid)
+    assert.equal((await visit(`${new URL(preview.url).origin}/`)).status, 200)
+  })
+})

@@ -1,0 +1,84 @@
+// A private network on loopback addresses, set up by its commands. Each person has a folder of settings.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import type { TeamChange } from '../../registry-contract/names/team-change.ts'
+import { projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
+
+export interface TeamEdge {
+  readonly address: string
+  readonly httpPort: number
+  readonly overlayPort: number
+  readonly data: string
+}
+
+export interface TeamNetwork {
+  readonly suffix: string
+  readonly folder: string
+  /** The first one is the sequencer. */
+  readonly edges: readonly TeamEdge[]
+  /** A person joins with it as a publisher. */
+  readonly invitation: string
+  /** Runs a command in `folder`. Its words are separated by spaces. */
+  run(person: string, line: string): Promise<Ran>
+  /** Returns the JSON output of a command, which must succeed. */
+  json<T>(person: string, line: string): Promise<T>
+  /** Sends a change with the key of the sequencer. */
+  change(change: TeamChange): Promise<void>
+}
+
+const suffix = 'cdn.test'
+const program = join(projectRoot, 'cli', 'inxt.mjs')
+
+/** Everything ends with the stack. */
+export async function startTeamNetwork(count: number, stack: AsyncDisposableStack): Promise<TeamNetwork> {
+  const { folder, flags, remove } = await reservePlace()
+  stack.defer(remove)
+  const flag = (name: string): number => Number(flags[flags.indexOf(`--${name}`) + 1])
+  const edges = Array.from({ length: count }, (_, i) => ({
+    address: `127.0.${flag('network')}.${i + 1}`,
+    httpPort: flag('http-port'),
+    overlayPort: flag('overlay-port'),
+    data: join(folder, `edge${i + 1}`),
+  }))
+  const wordsOf = (person: string, line: string): string[] => [
+    ...['CONFIG', 'CACHE'].map(kind => `XDG_${kind}_HOME=${join(folder, person)}`),
+    process.execPath,
+    program,
+    ...line.split(' '),
+  ]
+  const run: TeamNetwork['run'] = (person, line) => ran('env', wordsOf(person, line), { cwd: folder })
+  async function json<T>(person: string, line: string): Promise<T> {
+    const { code, stdout, stderr } = await run(person, `${line} --json`)
+    assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
+    return JSON.parse(stdout)
+  }
+  async function start(command: string, { address, httpPort, overlayPort, data }: TeamEdge): Promise<string> {
+    const ports = { dns: flag('dns-port'), http: httpPort, overlay: overlayPort, admin: 0, redis: 0 }
+    const settings = Object.entries(ports).map(([part, port]) => `--set ${part}.port=${port}`)
+    // The commands look for the parent zone, and must not ask the real root servers.
+    settings.push(`--set domains.roots=${edges[0]!.address}`)
+    const line = `${command} --address ${address} --listen ${address} --data ${data} --foreground ${settings.join(' ')}`
+    const child = spawn('env', wordsOf('server', line), { stdio: ['ignore', 'pipe', 'pipe'] })
+    const ended = once(child, 'exit')
+    stack.defer(async () => void (child.kill('SIGKILL') && (await ended)))
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
+    const hasReported = async () => /the edge serves/.test(output) || child.exitCode !== null || undefined
+    await until(`${address} serves`, 120_000, hasReported).catch(error => assert.fail(`${error}\n${output}`))
+    assert.equal(child.exitCode, null, output)
+    return until('the invitations', 10_000, async () =>
+      command.startsWith('edge') || /(inxt1_\S+\s.*){2}/s.test(output) ? output : undefined,
+    )
+  }
+  const founded = await start(`network create --domain ${suffix} --authority none`, edges[0]!)
+  const [ofEdges, invitation] = founded.match(/inxt1_\S+/g)!
+  for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
+  const chain = stack.use(await openChainFor({ data: edges[0]!.data }))
+  const change = async (one: TeamChange) => void (await (await chain.openWallet()).send(teamCall(one)))
+  return { suffix, folder, edges, invitation: invitation!, run, json, change }
+}
