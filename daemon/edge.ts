@@ -166,6 +166,7 @@ async function joinNetwork(context: ServiceContext) {
   await awaitNames(context, chain)
   await refuseTwin(context, chain.follower.registry)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
+  chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
   const network = createNetwork(events, chain, overlay, followed)
   const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))

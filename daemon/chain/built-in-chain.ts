@@ -42,6 +42,7 @@ import type { Addresses, BuiltInChain } from '../../registry-contract/deployment
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
+import { PossibleEdges } from './possible-edges.ts'
 
 const transport: Transport = {
   sync: (to, body, limits) => callEdge(to, chainApi.sync, { body, ...limits }),
@@ -74,6 +75,7 @@ interface Parts {
   readonly ledger: LedgerCalls
   readonly copy: ChainCopy
   readonly replica: Replica
+  readonly possibleEdges: PossibleEdges
 }
 
 /** The edge reads its own copy through this endpoint. */
@@ -114,14 +116,26 @@ export class BuiltIn implements Rpc {
       log,
       onBlocks,
     })
-    const replica = new Replica({ copy, ledger, key, transport, log })
+    const possibleEdges = new PossibleEdges(context)
+    const replica = new Replica({
+      copy,
+      ledger,
+      key,
+      transport,
+      log,
+      possibleEdges: (known, stopped) => possibleEdges.list(known, stopped),
+    })
     stack.defer(() => replica.stop())
     if (!copy.isEdge(self)) {
       log.info({ block: copy.tip.number }, 'fetching the chain from another edge')
       await replica.download()
     }
     await replica.start()
-    return new BuiltIn({ context, addresses, key, ledger, copy, replica })
+    return new BuiltIn({ context, addresses, key, ledger, copy, replica, possibleEdges })
+  }
+
+  get possibleEdges(): PossibleEdges {
+    return this.#parts.possibleEdges
   }
 
   /** Another process of this machine reaches the chain at these URLs. */

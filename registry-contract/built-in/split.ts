@@ -14,13 +14,22 @@ export interface OtherChain {
   readonly terms: readonly TermEnd[]
   /** It is false if this edge is not registered on that chain. */
   readonly knowsThisEdge: boolean
+  /**
+   * It is set if the own chain does not name that edge, whose word then counts for nothing. `forgottenIn` is the term
+   * of a block there that this edge has signed and no longer has.
+   */
+  readonly unknown?: { readonly forgottenIn?: Term }
 }
 
 /**
  * The later term wins. Within one term the sequencer wins, unless it comes from a backup that is older than this edge.
- * Otherwise only a take-over decides.
+ * Otherwise only a take-over decides. An unknown edge wins only with the proof that this one was rolled back.
  */
 export function sideAgainst(own: Term, other: OtherChain): 'winning' | 'losing' | 'undecided' {
+  if (other.unknown !== undefined) {
+    const { forgottenIn } = other.unknown
+    return forgottenIn !== undefined && compareTerms(own, forgottenIn) === 0 ? 'losing' : 'winning'
+  }
   const order = compareTerms(own, other.terms.at(-1)!)
   if (order !== 0) return order > 0 ? 'winning' : 'losing'
   return other.peer.peerKey === own.sequencer && other.knowsThisEdge ? 'losing' : 'undecided'
@@ -41,6 +50,13 @@ export function describeSplit(own: Term, others: readonly OtherChain[]): Obstacl
         `To keep them and drop those of the other side, run ${keepOwn} here.`,
     }
   const what = `the chain has split, and other edges have changes that this one lacks (${addressList(peers)})`
+  if (others.every(({ unknown }) => unknown !== undefined))
+    return {
+      what: `the chain has split, and a server outside this network has another one (${addressList(peers)})`,
+      hint:
+        'One side comes from an old backup, or was removed. Stop that side, and remove its records from the parent ' +
+        'zone. If it is this one, let this server join the other side anew.',
+    }
   if (others.some(({ knowsThisEdge }) => knowsThisEdge))
     return { what, hint: 'Run `inxt network repair` there: it shows these changes, and asks.' }
   return {

@@ -31,6 +31,9 @@ import { addressList, type Obstacle, type OtherChain, sideAgainst } from '../spl
 import type { ChainCopy } from './chain-copy.ts'
 import type { LedgerCalls } from './ledger.ts'
 
+/** A server whose key is not known. */
+export type Place = Omit<ChainPeer, 'peerKey'>
+
 interface Limits {
   readonly timeoutMs: number
   readonly signal: AbortSignal
@@ -38,7 +41,7 @@ interface Limits {
 
 /** Both methods throw Faults. */
 export interface Transport {
-  sync(to: ChainPeer, request: Envelope, limits: Limits): Promise<Envelope>
+  sync(to: Place, request: Envelope, limits: Limits): Promise<Envelope>
   forward(to: ChainPeer, transaction: string, limits: Limits): Promise<RpcAnswer>
 }
 
@@ -112,6 +115,9 @@ export class Exchange {
   readonly #lastMessages = new Map<string, Pick<SyncRequest, 'terms' | 'obstacle'> & { at: number }>()
   readonly #splits = new Map<string, OtherChain>()
   readonly #conflicts = new Map<string, string>()
+  #unknown: readonly OtherChain[] = []
+  /** These edges of `#unknown` answered in the last comparison. */
+  #answeringUnknown: readonly OtherChain[] = []
 
   constructor(options: ExchangeOptions) {
     const { copy } = options
@@ -135,7 +141,8 @@ export class Exchange {
 
   /** Returns whether a message of the edge has arrived in the last seconds. */
   isAnswering(key: string): boolean {
-    return this.#isRecent(this.#lastMessages.get(key)?.at)
+    const isUnknown = this.#answeringUnknown.some(({ peer }) => peer.peerKey === key)
+    return isUnknown || this.#isRecent(this.#lastMessages.get(key)?.at)
   }
 
   /** Returns whether an edge that answers has later blocks. */
@@ -150,9 +157,21 @@ export class Exchange {
     return this.isAnswering(key) ? this.#lastMessages.get(key)?.obstacle : undefined
   }
 
-  /** Returns the registered edges whose chain has split from this one. */
+  /** Returns the edges whose chain has split from this one. */
   splits(): OtherChain[] {
-    return [...this.#splits.values()].filter(({ peer }) => this.#copy.isEdge(peer.peerKey))
+    const isEdge = ({ peer }: OtherChain): boolean => this.#copy.isEdge(peer.peerKey)
+    return [...[...this.#splits.values()].filter(isEdge), ...this.#unknown.filter(other => !isEdge(other))]
+  }
+
+  /** Replaces the splits with edges that the chain does not name. A lost split outlasts the silence of its winner. */
+  noteUnknown(others: readonly OtherChain[]): void {
+    const hasWon = (other: OtherChain): boolean => sideAgainst(this.#copy.term, other) === 'losing'
+    this.#unknown = others.some(hasWon) ? others : [...this.#unknown.filter(hasWon), ...others]
+    this.#answeringUnknown = others
+  }
+
+  forgetUnknown(): void {
+    this.#unknown = this.#answeringUnknown = []
   }
 
   /** Returns why this edge confirms no block as a witness, or undefined. */
@@ -242,6 +261,11 @@ export class Exchange {
   async blocksOf(peer: ChainPeer, from: number): Promise<readonly SealedBlock[]> {
     const terms = termsUpTo(this.#copy.tip.terms, from - 1)
     return (await this.#send(peer, { terms, hash: noHash, holdMs: 0, blocks: [] })).blocks
+  }
+
+  /** Asks a server for its key and its position, and stores nothing. Throws Faults. */
+  greet(place: Place): Promise<SyncResponse & { readonly peer: ChainPeer }> {
+    return this.#send(place, { terms: this.#copy.tip.terms, hash: noHash, holdMs: 0, blocks: [] })
   }
 
   async #noteRequest(peer: ChainPeer, request: SyncRequest): Promise<void> {
@@ -334,15 +358,15 @@ export class Exchange {
   }
 
   async #send(
-    peer: ChainPeer,
+    peer: Place & { readonly peerKey?: string },
     fields: Pick<SyncRequest, 'hash' | 'holdMs' | 'blocks' | 'isTakingOver'> & { terms: readonly TermEnd[] },
     signal = this.#options.stopped,
-  ): Promise<SyncResponse> {
+  ): ReturnType<Exchange['greet']> {
     const { key, transport, times } = this.#options
     const id = randomUUID()
     const request = sealEnvelope(key, 'sync-request', {
       id,
-      ...this.#position(peer.peerKey),
+      ...this.#position(peer.peerKey ?? ''),
       ...fields,
     })
     const envelope = await transport.sync(peer, request, {
@@ -350,9 +374,9 @@ export class Exchange {
       signal,
     })
     const response = openEnvelope(envelope, 'sync-response', syncResponse)
-    if (envelope.key !== peer.peerKey || response.id !== id)
+    if (envelope.key !== (peer.peerKey ?? envelope.key) || response.id !== id)
       throw new Fault('edge/failed', `${peer.address} does not have the key that is known for it`)
-    return response
+    return { ...response, peer: { ...peer, peerKey: envelope.key } }
   }
 
   #position(receiver: string) {

@@ -178,6 +178,11 @@ export class Ledger {
     return { tip: await this.tip(), ...(file !== undefined && { discarded: { from, file } }) }
   }
 
+  /** Executes a block that may differ from the stored one, and stores nothing. Throws Fault proof/invalid. */
+  async check(block: SealedBlock): Promise<void> {
+    await this.#verify([block], new Nodes(this.#database.node))
+  }
+
   async close(): Promise<void> {
     this.#database.close()
     this.#file.close()

@@ -66,6 +66,7 @@ export function openLedger(options: LedgerOptions): LedgerCalls {
     seal: remote('seal'),
     adopt: remote('adopt'),
     replace: remote('replace'),
+    check: remote('check'),
     async close() {
       const closed = worker && remote('close')()
       isClosed = true

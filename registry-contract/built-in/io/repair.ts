@@ -1,7 +1,7 @@
 // Ends a split for an edge on its losing side: its own blocks go to a file, and those of the other side replace them.
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { type ChainPeer, commonHeight, type SealedBlock } from '../blocks.ts'
+import { type ChainPeer, commonHeight, type SealedBlock, type TermEnd } from '../blocks.ts'
 import { addressList, sideAgainst } from '../split.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import type { Exchange } from './exchange.ts'
@@ -25,7 +25,8 @@ export interface RepairPlan {
 }
 
 /** Returns undefined if the chain has not split. Throws Fault input/invalid unless this edge is on the losing side. */
-export async function planRepair({ copy, exchange, ledger }: Parts): Promise<RepairPlan | undefined> {
+export async function planRepair(parts: Parts): Promise<RepairPlan | undefined> {
+  const { copy, exchange } = parts
   await Promise.all(copy.peers().map(peer => exchange.fetch(peer).catch(withoutFault)))
   const splits = exchange.splits()
   if (splits.length === 0) return undefined
@@ -41,25 +42,36 @@ export async function planRepair({ copy, exchange, ledger }: Parts): Promise<Rep
     })
   }
   const { peer } = winner
-  const { number: to, hash, terms } = copy.tip
-  // Block 0 is the same on both sides, and all blocks after the first different one differ too.
-  let [same, from] = [0, commonHeight(terms, winner.terms) + 1]
-  while (from - same > 1) {
-    const middle = (same + from) >> 1
-    const [theirs] = await exchange.blocksOf(peer, middle)
-    if (theirs?.hash === (await ledger.hashAt(middle))) same = middle
-    else from = middle
-  }
+  const { number: to, hash } = copy.tip
+  const from = await firstDifferent(parts, peer, winner.terms)
   const blocks = await exchange.blocksOf(peer, from)
   if (from > to || blocks[0]?.number !== from)
     throw new Fault('edge/failed', `${peer.address} does not send valid blocks`)
   return { peer, from, to, hash, blocks }
 }
 
+/** Returns the number of the first block that a peer with a split chain does not share. Throws Faults. */
+export async function firstDifferent(
+  { copy, exchange, ledger }: Parts,
+  peer: ChainPeer,
+  terms: readonly TermEnd[],
+): Promise<number> {
+  // Block 0 is the same on both sides, and all blocks after the first different one differ too.
+  let [same, from] = [0, commonHeight(copy.tip.terms, terms) + 1]
+  while (from - same > 1) {
+    const middle = (same + from) >> 1
+    const [theirs] = await exchange.blocksOf(peer, middle)
+    if (theirs?.hash === (await ledger.hashAt(middle))) same = middle
+    else from = middle
+  }
+  return from
+}
+
 /** Returns the file that keeps the discarded blocks. Throws Faults. */
 export async function repair({ copy, exchange }: Parts, plan: RepairPlan): Promise<string> {
   exchange.catchUp.startAgain()
   const file = await copy.replace(plan.blocks, plan.hash)
+  exchange.forgetUnknown()
   // The next survey fetches what a failure leaves out.
   await exchange.fetch(plan.peer).catch(withoutFault)
   await Promise.all(copy.peers().map(peer => exchange.fetch(peer).catch(withoutFault)))

@@ -13,10 +13,11 @@ import { peerKeyOf } from '../signatures.ts'
 import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
-import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
-import type { Trial } from './ledger.ts'
+import { diskHint, Exchange, type ExchangeOptions, type Place } from './exchange.ts'
+import type { LedgerCalls, Trial } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
 import { beginTerm, contested } from './take-over.ts'
+import { compareWithUnknown } from './unknown-edges.ts'
 
 export const usualTimes = {
   /** The sequencer holds a request for this long if it has no new block. */
@@ -31,6 +32,9 @@ export const usualTimes = {
 }
 
 export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle'> {
+  readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt' | 'check'>
+  /** Returns servers that may be edges of this network, without those at the `known` addresses. */
+  readonly possibleEdges: (known: readonly string[], stopped: AbortSignal) => Promise<readonly Place[]>
   readonly times?: typeof usualTimes
 }
 
@@ -54,6 +58,7 @@ export class Replica {
   readonly #exchange: Exchange
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
+  #hasSearched = false
   #isTakingOver = false
 
   constructor(options: ReplicaOptions) {
@@ -89,7 +94,11 @@ export class Replica {
 
   /** Resolves when all other edges were asked once, or after a short time. */
   async start(): Promise<void> {
-    this.#running = Promise.all([this.#repeat(() => this.#follow()), this.#repeat(() => this.#survey())])
+    this.#running = Promise.all([
+      this.#repeat(() => this.#follow()),
+      this.#repeat(() => this.#survey()),
+      this.#repeat(this.#searcher()),
+    ])
     await this.#until(() => this.#hasSurveyed, this.#times.retryMs)
   }
 
@@ -154,6 +163,7 @@ export class Replica {
     const isRemoval = 'edges' in trial && trial.edges.length < copy.tip.edges.length
     const isPossible = (): boolean =>
       this.#ownObstacle() === undefined || (isRemoval && copy.isSequencer && this.#doubt() === undefined)
+    await this.#until(() => !this.#isSearching(), 2 * this.#times.answerMs)
     const waitMs = this.#times.patienceMs + (this.#hasSurveyed ? 0 : this.#times.answerMs)
     if (!(await this.#until(isPossible, waitMs))) throw this.#refusal('Nothing was changed')
     if (!copy.isSequencer && mayForward) return this.#forward(transaction)
@@ -250,7 +260,7 @@ export class Replica {
   #doubt(): Obstacle | undefined {
     const exchange = this.#exchange
     const awaited = exchange.catchUp.awaitedToSeal()
-    if (awaited.length === 0 && !exchange.isBehind) return undefined
+    if (awaited.length === 0 && !exchange.isBehind && !this.#isSearching()) return undefined
     const own = this.#copy.addressOf(this.#self)
     if (exchange.unstored !== undefined) return exchange.witnessObstacle()
     if (exchange.splits().some(({ peer }) => awaited.some(({ peerKey }) => peerKey === peer.peerKey)))
@@ -268,6 +278,11 @@ export class Replica {
         `Start that edge. If it is gone for good, ` +
         `run \`inxt network take-over --without ${addressList(awaited, ',')}\` on ${own}.`,
     }
+  }
+
+  /** An edge that knows no other one has nobody to tell it that it comes from an old backup. */
+  #isSearching(): boolean {
+    return !this.#hasSearched && this.#copy.peers().length === 0
   }
 
   /** A removal may end the wait of a witness that answers but confirms nothing. */
@@ -343,6 +358,25 @@ export class Replica {
       !exchange.isBehind && !this.#ownObstacle() && !exchange.witnessObstacle() && !this.split()
     do await this.#until(() => false, 2 * retryMs)
     while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
+  }
+
+  /** Returns a step that compares the chain with possible edges: at once with new ones, and often while changes wait. */
+  #searcher(): () => Promise<void> {
+    const { possibleEdges, ledger, copy } = this.#options
+    const { retryMs, surveyMs, holdMs } = this.#times
+    let last = { places: '', at: Number.NEGATIVE_INFINITY }
+    return async () => {
+      const known = copy.peers().map(({ address }) => address)
+      const places = await possibleEdges(known, this.#stopped.signal)
+      const pauseMs = this.#ownObstacle() || this.split() ? holdMs : surveyMs
+      if (JSON.stringify(places) !== last.places || realClock.now() > last.at + pauseMs) {
+        await compareWithUnknown({ copy, ledger, exchange: this.#exchange, self: this.#self }, places)
+        last = { places: JSON.stringify(places), at: realClock.now() }
+        this.#hasSearched = true
+        copy.notify()
+      }
+      await this.#until(() => false, retryMs)
+    }
   }
 
   async #repeat(step: () => Promise<void>): Promise<void> {

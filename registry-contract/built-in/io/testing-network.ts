@@ -16,7 +16,7 @@ import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { ChainCopy } from './chain-copy.ts'
 import { resultOf } from './edge-rpc.ts'
-import type { Transport } from './exchange.ts'
+import type { Place, Transport } from './exchange.ts'
 import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
@@ -40,6 +40,8 @@ export class TestEdge implements ChainPeer {
   readonly #network: TestNetwork
   #stopped = new AbortController()
   isRunning = false
+  /** The parent zone or the overlay names these. */
+  possibleEdges: readonly TestEdge[] = []
   ledger!: Ledger
   copy!: ChainCopy
   replica!: Replica
@@ -93,6 +95,10 @@ export class TestEdge implements ChainPeer {
       ledger,
       key: this.key,
       transport: this.#transport(),
+      possibleEdges: async known =>
+        this.possibleEdges.flatMap(({ address, httpPort }) =>
+          known.includes(address) ? [] : { address, httpPort },
+        ),
       log,
       times: this.times,
     })
@@ -126,8 +132,8 @@ export class TestEdge implements ChainPeer {
   }
 
   #transport(): Transport {
-    const reach = ({ peerKey, address }: ChainPeer): TestEdge => {
-      const other = this.#network.edges.find(edge => edge.peerKey === peerKey)
+    const reach = ({ address }: Place): TestEdge => {
+      const other = this.#network.edges.find(edge => edge.address === address)
       if (other?.isRunning && !this.#network.isCut(this, other)) return other
       throw new Fault('net/unreachable', `${address} does not answer`)
     }

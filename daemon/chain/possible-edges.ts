@@ -1,0 +1,71 @@
+// Where a private network may have edges that the own copy of its chain does not name: among the members of the
+// overlay, and among the name servers of the parent zone.
+
+import { delay, realClock } from '../../base/io/clock.ts'
+import type { Place } from '../../registry-contract/built-in/io/exchange.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Overlay } from '../overlay/overlay.ts'
+
+/** After a start, other edges have this long to get in touch. */
+const contactMs = 2000
+const lookUpMs = 5000
+/** The answer of the parent zone is used for this long, and a failure for a tenth of it. */
+const parentMs = 600_000
+/** Each of the two sources gives at most this many addresses. */
+const addressesMax = 8
+
+export class PossibleEdges {
+  readonly #context: EdgeContext
+  readonly #overlay = Promise.withResolvers<Pick<Overlay, 'status'> | undefined>()
+  #parent: { readonly addresses: readonly string[]; readonly untilAt: number } | undefined
+
+  constructor(context: EdgeContext) {
+    this.#context = context
+  }
+
+  /** `list` waits for this call. */
+  watch(overlay: Pick<Overlay, 'status'>): void {
+    const stopped = new AbortController()
+    this.#context.stack.defer(() => stopped.abort())
+    void delay(contactMs, stopped.signal).then(() => this.#overlay.resolve(overlay))
+  }
+
+  /** Neither source has a port, so it is that of this edge. */
+  async list(known: readonly string[], stopped: AbortSignal): Promise<Place[]> {
+    const { settings } = this.#context
+    using stack = new DisposableStack()
+    const stop = (): void => this.#overlay.resolve(undefined)
+    stopped.addEventListener('abort', stop)
+    stack.defer(() => stopped.removeEventListener('abort', stop))
+    const [named, overlay] = await Promise.all([this.#nameServers(stopped), this.#overlay.promise])
+    // A member can claim any address. A round trip shows that it answers there.
+    const members = (overlay?.status().members ?? [])
+      .filter(({ standing, rttMs }) => standing === 'alive' && rttMs.measured !== null)
+      .map(({ host }) => host)
+    const isNew = (address: string): boolean =>
+      address !== settings['edge.address'] && !known.includes(address)
+    const addresses = new Set([named, members].flatMap(list => list.filter(isNew).slice(0, addressesMax)))
+    return [...addresses].map(address => ({ address, httpPort: settings['http.port'] }))
+  }
+
+  async #nameServers(stopped: AbortSignal): Promise<readonly string[]> {
+    const { settings } = this.#context
+    const suffix = settings['edge.suffix']
+    if (!suffix.includes('.') || settings['dns.port'] !== 53) return []
+    if (this.#parent !== undefined && realClock.now() < this.#parent.untilAt) return this.#parent.addresses
+    const roots = settings['domains.roots'].split(',')
+    const lookup = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: lookUpMs })
+    stopped.addEventListener('abort', lookup.close)
+    const finding = await lookup.find(suffix)
+    stopped.removeEventListener('abort', lookup.close)
+    lookup.close()
+    const addresses = (finding.kind === 'delegated' ? finding.hosts : [])
+      .filter(({ name }) => nameText(name).toLowerCase().replace(/\.$/, '').endsWith(`.ns.${suffix}`))
+      .flatMap(host => host.addresses.filter(address => !address.includes(':')))
+    const untilAt = realClock.now() + (finding.kind === 'unclear' ? parentMs / 10 : parentMs)
+    this.#parent = { addresses, untilAt }
+    return addresses
+  }
+}
