@@ -1,14 +1,14 @@
 // Finds out now whether other edges have blocks that this copy of the built-in chain lacks, and fetches them.
 //
 // A confirmed block is on the sequencer and on one more edge (chain-copy.ts). So this copy has all of them if it equals
-// that of the sequencer, or if at most one edge is silent.
+// that of the sequencer, or if one edge is silent and no other may have been rolled back (catch-up.ts).
 
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { ChainPeer } from '../blocks.ts'
 import type { ChainCopy } from './chain-copy.ts'
-import type { Exchange } from './exchange.ts'
+import type { Exchange, SyncResponse } from './exchange.ts'
 
 export interface Comparison {
   /** An edge that answers has blocks that this one still lacks. */
@@ -33,13 +33,13 @@ export async function compareCopies(parts: ComparisonParts, patienceMs: number):
   const { copy, exchange, hasAllBlocks, stopped } = parts
   const endsAt = realClock.now() + patienceMs
   const peers = copy.peers()
-  const heard = new Set<string>()
+  const heard = new Map<string, SyncResponse>()
   const sure = Promise.withResolvers<void>()
   let isSure = false
   const ask = async (peer: ChainPeer): Promise<void> => {
     const response = await exchange.fetch(peer).catch(withoutFault)
     if (response === undefined) return
-    heard.add(peer.peerKey)
+    heard.set(peer.peerKey, response)
     // A sequencer that comes from a backup, or is being replaced, reports an obstacle.
     isSure ||= copy.isSequencer
       ? hasAllBlocks()
@@ -57,5 +57,18 @@ export async function compareCopies(parts: ComparisonParts, patienceMs: number):
   }
   const isLevel = await copy.until(() => !exchange.isAnyAhead(), endsAt - realClock.now(), stopped)
   const silent = copy.peers().filter(({ peerKey }) => !heard.has(peerKey))
-  return { isBehind: !isLevel, unheard: isSure || silent.length < 2 ? [] : silent }
+  const isCovered = silent.length < 2 && !mayBeRolledBack(parts, heard)
+  return { isBehind: !isLevel, unheard: isSure || isCovered ? [] : silent }
+}
+
+/** Whether an edge has started since it last compared its chain with the silent one. */
+function mayBeRolledBack(
+  { copy, exchange, hasAllBlocks }: ComparisonParts,
+  heard: ReadonlyMap<string, SyncResponse>,
+): boolean {
+  if (copy.isSequencer) return !hasAllBlocks()
+  const { sequencer } = copy.term
+  if (heard.has(sequencer)) return heard.get(sequencer)!.obstacle !== undefined
+  const hasRestarted = ({ hasHeardSequencer }: SyncResponse): boolean => hasHeardSequencer === false
+  return !exchange.catchUp.hasHeard(sequencer) || [...heard.values()].some(hasRestarted)
 }

@@ -77,6 +77,25 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await assertAllHave(hash)
   })
 
+  const unheardAt = async (edge: TestEdge): Promise<string> =>
+    `${(await edge.replica.compare(30_000)).unheard.map(({ address }) => address)}`
+
+  test('one silent edge may know of a revocation that the sequencer has lost', async () => {
+    await rollBackSequencer(() => change(a))
+    assert.deepEqual([await unheardAt(a), await unheardAt(c)], [b.address, b.address])
+  })
+
+  test('a silent sequencer may know of a revocation that a witness has lost', async () => {
+    const rollBack = await b.snapshot()
+    network.isCut = (from, to) => from === c || to === c
+    await change(a)
+    await a.stop()
+    await rollBack()
+    network.isCut = () => false
+    await b.start()
+    assert.deepEqual([await unheardAt(b), await unheardAt(c)], [a.address, a.address])
+  })
+
   test('a take-over needs the old sequencer if a witness has started since their last contact', async () => {
     const rollBack = await b.snapshot()
     await c.stop()
@@ -173,9 +192,9 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await assert.rejects(a.replica.planRepair(), /not on the losing side/)
     const plan = (await b.replica.planRepair())!
     assert.deepEqual(await describeChanges(b.ledger, network.addresses, plan), [
-      'the publisher ada joined',
-      'shop was registered',
-      'shop was published (2 times)',
+      'ada joined',
+      'ada registered shop',
+      'ada published shop (2 times)',
     ])
     await assert.rejects(b.replica.repair({ ...plan, hash: a.copy.tip.hash }), /has changed meanwhile/)
     const lines = (await readFile(await b.replica.repair(plan), 'utf8')).trim().split('\n')
