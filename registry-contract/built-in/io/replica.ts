@@ -360,7 +360,7 @@ export class Replica {
     while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
   }
 
-  /** Returns a step that compares the chain with possible edges: at once with new ones, and often while changes wait. */
+  /** Returns a step that asks the possible edges: new ones at once, and all often while changes wait. */
   #searcher(): () => Promise<void> {
     const { possibleEdges, ledger, copy } = this.#options
     const { retryMs, surveyMs, holdMs } = this.#times
