@@ -31,3 +31,13 @@ test('a preview returns after the clock was ahead, also over a restart', () => {
   now -= 1e9
   assert.deepEqual([...restarted.roots()], ['a'])
 })
+
+test('a preview ends with the rights of its publisher', () => {
+  const previews = createPreviews(
+    100,
+    () => 0,
+    by => by === 'ada',
+  )
+  for (const by of ['ada', 'ben']) previews.add('one', `of ${by}`, undefined, by)
+  assert.deepEqual([...previews.roots()], ['of ada'])
+})

@@ -20,12 +20,14 @@ export interface Preview {
   readonly root: string
   /** The time is in milliseconds since the epoch. */
   readonly expiresAt: number
+  /** The preview ends when this account may no longer publish. Release 0.3.0 did not save it. */
+  readonly by?: string | undefined
 }
 
 export interface PreviewList {
   /** Adds a preview, or renews it. `expiresAt` is that of an earlier run. */
-  add(name: string, root: string, expiresAt?: number): Preview
-  /** Returns the roots of all previews that have not expired. */
+  add(name: string, root: string, expiresAt?: number, by?: string): Preview
+  /** Returns the roots of all previews that have not ended. */
   roots(): Iterable<string>
   /** This includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
@@ -37,13 +39,19 @@ const previewsMax = 2
 const namesMax = 5000
 
 /** `now` is the system clock, because previews outlive the process. */
-export function createPreviews(ttlMs: number, now: () => number): PreviewList {
+export function createPreviews(
+  ttlMs: number,
+  now: () => number,
+  mayPublish = (_by: string, _name: string) => true,
+): PreviewList {
   const names = new LRUCache<string, readonly Preview[]>({ max: namesMax })
   const current = (previews: readonly Preview[]): readonly Preview[] =>
-    previews.filter(({ expiresAt }) => expiresAt > now())
+    previews.filter(
+      ({ name, expiresAt, by }) => expiresAt > now() && (by === undefined || mayPublish(by, name)),
+    )
   return {
-    add(name, root, expiresAt = now() + ttlMs) {
-      const preview = { name, root, expiresAt }
+    add(name, root, expiresAt = now() + ttlMs, by = undefined) {
+      const preview = { name, root, expiresAt, by }
       const others = (names.get(name) ?? []).filter(other => other.root !== root)
       names.set(name, [...others, preview].slice(-previewsMax))
       return preview
@@ -59,7 +67,9 @@ export function createPreviews(ttlMs: number, now: () => number): PreviewList {
 
 const savedFile = v.object({
   version: v.literal(1),
-  previews: v.array(v.object({ name: v.string(), root: v.string(), expiresAt: v.number() })),
+  previews: v.array(
+    v.object({ name: v.string(), root: v.string(), expiresAt: v.number(), by: v.optional(v.string()) }),
+  ),
 })
 
 function parsePreviews(json: unknown): Preview[] | undefined {
@@ -72,28 +82,28 @@ function parsePreviews(json: unknown): Preview[] | undefined {
 }
 
 export interface Previews {
-  readonly add: (name: string, root: string) => Promise<Preview>
+  readonly add: (name: string, root: string, by: string) => Promise<Preview>
   readonly has: (root: string) => boolean
 }
 
 /** Opens the previews, which survive a restart. Returns undefined if they or the hosts of CIDs are switched off. */
 export async function openPreviews(
   { settings, folder, log, stack }: EdgeContext,
-  network: Pick<Network, 'addReferences'>,
+  network: Pick<Network, 'addReferences' | 'may'>,
   onAdded: () => void,
 ): Promise<Previews | undefined> {
   const ttlMs = settings['content.previewTtlMs']
   if (ttlMs === 0 || settings['gateway.subdomains'] === 'off') return undefined
-  const list = createPreviews(ttlMs, Date.now)
+  const list = createPreviews(ttlMs, Date.now, (by, name) => network.may(by, 'publish', name))
   const text = (): string => JSON.stringify({ version: 1, previews: [...list.all()] })
   const state = await openStateFile(join(folder, 'previews.json'), { parse: parsePreviews, text }, log)
-  for (const { name, root, expiresAt } of state.restored) list.add(name, root, expiresAt)
+  for (const { name, root, expiresAt, by } of state.restored) list.add(name, root, expiresAt, by)
   network.addReferences(list.roots)
   stack.defer(() => state.close())
   return {
     has: root => [...list.roots()].includes(root),
-    async add(name, root) {
-      const preview = list.add(name, root)
+    async add(name, root, by) {
+      const preview = list.add(name, root, undefined, by)
       state.write()
       onAdded()
       await state.saved()

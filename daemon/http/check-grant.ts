@@ -31,6 +31,7 @@ export interface GrantCheckOptions {
 export interface Granted extends Permit {
   readonly grant: Grant
   readonly authorization: string
+  readonly account: string
 }
 
 /** Faults: access/denied, name/invalid for an unregistered name, net/limited. */
@@ -62,7 +63,7 @@ export function createGrantCheck(
     const signed = { text: grantText(grant), signature: grant.signature, signer }
     const account = (await access.contractSigner(name, signed, client)) ?? signer
     const isValid = await access.require(account, route.action, name)
-    return { grant: { ...grant, name, root }, authorization: authorization!, isValid }
+    return { grant: { ...grant, name, root }, authorization: authorization!, account: account!, isValid }
   }
   return { caller: 'publisher', check }
 }

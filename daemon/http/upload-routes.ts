@@ -26,7 +26,9 @@ export interface UploadsOptions extends GrantCheckOptions {
   /** Asks other edges to store the root too; never throws. */
   readonly invite: (upload: Upload, authorization: string) => void
   /** Serves a root under its CID before a name refers to it; undefined if this edge does not. */
-  readonly preview: ((name: string, root: string) => Promise<{ readonly expiresAt: number }>) | undefined
+  readonly preview:
+    | ((name: string, root: string, by: string) => Promise<{ readonly expiresAt: number }>)
+    | undefined
   /** Whether the operator refuses this name or root. */
   readonly isDenied?: (name: string, root: string) => boolean
   readonly siteBytesMax: number
@@ -115,10 +117,10 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     return { taken: true as const }
   })
 
-  const preview = serve(publisherApi.preview, granted, async ({ caller: { grant } }) => {
+  const preview = serve(publisherApi.preview, granted, async ({ caller: { grant, account } }) => {
     if (options.preview === undefined)
       throw new Fault('publish/refused', 'this edge serves sites under their names only')
-    return { expiresAt: (await options.preview(grant.name, grant.root)).expiresAt }
+    return { expiresAt: (await options.preview(grant.name, grant.root, account)).expiresAt }
   })
 
   return { ...missing, ...take, ...complete, ...hold, ...preview }
