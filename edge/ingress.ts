@@ -136,7 +136,7 @@ export function createIngress(options: IngressOptions): Handler {
       tunnelledService(options.findTunnelled),
       previewLinks(options.privacy, suffixes),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
-      earlierFiles(sites, content),
+      earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
       access,
       functions(options.functions, isByHash, suffixes),

@@ -28,6 +28,8 @@ import { type NoteRules, noteKind, type StoredNote, storedNote, trimNotes } from
 export interface VersionsPart {
   readonly kept: KeptVersions
   readonly routes: Routes
+  /** Whether a version was live in a team, whoever published it. Ask `kept.mayRun` first, which reads the chain. */
+  readonly keepsFiles: (label: string, root: string) => boolean
   /** Returns the version that the first label of a host names. */
   find(hostLabel: string): Promise<Site | undefined>
 }
@@ -151,6 +153,8 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   return {
     kept,
+    keepsFiles: (label, root) =>
+      history.has(label, root) && network.team().rosterOf(network.name(label)?.owner ?? '') !== undefined,
     async find(hostLabel) {
       const label = splitVersionLabel(hostLabel)?.site
       if (!hasHosts || label === undefined || network.name(label) === undefined) return undefined

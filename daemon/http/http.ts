@@ -234,6 +234,7 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
     ...(bound && { labelOfDomain: bound }),
     pending: label => content.versions.pending(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
+    keepsFiles: otherVersions.keepsFiles,
     mayRun: (label, root) => otherVersions.kept.mayRun(label, root),
     async findVersion(hostLabel) {
       const site = await otherVersions.find(hostLabel)

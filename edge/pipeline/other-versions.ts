@@ -2,8 +2,8 @@
 // hashed files of the previous versions for pages that were opened before a publication.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { Fault } from '../../base/fault.ts'
-import type { Content, Sites } from '../dependencies.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { Content, SiteFunctions, Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { labelIn } from '../gateway/cid-subdomains.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
@@ -74,8 +74,16 @@ export function notKept(host: string): IngressResponse {
   })
 }
 
+interface EarlierSources {
+  readonly sites: Sites
+  readonly content: Pick<Content, 'resolve'>
+  readonly ruleCache: RuleCache
+  readonly functions: Pick<SiteFunctions, 'find'> | undefined
+}
+
 /** The whole request goes to the earlier version, so that its rules and functions apply. */
-export function earlierFiles(sites: Sites, content: Pick<Content, 'resolve'>): IngressStep {
+export function earlierFiles(sources: EarlierSources): IngressStep {
+  const { sites } = sources
   return (context, next) =>
     andThen(next(context), response => {
       if (!mayBeMissing(response)) return response
@@ -85,7 +93,7 @@ export function earlierFiles(sites: Sites, content: Pick<Content, 'resolve'>): I
       if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
       const roots = sites.earlierRoots?.(site.label, site.root) ?? []
       if (roots.length === 0) return response
-      return findRoot(sites, content, roots, context).then(root => {
+      return findRoot(sources, roots, context).then(root => {
         if (root === undefined || sites.refusesPath?.(site.label, root, segments)) return response
         discard(response.body)
         const answer = next({ ...context, site: { ...site, root } })
@@ -102,16 +110,25 @@ function mayBeMissing({ status, representation, fields }: IngressResponse): bool
 
 /** An earlier version that cannot be fetched counts as one without the file. */
 async function findRoot(
-  sites: Sites,
-  content: Pick<Content, 'resolve'>,
+  sources: EarlierSources,
   roots: readonly string[],
   context: RequestContext,
 ): Promise<string | undefined> {
   const path = required(context, 'target').segments.join('/')
   for (const root of roots) {
-    const found = await content.resolve(root, path, context.request.signal).catch(() => undefined)
-    if (found?.kind === 'file' && (await sites.mayRun?.(required(context, 'site').label, root)) !== false)
-      return root
+    const found = await sources.content.resolve(root, path, context.request.signal).catch(() => undefined)
+    if (found?.kind === 'file' && (await mayAnswer(sources, root, context).catch(withoutFault))) return root
   }
   return undefined
+}
+
+/** A version without functions, origins and access rules gets neither secrets nor the requests of visitors. */
+async function mayAnswer(sources: EarlierSources, root: string, context: RequestContext): Promise<boolean> {
+  const { sites, ruleCache, functions } = sources
+  const site = required(context, 'site')
+  if ((await sites.mayRun?.(site.label, root)) !== false) return true
+  if (sites.keepsFiles?.(site.label, root) !== true) return false
+  const { proxy, redirects } = await ruleCache.load(root, context.request.signal)
+  if (proxy !== undefined || redirects.origins.length > 0) return false
+  return (await functions?.find({ ...site, root }, context.request)) === undefined
 }
