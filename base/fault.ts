@@ -138,7 +138,7 @@ export const faultCodes = {
   'input/declined': ['The question was answered with no.', 'Answer y, or run the command with --yes.'],
   'access/denied': [
     'The edge did not accept the permission for this request.',
-    'Read the reason above. Use the wallet that owns the name, or a deploy key that may do this.',
+    'Read the reason above. Use the wallet of an owner or a member, or a key that may do this.',
   ],
   'payment/refused': [
     'An edge or the payment contract refused the request.',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { unwritten } from '../../../base/io/file.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
@@ -36,8 +37,14 @@ test('an edge is sure of its chain unless two silent edges may have confirmed a 
   assert.equal(c.copy.tip.hash, a.copy.tip.hash)
   assert.deepEqual(await compare(a), [b.address, c.address])
 
-  t.mock.method(c.ledger, 'adopt', () => Promise.reject(unwritten('blocks', { code: 'ENOSPC' })))
   cutOff()
+  const hanging = Promise.withResolvers<never>()
+  const answers = t.mock.method(a.replica, 'answerSync', () => hanging.promise)
+  assert.deepEqual(await compare(c, 3_600_000), [], 'a sequencer that hangs is not awaited')
+  answers.mock.restore()
+  hanging.reject(new Fault('net/unreachable', 'no answer'))
+
+  t.mock.method(c.ledger, 'adopt', () => Promise.reject(unwritten('blocks', { code: 'ENOSPC' })))
   await change('2')
   while ((await compare(c, 500)) !== 'behind')
     assert.ok(performance.now() < endsAt, 'a full disk stays behind')

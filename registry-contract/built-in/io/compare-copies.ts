@@ -27,14 +27,17 @@ export interface ComparisonParts {
 
 /** The other edges are asked if the first one has not answered in this time. */
 const firstAnswerMs = 300
+/** The other one of two edges has later blocks only if this one was restored, so it is not awaited for long. */
+const awayMs = 1000
 
 /** An edge that does not answer within `patienceMs` counts as silent. */
 export async function compareCopies(parts: ComparisonParts, patienceMs: number): Promise<Comparison> {
   const { copy, exchange, hasAllBlocks, stopped } = parts
-  const endsAt = realClock.now() + patienceMs
   const peers = copy.peers()
+  const isOnlyPeerAway = peers.length === 1 && !exchange.isAnswering(peers[0]!.peerKey)
+  const endsAt = realClock.now() + (isOnlyPeerAway ? Math.min(patienceMs, awayMs) : patienceMs)
   const heard = new Map<string, SyncResponse>()
-  const sure = Promise.withResolvers<void>()
+  const enough = Promise.withResolvers<void>()
   let isSure = false
   const ask = async (peer: ChainPeer): Promise<void> => {
     const response = await exchange.fetch(peer).catch(withoutFault)
@@ -44,7 +47,8 @@ export async function compareCopies(parts: ComparisonParts, patienceMs: number):
     isSure ||= copy.isSequencer
       ? hasAllBlocks()
       : peer.peerKey === copy.promise.sequencer && response.obstacle === undefined
-    if (isSure) sure.resolve()
+    const isAwaited = ({ peerKey }: ChainPeer) => !heard.has(peerKey) && peerKey !== copy.promise.sequencer
+    if (isSure || !peers.some(isAwaited)) enough.resolve()
   }
   const first = peers.find(({ peerKey }) =>
     copy.isSequencer ? exchange.isInContact(peerKey) : peerKey === copy.promise.sequencer,
@@ -53,7 +57,7 @@ export async function compareCopies(parts: ComparisonParts, patienceMs: number):
   if (askedFirst !== undefined) await within(realClock, firstAnswerMs, askedFirst)
   if (!isSure) {
     const all = Promise.all([askedFirst, ...peers.filter(peer => peer !== first).map(ask)])
-    await within(realClock, Math.max(0, endsAt - realClock.now()), Promise.race([all, sure.promise]))
+    await within(realClock, Math.max(0, endsAt - realClock.now()), Promise.race([all, enough.promise]))
   }
   const isLevel = await copy.until(() => !exchange.isAnyAhead(), endsAt - realClock.now(), stopped)
   const silent = copy.peers().filter(({ peerKey }) => !heard.has(peerKey))
