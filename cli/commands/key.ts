@@ -3,6 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
+import { parseAdmission } from '../../client/domains/give-secrets.ts'
 import type { KeySession } from '../../client/keys/key-team.ts'
 import { type ListedKey, listKeys } from '../../client/keys/list-keys.ts'
 import {
@@ -29,6 +30,7 @@ interface NewOptions extends SendingOptions {
   readonly domain: readonly string[]
   readonly scope: readonly string[]
   readonly expires?: number
+  readonly edges?: string
   readonly eth?: string
 }
 
@@ -52,8 +54,11 @@ export async function keyNew(name: string, options: NewOptions): Promise<void> {
   const { eth = terms.scopes.includes('publish') ? '0.01' : '0' } = options
   const gasWei = eth === '0' ? 0n : parseAmount(eth)
   if (gasWei === undefined) throw new Fault('input/invalid', `--eth: ${JSON.stringify(eth)} is not an amount`)
+  const edges = options.edges === undefined ? undefined : parseAdmission(options.edges)
+  if (edges !== undefined && !terms.scopes.includes('dns'))
+    throw new Fault('input/invalid', '--edges is for a key with the scope dns')
   await using chain = await openChainFor(options)
-  const made = await newKey(await sessionOf(chain, options), terms, gasWei)
+  const made = await newKey(await sessionOf(chain, options), terms, gasWei, edges)
   warnOfLateEdges(made)
   for (const warning of made.warnings) printWarning(warning)
   if (options.json) return printJson(made)

@@ -43,6 +43,10 @@ export function addKeys(program: Command): void {
       '--eth <amount>',
       'on an open network: ETH for the gas of the key (default: 0.01 if it publishes)',
     )
+    .option(
+      '--edges <addresses>',
+      'edges that get its TSIG secret, with commas, or all (default: all in a private network, else none)',
+    )
     .option(...teamOption)
     .action(async (name, options) => (await keys()).keyNew(name, options))
 

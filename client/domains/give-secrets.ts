@@ -2,6 +2,7 @@
 
 import { fromHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { parseIpv4 } from '../../base/ip-address.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { type PeerId, peerIdOf, publicKeyOf } from '../../overlay/peer-id.ts'
@@ -26,6 +27,21 @@ export type Admission = NonNullable<ZoneSettings['edges']>
 
 /** The other admitted edges get the secret from these. */
 const recipientsMax = 16
+
+export const admissionHint =
+  'Name the edges that you trust with --edges ADDRESS,ADDRESS, or all of them with --edges all.'
+
+/** Reads the option --edges. Fault input/invalid. */
+export function parseAdmission(typed: string): Admission {
+  if (typed === 'all') return typed
+  const addresses = [...new Set(typed.split(',').map(text => text.trim()))].sort()
+  const wrong = addresses.find(address => parseIpv4(address) === undefined)
+  if (wrong !== undefined)
+    throw new Fault('input/invalid', `--edges: ${JSON.stringify(wrong)} is not an IPv4 address`, {
+      hint: admissionHint,
+    })
+  return addresses
+}
 
 /** Returns the keys of admitted edges. Faults: input/invalid, net/unreachable, chain/*. */
 export async function recipientsOf(chain: OpenChain, domain: string, admitted: Admission): Promise<PeerId[]> {

@@ -10,6 +10,7 @@ import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { isKeyName, type KeyScope, keyScopes, type Sites } from '../../registry-contract/names/team-change.ts'
 import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { AppliedChange } from '../await-access-change.ts'
+import type { Admission } from '../domains/give-secrets.ts'
 import { setUpTsig } from '../domains/tsig-of-key.ts'
 import { listClaims } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -36,8 +37,16 @@ export interface NewKey extends KeyTerms, AppliedChange {
   readonly warnings: readonly string[]
 }
 
-/** A key of an open network gets `gasWei`. Faults: input/invalid, name/invalid, access/denied, wallet/*, chain/*. */
-export async function newKey(session: KeySession, typed: KeyTerms, gasWei = 0n): Promise<NewKey> {
+/**
+ * A key of an open network gets `gasWei`, and only `edges` get its TSIG secret. Faults: input/invalid, name/invalid,
+ * access/denied, wallet/*, chain/*.
+ */
+export async function newKey(
+  session: KeySession,
+  typed: KeyTerms,
+  gasWei = 0n,
+  edges?: Admission,
+): Promise<NewKey> {
   const { chain } = session
   const terms = requireTerms(typed)
   const { name, sites, domains, scopes, untilAt } = terms
@@ -67,7 +76,7 @@ export async function newKey(session: KeySession, typed: KeyTerms, gasWei = 0n):
   if (!scopes.includes('dns')) return made
   // The key exists by now, so the caller must get its token whatever happens.
   try {
-    return { ...made, tsig: await setUpTsig(chain, { privateKey }) }
+    return { ...made, tsig: await setUpTsig(chain, { privateKey, team: address, edges }) }
   } catch (error) {
     if (!isFault(error)) throw error
     return { ...made, warnings: [...warnings, `the key does not work for RFC 2136: ${error.message}`] }

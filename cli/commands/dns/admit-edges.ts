@@ -1,9 +1,8 @@
 // The edges that the owner of a domain trusts with its secrets, and the name servers that follow from them.
 
 import { Fault } from '../../../base/fault.ts'
-import { parseIpv4 } from '../../../base/ip-address.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
-import type { Admission } from '../../../client/domains/give-secrets.ts'
+import { type Admission, parseAdmission } from '../../../client/domains/give-secrets.ts'
 import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
@@ -11,9 +10,6 @@ import { type NameServer, nameServersOf } from '../../../registry-contract/names
 import type { Draft } from '../../../resolver/changes/draft.ts'
 import { printWarning } from '../../terminal.ts'
 import type { Session } from './session.ts'
-
-export const admissionHint =
-  'Name the edges that you trust with --edges ADDRESS,ADDRESS, or all of them with --edges all.'
 
 /**
  * Returns the edges of `--edges`, or those that the domain admits already. A private network admits all its edges.
@@ -26,13 +22,8 @@ export async function admissionOf(
   const { edges: before } = session.zone.log.settings
   if (typed === undefined)
     return before ?? (isPrivateNetwork(await addressesOf(session.network)) ? 'all' : undefined)
-  if (typed === 'all') return typed
-  const addresses = [...new Set(typed.split(',').map(text => text.trim()))].sort()
-  const wrong = addresses.find(address => parseIpv4(address) === undefined)
-  if (wrong !== undefined)
-    throw new Fault('input/invalid', `--edges: ${JSON.stringify(wrong)} is not an IPv4 address`, {
-      hint: admissionHint,
-    })
+  const addresses = parseAdmission(typed)
+  if (addresses === 'all') return addresses
   await requireNameServers(session, addresses)
   if (before === 'all' || before?.some(address => !addresses.includes(address)))
     printWarning(

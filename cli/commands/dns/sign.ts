@@ -8,7 +8,12 @@ import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { dsTextsOf, keysAt } from '../../../client/domains/check-move.ts'
-import { type Admission, recipientsOf, signingOf } from '../../../client/domains/give-secrets.ts'
+import {
+  type Admission,
+  admissionHint,
+  recipientsOf,
+  signingOf,
+} from '../../../client/domains/give-secrets.ts'
 import { dependsOnEdges, keyOctets, keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import {
   inheritedOf,
@@ -29,7 +34,7 @@ import { advance, firstKey, timingOfUnknownZone, usesOf } from '../../../resolve
 import type { Terminal } from '../../terminal.ts'
 import { hasKeysAtHand, requireKeysAtHand, requireNoOtherKeys } from '../zone/known-keys.ts'
 import { firstRing, openZoneKeys, parseAlgorithm, timeText, type ZoneKeys } from '../zone/open-keyring.ts'
-import { admissionHint, admissionOf, admit } from './admit-edges.ts'
+import { admissionOf, admit } from './admit-edges.ts'
 import { recordsOf, zoneOpener } from './served-records.ts'
 import { changeZone, type DnsOptions, openSession, printResult, type Session } from './session.ts'
 

@@ -3,6 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
+import { admissionHint } from '../../../client/domains/give-secrets.ts'
 import {
   keyOctets,
   keysIn,
@@ -15,7 +16,6 @@ import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
 import { isMadeByEdges, type RecordSet, setsOfRecords } from '../../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../../resolver/transfer/io/request-transfer.ts'
 import { printJson } from '../../terminal.ts'
-import { admissionHint } from './admit-edges.ts'
 import { mailElsewhere, recordsOf } from './served-records.ts'
 import {
   changeZone,

@@ -1,6 +1,8 @@
 // Says on whose machine the DNSSEC of a domain depends, until when, and how to go on without that machine.
 
 import { withoutFault } from '../../../base/fault.ts'
+import { dsTextsOf } from '../../../client/domains/check-move.ts'
+import { keyOctets } from '../../../client/domains/guard-domain.ts'
 import { teamOf } from '../../../client/domains/open-zone.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
@@ -54,7 +56,8 @@ export function signerOf(
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
       `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,
-      `To replace it from another machine: inxt dns sign ${domain} --new-key`,
+      ...dsTextsOf(log.apex, keyOctets(log.settings.signing.keys)).map(ds => `Its DS record is ${ds}`),
+      `To replace the key from another machine: inxt dns sign ${domain} --new-key`,
     ]
     return { json: { by: 'edges', account, endsAtS }, lines }
   }

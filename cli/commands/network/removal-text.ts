@@ -55,8 +55,7 @@ function removalLines(plan: RemovalPlan, { heir, keepsKeys }: RemovalChoices): s
     ),
     ...lineIf(
       plan.member.role === 'edge' ? [] : plan.signedDomains,
-      list =>
-        `${list} stays signed. If ${name} signed it, get the folder that \`inxt zone keys\` shows there.`,
+      list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
     ),
     ...plan.liveVersions.map(
       ({ name, root, by }) =>
