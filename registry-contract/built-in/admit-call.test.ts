@@ -4,6 +4,7 @@ import { Interface } from 'ethers/abi'
 import { claimCalls } from '../deployment/contract-functions.ts'
 import { readTeam } from '../io/read-team.ts'
 import { zeroAddress } from '../io/wallet/contract-reader.ts'
+import { estimateCommit, estimateGas } from '../io/wallet/fees.ts'
 import { NameTransactions } from '../io/wallet/name-transactions.ts'
 import type { Wallet } from '../io/wallet/wallet.ts'
 import { domainHash } from '../names/domain-claims.ts'
@@ -89,6 +90,10 @@ describe('a network that converts to a team', () => {
     await assert.rejects(toClaims(bob, 'release', domainHash('shop.example')), /bob has no right/)
     await names(bob).register('wiki')
     await publish(bob, 'wiki')
+  })
+
+  test('a dry run gets its estimate without a sender', async () => {
+    assert.ok((await estimateCommit(call => estimateGas(edge.rpc, zeroAddress, call), network.addresses)) > 0)
   })
 
   test("a colleague publishes under an own name and nonce, and the owner's nonce stays", async () => {

@@ -43,8 +43,9 @@ const oneOrMore = (item: typeof address) =>
     ]),
     [],
   )
+const nobody = `0x${'00'.repeat(20)}`
 const call = v.object({
-  from: v.optional(address, `0x${'00'.repeat(20)}`),
+  from: v.optional(address, nobody),
   to: address,
   data: v.optional(data),
   input: v.optional(data),
@@ -139,7 +140,8 @@ export class ReadMethods {
       case 'eth_call':
       case 'eth_estimateGas': {
         const [{ from, to, input = '0x', data = input }, at] = paramsOf(params, call, tag)
-        const actor = method === 'eth_call' ? from : await team.actorOf({ from, to, data })
+        // A dry run asks for an estimate without a sender.
+        const actor = method === 'eth_call' || from === nobody ? from : await team.actorOf({ from, to, data })
         const result = await evm.call(this.#nodes, this.#headerAt(at), { from: actor ?? from, to, data })
         if (method === 'eth_call') return result.data
         // Gas is free, so the estimate is generous. Wallets add a fifth to it.
