@@ -1,0 +1,149 @@
+// docs/publishing/keys.md on a private network of one edge: two people and a build server publish one site. Each of
+// them has a home folder of their own, and the network has neither public DNS nor certificates.
+
+import assert from 'node:assert/strict'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { parse } from 'yaml'
+import type { KeyList } from '../../client/keys/list-keys.ts'
+import type { NewKey } from '../../client/keys/new-key.ts'
+import type { RevokedKey } from '../../client/keys/revoke-key.ts'
+import type { DescribedVersion } from '../../client/publish/version-history.ts'
+import { commandsIn } from '../manual/commands-in.ts'
+import { toolsMissing } from '../tools.ts'
+import { projectRoot, type Ran, ran } from './devnet.ts'
+import { startTeamNetwork } from './team-network.ts'
+
+const program = join(projectRoot, 'cli', 'inxt.mjs')
+const guide = (section: string): Promise<string[]> => commandsIn('publishing/keys.md', section)
+
+describe('keys for programs', { skip: toolsMissing('curl') }, () => {
+  const stack = new AsyncDisposableStack()
+  const tokens = new Map<string, string>()
+  let [folder, origin] = ['', '']
+
+  before(async () => {
+    const network = await startTeamNetwork(1, stack)
+    const { address, httpPort } = network.edges[0]!
+    ;[folder, origin] = [network.folder, `http://${address}:${httpPort}`]
+    for (const name of ['ada', 'bob']) await succeed(name, `inxt network join ${network.invitation} --as ${name}`)
+  })
+  after(() => stack.disposeAsync())
+
+  /** Runs a line of a shell in the home folder of a person, or of a program that has only its token. */
+  async function run(who: string, line: string): Promise<Ran> {
+    const home = join(folder, who)
+    await mkdir(home, { recursive: true })
+    const variables = [`PATH=${process.env['PATH']}`, `HOME=${home}`, `INXT_KEY=${tokens.get(who) ?? ''}`]
+    const script = `inxt() { '${process.execPath}' '${program}' "$@"; }; ${line}`
+    return ran('env', ['-i', ...variables, 'NO_COLOR=1', 'sh', '-c', script], { cwd: home })
+  }
+
+  async function succeed(who: string, line: string): Promise<string> {
+    const { code, stdout, stderr } = await run(who, line)
+    assert.equal(code, 0, `${who}: ${line}\n${stdout}${stderr}`)
+    return stdout
+  }
+
+  async function refuse(who: string, line: string, cause: RegExp): Promise<void> {
+    const { code, stdout, stderr } = await run(who, line)
+    assert.equal(code, 1, `${who}: ${line}\n${stdout}${stderr}`)
+    assert.match(stdout + stderr, cause)
+  }
+
+  async function json<T>(who: string, line: string): Promise<T> {
+    return JSON.parse(await succeed(who, `${line} --json`)) as T
+  }
+
+  async function publish(who: string, line = 'inxt publish mysite mysite'): Promise<void> {
+    await mkdir(join(folder, who, 'mysite'), { recursive: true })
+    await writeFile(join(folder, who, 'mysite', 'index.html'), `by ${who}`)
+    await succeed(who, line)
+    assert.equal(await page(), `by ${who}`)
+  }
+
+  const page = async (): Promise<string> =>
+    (await ran('curl', ['-sH', 'Host: mysite.cdn.test', origin])).stdout
+
+  test('two people and a build server publish one site, and its history names them', async t => {
+    await publish('ada')
+    await publish('bob')
+    const made = await succeed('bob', (await guide('Make a key'))[0]!)
+    t.diagnostic(made)
+    tokens.set('ci', /inxtk1_\S+/.exec(made)![0])
+    const text = await readFile(join(projectRoot, 'docs', 'publishing', 'keys.md'), 'utf8')
+    await publish('ci', parse(/^```yaml\n(.*?)^```/ms.exec(text)![1]!).jobs.publish.steps.at(-1).run)
+    const versions = await json<DescribedVersion[]>('ada', 'inxt history mysite')
+    assert.deepEqual(
+      versions.map(({ byName }) => byName),
+      ['the key ci', 'bob', 'ada'],
+    )
+    await succeed('ci', 'inxt rollback mysite 2')
+    assert.equal(await page(), 'by ada')
+    await succeed('ada', 'inxt rollback mysite 1')
+    await publish('bob')
+    await publish('ci')
+    assert.match(await succeed('bob', 'inxt sites'), /mysite/)
+  })
+
+  test('a key has only its sites and scopes, and makes no keys', async () => {
+    await refuse('ci', 'inxt publish mysite other', /the key ci is not for other/)
+    await refuse('ci', 'echo x | inxt secret set A mysite', /the key ci lacks the scope "secrets"/)
+    await refuse('ci', 'inxt key new more --site mysite', /the key ci is for programs/)
+    await refuse('ada', 'inxt key new ci --site mysite', /there is a key with the name ci already/)
+    tokens.set('cut', tokens.get('ci')!.slice(0, -2))
+    await refuse('cut', 'inxt sites', /INXT_KEY is not the whole token/)
+    const { token } = await json<NewKey>('ada', 'inxt key new app --all-sites --scope secrets,values,purge')
+    tokens.set('app', token)
+    await succeed('app', 'echo x | inxt secret set A mysite && inxt purge mysite --all')
+    assert.equal(
+      await succeed('app', 'printf v | inxt kv put k mysite >/dev/null; inxt kv get k mysite'),
+      'v',
+    )
+    await refuse('app', 'inxt rollback mysite', /the key app lacks the scope "publish"/)
+  })
+
+  test('the list has all kinds of keys, and a revocation names the live version', async t => {
+    await succeed('ada', 'inxt deploy-key new mysite')
+    const [list, revoke] = await guide('List and revoke keys')
+    t.diagnostic(await succeed('ada', list!))
+    const { keys, warnings } = await json<KeyList>('ada', list!)
+    assert.deepEqual(warnings, [])
+    assert.deepEqual(
+      keys.map(({ name, madeBy, untilAt, usedAt }) => [name, madeBy, untilAt !== null, usedAt !== null]),
+      [
+        ['ci', 'bob', true, true],
+        ['app', 'ada', false, true],
+        ['deploy:mysite', 'ada', false, false],
+      ],
+    )
+    const [{ cid } = { cid: '' }] = await json<DescribedVersion[]>('ada', 'inxt history mysite')
+    const { liveVersions, unconfirmedEdges } = await json<RevokedKey>('bob', revoke!)
+    assert.deepEqual([liveVersions, unconfirmedEdges], [[{ site: 'mysite', cid }], []])
+    await refuse('ci', 'inxt rollback mysite', /the key ci was revoked/)
+    assert.equal(await page(), 'by ci')
+    assert.equal((await json<RevokedKey>('bob', revoke!)).isChanged, false)
+
+    await succeed('bob', 'inxt pin-key mysite')
+    assert.match(await succeed('ada', list!), /pin:mysite .* bob/)
+    for (const kind of ['deploy', 'pin', 'purge', 'redis'])
+      assert.equal((await json<RevokedKey>('bob', `inxt key revoke ${kind}:mysite`)).isChanged, true)
+    const left = await json<KeyList>('ada', 'inxt key list --site mysite')
+    assert.deepEqual([left.keys.map(({ name }) => name), left.revocations], [['app'], { purge: 1, redis: 1 }])
+    assert.equal(await page(), 'by ci')
+  })
+
+  test('a key for a domain changes its records, and has a TSIG key', async () => {
+    await succeed('ada', 'inxt domain claim example.test mysite')
+    const { token, tsig, warnings } = await json<NewKey>('bob', 'inxt key new acme --domain example.test')
+    assert.deepEqual([tsig?.algorithm, warnings], ['hmac-sha256', []])
+    tokens.set('acme', token)
+    await succeed('acme', 'inxt dns set example.test note TXT hello')
+    await succeed('ada', 'inxt dns key add example.test old')
+    assert.match(await succeed('bob', 'inxt key list'), /dns:example\.test\/old .* ada/)
+    await succeed('bob', 'inxt key revoke dns:example.test/old && inxt key revoke acme')
+    await refuse('acme', 'inxt dns set example.test note TXT again', /the key acme was revoked/)
+    assert.doesNotMatch(await succeed('bob', 'inxt key list'), /acme|\/old/)
+  })
+})
