@@ -82,9 +82,11 @@ function rulesFor(context: RequestContext, proxy: ProxySettings): readonly Numbe
 export const isFor = (used: readonly string[]) => (rule: AccessRule) =>
   rule.methods?.some(one => used.includes(one)) ?? true
 
+const asPrivate = (response: IngressResponse): IngressResponse =>
+  response.isRelayed ? withoutSharing(response) : response
+
 /** A proxy in front of the edge would give a shared response to visitors whom the rules refuse. */
-function asPrivate(response: IngressResponse): IngressResponse {
-  if (!response.isRelayed) return response
+export function withoutSharing({ representation: _, ...response }: IngressResponse): IngressResponse {
   const directives = (fieldValue(response.fields, 'cache-control') ?? '').split(',').map(one => one.trim())
   const kept = directives.filter(one => !/^(public|private|s-maxage=.*|)$/i.test(one))
   const others = response.fields.filter(([name]) => !/^(cdn-)?cache-control$/i.test(name))

@@ -1,11 +1,12 @@
-// In a team, a rule protects a file at every URL that leads to it: a rewrite, a clean URL, or an error page.
+// In a team, a rule protects a file at every URL that leads to it: a rewrite, a clean URL, or an error page. No shared
+// cache may keep such a file.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Privacy, SiteFunctions } from '../dependencies.ts'
 import { type IngressStep, required } from '../request-context.ts'
 import type { Answer } from '../semantics/message.ts'
 import { restricts } from '../sites/unguarded-rewrites.ts'
-import { type AccessGuard, isFor } from './access-rules.ts'
+import { type AccessGuard, isFor, withoutSharing } from './access-rules.ts'
 import { missing } from './file-or-redirect.ts'
 
 export function protectedFiles(
@@ -27,9 +28,10 @@ export function protectedFiles(
     return andThen(isElsewhere ? functions?.find(file.site, request) : undefined, (table): Answer => {
       const match = table?.match(file.segments)
       if (match === 'source' || match?.guardsFiles) return missing(404, target)
-      if (rules.length === 0) return next(context)
+      const send = () => andThen(next(context), withoutSharing)
+      if (rules.length === 0) return applied.some(restricts) ? send() : next(context)
       if (file.plain.status !== 200) return missing(file.plain.status as 404 | 410 | 451, target)
-      return guard.refusal(context, rules, password).then(refusal => refusal ?? next(context))
+      return guard.refusal(context, rules, password).then(refusal => refusal ?? send())
     })
   }
 }

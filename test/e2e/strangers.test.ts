@@ -212,7 +212,9 @@ describe('a stranger at a private network', () => {
     const authorization = `Basic ${Buffer.from(':sesame').toString('base64')}`
     for (const path of ['staging/', 'go/', 'plan']) {
       const url = `http://closed.${network.suffix}/${path}`
-      assert.match((await visit(url, { authorization })).text, new RegExp(marker), url)
+      const { text, headers } = await visit(url, { authorization })
+      assert.match(text, new RegExp(marker), url)
+      assert.match(headers['cache-control']!, /^private/, url)
       assert.equal((await visit(url)).status, 401, url)
     }
     assert.equal((await visit(`http://${roots['open']}.ipfs.${network.suffix}/`)).text, 'for everybody')
