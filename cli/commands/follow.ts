@@ -24,6 +24,7 @@ import { findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
 import { type PublishingOptions, printAddresses, sessionOptions } from './publication-options.ts'
+import { refuseEarly } from './refuse-early.ts'
 
 export async function follow(
   typedName: string,
@@ -33,6 +34,7 @@ export async function follow(
   if (options.stop && typedSource !== undefined) throw new Fault('input/invalid', '--stop takes no source')
   const source = typedSource === undefined ? undefined : sourceOf(typedSource)
   const name = await siteLabel(typedName)
+  if (options.stop) await refuseEarly(options, 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()

@@ -19,7 +19,9 @@ export async function ownClaims<Claimed extends { readonly claim: ClaimEntry }>(
   for (const one of claims) {
     const holder = holderOf(one.claim)
     const roster = holder === account ? undefined : (await teamOf(chain, holder)).rosterOf(holder)
-    if (holder === account || (roster?.member(account) ?? roster?.key(account)) !== undefined) own.push(one)
+    // All claims of a private network are the team's, so no key is told that a domain is not claimed.
+    const isOfTeam = roster && (chain.addresses.builtIn ?? roster.member(account) ?? roster.key(account))
+    if (holder === account || isOfTeam) own.push(one)
   }
   return own
 }

@@ -63,6 +63,7 @@ import {
 } from '../../terminal.ts'
 import { readLastLines } from '../logs.ts'
 import { counted, type PublishingOptions, sessionOptions } from '../publication-options.ts'
+import { refuseEarly } from '../refuse-early.ts'
 import { readMachines } from './machines.ts'
 import { packServices, unpackedService } from './pack-services.ts'
 import { readProject } from './project.ts'
@@ -85,6 +86,7 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
   const { priceMaxInxt, countries, bytesPerS, hasPrivateImages } = compose
   // Building the images takes long, so an application that edges would refuse is refused first.
   const unbuilt = describe(compose, compose.services.map(unpackedService))
+  await refuseEarly(options, 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
@@ -370,6 +372,7 @@ export async function appScale(name: string, count: number, options: PublishingO
     throw new Fault('input/invalid', `an application runs on 1 to ${countMax} machines`, {
       hint: `To end it: inxt app remove ${name}`,
     })
+  await refuseEarly(options, 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   const { root } = await readApplication(network, name)

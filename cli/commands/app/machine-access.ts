@@ -11,6 +11,7 @@ import { write } from '../../../services/hosting/io/write-stream.ts'
 import { encodeFrame, kinds, readFrames, sessionService } from '../../../services/hosting/session-frames.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
 import { printWarning } from '../../terminal.ts'
+import { refuseEarly } from '../refuse-early.ts'
 import { readApplication } from './app.ts'
 
 export interface MachineOptions extends AccountOptions {
@@ -41,6 +42,7 @@ export async function withMachine<T>(
   options: MachineOptions,
   use: (access: MachineAccess) => Promise<T>,
 ): Promise<T> {
+  await refuseEarly(options, 'command', name)
   const network = await findEdges(options)
   const { machines } = await readApplication(network, name)
   const machine = machines.find(

@@ -96,6 +96,7 @@ export async function primarySet(
 ) {
   const server = parseListenAddress('the primary', typed, 53)
   await using session = await openSession(domain, options)
+  await session.author()
   const { zone } = session
   const { apex } = zone.log
   const { key } = await readKeyFile(options.tsigFile, session.domain)
@@ -121,6 +122,7 @@ export async function primarySet(
 
 export async function primaryRemove(domain: string, options: DnsOptions): Promise<void> {
   await using session = await openSession(domain, options)
+  await session.author()
   if (!session.zone.log.settings.primary) throw new Fault('input/invalid', `${session.domain} has no primary`)
   await requireValidWith(session, [])
   const result = await changeZone(session, 'follow no primary', draft => {
