@@ -13,6 +13,7 @@ import { presets } from '../config/presets.ts'
 import { commandsPage } from './manual/commands-page.ts'
 import { errorsPage } from './manual/errors-page.ts'
 import { httpApiPage } from './manual/http-api-page.ts'
+import { rightsPage } from './manual/rights-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -23,7 +24,7 @@ const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   .split('\n')
   .filter(Boolean)
 
-const apiPage = await httpApiPage()
+const [apiPage, teamPage] = await Promise.all([httpApiPage(), rightsPage()])
 
 describe('docs', () => {
   for (const [path, text] of [
@@ -31,6 +32,7 @@ describe('docs', () => {
     ['docs/reference/commands.md', commandsPage()],
     ['docs/reference/errors.md', errorsPage()],
     ['docs/reference/http-api.md', apiPage],
+    ['docs/reference/rights.md', teamPage],
   ] as const) {
     test(`${path} is current`, () => {
       const file = join(root, path)

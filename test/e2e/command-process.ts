@@ -13,7 +13,7 @@ export interface CommandRequest {
 
 export interface CommandProcess {
   /** Run one command at a time. */
-  run(words: readonly string[]): Promise<Ran>
+  run(words: readonly string[], env?: NodeJS.ProcessEnv): Promise<Ran>
   stop(): void
 }
 
@@ -28,9 +28,9 @@ export function startCommandProcess(): CommandProcess {
   })
   ended.catch(() => {})
   return {
-    async run(words) {
+    async run(words, env) {
       const answer = once(child, 'message')
-      child.send({ words, env: process.env } satisfies CommandRequest)
+      child.send({ words, env: { ...process.env, ...env } } satisfies CommandRequest)
       const [ran] = await Promise.race([answer, ended])
       return ran as Ran
     },

@@ -11,7 +11,9 @@ import { projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
 
 export interface TeamEdge {
   readonly address: string
+  readonly dnsPort: number
   readonly httpPort: number
+  readonly redisPort: number
   readonly overlayPort: number
   readonly data: string
 }
@@ -21,6 +23,8 @@ export interface TeamNetwork {
   readonly folder: string
   /** The first one is the sequencer. */
   readonly edges: readonly TeamEdge[]
+  /** The edges ask this address in place of the root servers. */
+  readonly rootAddress: string
   /** A person joins with it as a publisher. */
   readonly invitation: string
   /** Runs a command in `folder`. Its words are separated by spaces. */
@@ -41,10 +45,14 @@ export async function startTeamNetwork(count: number, stack: AsyncDisposableStac
   const flag = (name: string): number => Number(flags[flags.indexOf(`--${name}`) + 1])
   const edges = Array.from({ length: count }, (_, i) => ({
     address: `127.0.${flag('network')}.${i + 1}`,
+    dnsPort: flag('dns-port'),
     httpPort: flag('http-port'),
+    // The built-in chain has no port of its own.
+    redisPort: flag('chain-port'),
     overlayPort: flag('overlay-port'),
     data: join(folder, `edge${i + 1}`),
   }))
+  const rootAddress = `127.0.${flag('network')}.53`
   const wordsOf = (person: string, line: string): string[] => [
     ...['CONFIG', 'CACHE'].map(kind => `XDG_${kind}_HOME=${join(folder, person)}`),
     process.execPath,
@@ -57,11 +65,12 @@ export async function startTeamNetwork(count: number, stack: AsyncDisposableStac
     assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
     return JSON.parse(stdout)
   }
-  async function start(command: string, { address, httpPort, overlayPort, data }: TeamEdge): Promise<string> {
-    const ports = { dns: flag('dns-port'), http: httpPort, overlay: overlayPort, admin: 0, redis: 0 }
+  async function start(command: string, edge: TeamEdge): Promise<string> {
+    const { address, dnsPort, httpPort, overlayPort, redisPort, data } = edge
+    const ports = { dns: dnsPort, http: httpPort, overlay: overlayPort, admin: 0, redis: redisPort }
     const settings = Object.entries(ports).map(([part, port]) => `--set ${part}.port=${port}`)
     // The commands look for the parent zone, and must not ask the real root servers.
-    settings.push(`--set domains.roots=${edges[0]!.address}`)
+    settings.push(`--set domains.roots=${rootAddress}`)
     const line = `${command} --address ${address} --listen ${address} --data ${data} --foreground ${settings.join(' ')}`
     const child = spawn('env', wordsOf('server', line), { stdio: ['ignore', 'pipe', 'pipe'] })
     const ended = once(child, 'exit')
@@ -80,5 +89,5 @@ export async function startTeamNetwork(count: number, stack: AsyncDisposableStac
   for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
   const chain = stack.use(await openChainFor({ data: edges[0]!.data }))
   const change = async (one: TeamChange) => void (await (await chain.openWallet()).send(teamCall(one)))
-  return { suffix, folder, edges, invitation: invitation!, run, json, change }
+  return { suffix, folder, edges, rootAddress, invitation: invitation!, run, json, change }
 }

@@ -25,6 +25,15 @@ ${contents.join('\n')}
 ${sections.join('\n')}`
 }
 
+/** Lists the commands without subcommands, and without the word `inxt`. */
+export function commandNames(): { name: string; takesKey: boolean }[] {
+  const leaves = withDescendants(program).filter(command => subcommands(command).length === 0)
+  return leaves.map(command => ({
+    name: fullName(command).replace(/^inxt /, ''),
+    takesKey: command.options.some(({ long }) => long === '--wallet'),
+  }))
+}
+
 /** Commander calls the group of the remaining commands "Commands". */
 function heading(title: string): string {
   return title === 'Commands' ? 'Shell' : title

@@ -1,0 +1,174 @@
+// Tries every route, protocol and command of test/rights/table.ts with every role, scope and state of a key.
+//
+// A command takes long, so `npm test` tries each with some callers, and `npm run rights` with all.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { apiTables } from '../manual/api-tables.ts'
+import { type Caller, Callers } from '../rights/callers.ts'
+import { type Place, tryProtocol, tryRoute } from '../rights/requests.ts'
+import { type Command, commandOf, type Right, rights } from '../rights/table.ts'
+import { toolsMissing } from '../tools.ts'
+import { projectRoot, type Ran, ran, until } from './devnet.ts'
+import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+
+const triesAll = process.env['INXT_RIGHTS'] === 'all'
+const routes = (await apiTables()).flatMap(table => table.routes)
+
+/** A refusal names its cause. */
+const refusal = new RegExp(
+  [
+    'is a viewer|has no right to|was removed|is neither a member nor a key|is not an administrator',
+    'lacks the scope|is not for|expired on|was revoked|needs a member|a deploy key cannot',
+  ].join('|'),
+)
+/** These protocols have no room for a cause. */
+const protocolRefusal = /WRONGPASS|update failed: (REFUSED|NOTAUTH)/
+
+const files = {
+  'site/index.html': 'shop',
+  'secrets.env': 'B=1\n',
+  'compose.yaml': 'services:\n  web:\n    image: registry.test/web\n    ports: ["80"]\n',
+  'other.zone':
+    '$ORIGIN other.test.\n@ 60 SOA a.test. h.test. 1 60 60 600 60\n@ 60 NS a.test.\n@ 60 TXT other\n',
+}
+
+/** Starts a root server whose zone names the edge as the claim has asked. */
+async function delegate(
+  { folder, edges, rootAddress }: TeamNetwork,
+  { stdout }: Ran,
+  stack: AsyncDisposableStack,
+) {
+  const [host] = /ns1\.\w+\.shop\.test/.exec(stdout)!
+  const zone = [
+    '. 60 SOA a.root. h.root. 1 60 60 600 60',
+    '. 60 NS a.root.',
+    `a.root. 60 A ${rootAddress}`,
+    `shop.test. 60 NS ${host}.`,
+    `${host}. 60 A ${edges[0]!.address}\n`,
+  ]
+  await writeFile(join(folder, 'root.zone'), zone.join('\n'))
+  const words = [
+    join(projectRoot, 'cli', 'inxt.mjs'),
+    'serve',
+    'dns',
+    '.=root.zone',
+    '--dns',
+    `${rootAddress}:53`,
+  ]
+  const server = spawn(process.execPath, words, { cwd: folder, stdio: 'ignore' })
+  stack.defer(() => void server.kill('SIGKILL'))
+}
+
+describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
+  const stack = new AsyncDisposableStack()
+  let place: Place
+  let callers: Callers
+  let roundsRun = 0
+  after(() => stack.disposeAsync())
+  before(async () => {
+    const network = await startTeamNetwork(1, stack)
+    callers = stack.use(new Callers(network))
+    await mkdir(join(network.folder, 'site'))
+    for (const [file, text] of Object.entries(files)) await writeFile(join(network.folder, file), text)
+    await callers.invite('founder', 'publisher')
+    const [cid] = /baf\w{50,}/.exec((await callers.run('founder', 'publish site shop --json')).stdout)!
+    for (const line of ['publish site spare', 'publish site blog']) await callers.json('founder', line)
+    await delegate(network, await callers.run('founder', 'domain claim shop.test shop --yes'), stack)
+    await callers.json('founder', 'dns key add shop.test transfer --read-only')
+    await callers.make()
+    const { address, dnsPort } = network.edges[0]!
+    const ask = () => ran('dig', ['+short', '-p', `${dnsPort}`, `@${address}`, 'shop.test', 'SOA'])
+    await until('shop.test is served', 120_000, async () => (await ask()).stdout || undefined)
+    const chain = stack.use(await openChainFor({ data: network.edges[0]!.data }))
+    place = { network, chain, cid, channel: stack.use(await PrivateEdges.open(chain)) }
+  })
+
+  const verdictOf = (caller: Caller, right: Right): string => (caller.has(right) ? 'allowed' : 'refused')
+
+  async function wrongRoutes(right: Right, caller: Caller): Promise<string[]> {
+    const wrong: string[] = []
+    for (const route of routes.filter(({ action }) => action && right.actions.includes(action))) {
+      const { status, text } = await tryRoute(place, route, caller)
+      const isRefused = [401, 403].includes(status) && refusal.test(text)
+      if (caller.has(right) ? isRefused || status === 500 || /the grant|signature/.test(text) : !isRefused)
+        wrong.push(
+          `${route.method} ${route.path} must be ${verdictOf(caller, right)} for ${caller.name}: ${status} ${text}`,
+        )
+    }
+    for (const protocol of right.protocols ?? []) {
+      if (protocol === 'tsig' && caller.tsig === undefined) continue
+      const error = await tryProtocol(place, protocol, caller).catch(String)
+      const isRight = caller.has(right)
+        ? !error
+        : refusal.test(`${error}`) || protocolRefusal.test(`${error}`)
+      if (!isRight) wrong.push(`${protocol} must be ${verdictOf(caller, right)} for ${caller.name}: ${error}`)
+    }
+    return wrong
+  }
+
+  /** An allowed caller runs each command after the refused ones, so these find what the command needs. */
+  async function wrongCommands(right: Right, all: readonly Caller[]): Promise<string[]> {
+    const wrong: string[] = []
+    const [allowed, refused] = [true, false].map(has => all.filter(caller => caller.has(right) === has))
+    const turn = rights.indexOf(right)
+    const some = (list: readonly Caller[], count: number, from: number): readonly Caller[] =>
+      triesAll || list.length <= count ? list : [...list, ...list].slice(from % list.length).slice(0, count)
+    const rounds = allowed!.length === 0 ? callers.all.slice(0, 1) : some(allowed!, 1, turn)
+    for (const [round, actor] of rounds.entries()) {
+      const words = await wordsFor(right, `fresh-${++roundsRun}`)
+      for (const [i, command] of right.commands.map(commandOf).entries()) {
+        const line = command.line.replace(/CID|FRESH|INVITATION/g, word => words[word]!)
+        const others = round === 0 ? some(refused!, 2, 2 * (turn + i)) : []
+        for (const caller of [...others, actor])
+          wrong.push(...(await wrongCommand({ ...command, line }, right, caller)))
+      }
+    }
+    return wrong
+  }
+
+  async function wordsFor({ isForNetwork }: Right, fresh: string): Promise<Record<string, string>> {
+    const words = { CID: place.cid, FRESH: fresh }
+    if (!isForNetwork) return words
+    await callers.invite('guest', 'viewer')
+    return {
+      ...words,
+      INVITATION: (await callers.json<{ id: string }>('administrator', 'network invite viewer')).id,
+    }
+  }
+
+  async function wrongCommand({ line, ends }: Command, right: Right, caller: Caller): Promise<string[]> {
+    const { code, stdout, stderr } = await callers.run(caller, line)
+    const isRefused = code !== 0 && refusal.test(stderr)
+    const isRight = caller.has(right) ? (ends ? ends.test(stderr) : code === 0) : isRefused
+    return isRight
+      ? []
+      : [`inxt ${line} must be ${verdictOf(caller, right)} for ${caller.name}: ${stderr || stdout}`]
+  }
+
+  async function requireTable(
+    some: readonly Right[],
+    all: readonly Caller[],
+    withCommands = true,
+  ): Promise<void> {
+    const wrong: string[] = []
+    for (const right of some) {
+      for (const caller of all) wrong.push(...(await wrongRoutes(right, caller)))
+      if (withCommands) wrong.push(...(await wrongCommands(right, all)))
+    }
+    assert.equal(wrong.length, 0, wrong.join('\n'))
+  }
+
+  for (const right of rights) test(right.what, () => requireTable([right], callers.all))
+
+  for (const hasScopes of [false, true])
+    test(`a deploy key ${hasScopes ? 'with all' : 'without'} scopes`, async () => {
+      const key = await callers.deployKey(hasScopes)
+      await requireTable(rights, [key], triesAll)
+    })
+})

@@ -1,0 +1,56 @@
+// Generates docs/reference/rights.md from the table that test/e2e/rights.test.ts tries.
+
+import { commandOf, otherCommands, protocolTexts, type Right, rights } from '../rights/table.ts'
+import { apiTables } from './api-tables.ts'
+import { commandNames } from './commands-page.ts'
+
+const code = (text: string): string => `\`${text}\``
+const flags = /--(revoke|recover|preview)/
+
+export async function rightsPage(): Promise<string> {
+  const routes = (await apiTables()).flatMap(table => table.routes)
+  const names = commandNames().map(({ name }) => name)
+  const verdicts = ({ what, roles, scopes, deployKey }: Right): string[] => [
+    what,
+    ...(['administrator', 'publisher', 'viewer'] as const).map(role => (roles.includes(role) ? 'yes' : 'no')),
+    scopes.map(code).join(' or ') || 'no',
+    deployKey === 'scope' ? code(scopes[0]!) : (deployKey ?? 'no'),
+  ]
+  const ways = ({ what, commands, actions, protocols = [] }: Right): string[] => {
+    const used = commands.map(commandOf).map(({ line }) => {
+      const name = names.find(one => `${line} `.startsWith(`${one} `))
+      return [name, flags.exec(line)?.[0] ?? []].flat().join(' ')
+    })
+    const paths = routes.flatMap(({ action, path }) => (action && actions.includes(action) ? path : []))
+    const others = [...new Set(paths)].map(code).concat(protocols.map(protocol => protocolTexts[protocol]))
+    return [what, [...new Set(used)].map(code).join(', '), others.join(', ')]
+  }
+  const table = (cells: (right: Right) => string[]): string =>
+    rights.map(right => `| ${cells(right).join(' | ')} |`).join('\n')
+  const others = Object.entries(otherCommands).map(([why, list]) => `- ${why} ${list.map(code).join(', ')}`)
+  return `# Rights
+
+This page says what the members and [keys](../publishing/keys.md) of a [team](../operating/private-network.md) may do.
+It is generated from \`test/rights/table.ts\`, and \`npm run rights\` tries each entry on a private network.
+
+| right | administrator | publisher | viewer | key, with the scope | deploy key |
+|---|---|---|---|---|---|
+${table(verdicts)}
+
+- A member or key with named sites has its rights only for those sites and their domains.
+- A key has at most the present rights of its maker.
+- A key that has expired, was revoked or whose maker was removed has no right. Nor has a removed member.
+- Root on any edge is an administrator.
+- Whoever can publish a function can read the site's secrets and stored values with it.
+
+## What needs which right
+
+| right | commands | routes and protocols |
+|---|---|---|
+${table(ways)}
+
+The other commands:
+
+${others.join('\n')}
+`
+}

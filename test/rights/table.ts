@@ -1,0 +1,273 @@
+// Who may do what in a team. This table is written by hand, so that it checks registry-contract/names/rights.ts.
+//
+// test/e2e/rights.test.ts tries each entry with each caller, and docs/reference/rights.md prints it.
+
+import type { Action } from '../../registry-contract/names/rights.ts'
+import type { KeyScope, TeamRole } from '../../registry-contract/names/team-change.ts'
+
+/** `shop` and `spare` are sites, `shop.test` is a domain of `shop`, and CID is its live version. */
+export interface Command {
+  readonly line: string
+  /** A caller with the right gets this error, because the test lacks what the command needs next. */
+  readonly ends?: RegExp
+}
+
+export type Protocol = keyof typeof protocolTexts
+export const protocolTexts = {
+  content: 'a transaction that changes the content',
+  text: 'a transaction that changes a text record',
+  claim: 'a transaction that claims a domain',
+  invitation: 'a transaction that invites',
+  redis: 'Redis',
+  tsig: 'RFC 2136',
+} as const
+
+export interface Right {
+  readonly what: string
+  /** The routes of the API with these actions belong to the row. */
+  readonly actions: readonly Action[]
+  readonly roles: readonly TeamRole[]
+  /** A key needs one of these. */
+  readonly scopes: readonly KeyScope[]
+  /** A deploy key has the right always, or with a scope of this name. */
+  readonly deployKey?: 'yes' | 'scope'
+  /** The right is the same for a member or key of other sites. */
+  readonly isForNetwork?: true
+  readonly commands: readonly (string | Command)[]
+  readonly protocols?: readonly Protocol[]
+}
+
+const everybody = ['administrator', 'publisher', 'viewer'] as const
+const publishers = ['administrator', 'publisher'] as const
+const noApplication = /there is no application/
+
+export const rights: readonly Right[] = [
+  {
+    what: 'publish and roll back',
+    actions: ['publish'],
+    roles: publishers,
+    scopes: ['publish'],
+    deployKey: 'yes',
+    commands: [
+      'publish site shop',
+      'publish site shop --preview',
+      'promote shop CID',
+      'rollback shop CID',
+      'unpublish spare --yes',
+      'proxy spare https://origin.test --replace --yes',
+      'origin spare --url https://origin.test --yes',
+      'follow spare --stop --yes',
+      { line: 'app deploy compose.yaml spare --yes', ends: /0 of the 1 machine/ },
+      { line: 'app scale shop 1 --yes', ends: noApplication },
+      'app remove shop --yes',
+    ],
+    protocols: ['content'],
+  },
+  {
+    what: 'see previews',
+    actions: ['previews'],
+    roles: everybody,
+    scopes: ['previews', 'publish'],
+    deployKey: 'yes',
+    commands: ['preview-link shop'],
+  },
+  {
+    what: 'read logs',
+    actions: ['logs'],
+    roles: everybody,
+    scopes: ['logs'],
+    deployKey: 'scope',
+    commands: ['logs shop', 'app logs shop'],
+  },
+  {
+    what: 'read statistics',
+    actions: ['statistics'],
+    roles: everybody,
+    scopes: ['statistics'],
+    deployKey: 'scope',
+    commands: ['stats shop'],
+  },
+  {
+    what: 'list the names of secrets',
+    actions: ['secretNames'],
+    roles: publishers,
+    scopes: ['secrets'],
+    deployKey: 'scope',
+    commands: ['secret list shop'],
+  },
+  {
+    what: 'change secrets',
+    actions: ['secrets'],
+    roles: publishers,
+    scopes: ['secrets'],
+    commands: [
+      { line: 'secret set A shop --yes', ends: /has 0 bytes/ },
+      'secret import secrets.env shop --yes',
+      'secret remove B shop',
+    ],
+  },
+  {
+    what: 'use stored values',
+    actions: ['values'],
+    roles: publishers,
+    scopes: ['values'],
+    deployKey: 'scope',
+    commands: ['kv put a shop', 'kv get a shop', 'kv list shop', 'kv delete b shop', 'redis shop'],
+    protocols: ['redis'],
+  },
+  {
+    what: 'run commands in an application',
+    actions: ['command'],
+    roles: publishers,
+    scopes: ['command'],
+    deployKey: 'scope',
+    commands: [
+      { line: 'app exec shop true', ends: noApplication },
+      { line: 'app volume export shop data volume.tar', ends: noApplication },
+      { line: 'app volume import shop data secrets.env --yes', ends: noApplication },
+    ],
+  },
+  {
+    what: 'purge',
+    actions: ['purge'],
+    roles: publishers,
+    scopes: ['purge'],
+    deployKey: 'scope',
+    commands: ['purge shop --all', 'purge-key shop'],
+  },
+  {
+    what: 'pin',
+    actions: ['pin'],
+    roles: publishers,
+    scopes: ['pin'],
+    deployKey: 'yes',
+    commands: [],
+  },
+  {
+    what: 'register services',
+    actions: ['services'],
+    roles: publishers,
+    scopes: ['services'],
+    deployKey: 'yes',
+    commands: [
+      'service register web --type http --port 80 --host 192.0.2.1 --under shop --yes',
+      'service remove web --under shop --yes',
+    ],
+  },
+  {
+    what: 'change domains and their records',
+    actions: ['dns'],
+    roles: publishers,
+    scopes: ['dns'],
+    commands: [
+      'domain claim other.test shop --yes',
+      'dns add shop.test a TXT FRESH',
+      'dns set shop.test b TXT FRESH',
+      'dns undo shop.test',
+      'dns remove shop.test a TXT',
+      'dns sign shop.test',
+      'dns unsign shop.test',
+      'dns key add shop.test FRESH',
+      'dns key adopt shop.test FRESH',
+      'dns key revoke shop.test FRESH',
+      'dns secondary add shop.test 192.0.2.2 --key-name transfer',
+      'dns secondary remove shop.test 192.0.2.2',
+      'domain import other.test other.zone --site shop --unsigned',
+      'dns key add other.test FRESH --out FRESH.key',
+      { line: 'dns primary set other.test 127.0.0.1:9 --tsig-file FRESH.key', ends: /the transfer from/ },
+      { line: 'dns primary remove other.test', ends: /has no primary/ },
+      'domain release other.test --yes',
+    ],
+    protocols: ['claim', 'tsig'],
+  },
+  {
+    what: 'make and revoke keys, passwords and links of a site',
+    actions: ['manage'],
+    roles: publishers,
+    scopes: [],
+    commands: [
+      'key new FRESH --site shop --yes',
+      'key revoke FRESH --yes',
+      'deploy-key new spare --out FRESH.json --yes',
+      'deploy-key revoke spare --yes',
+      'purge-key spare --revoke --yes',
+      'redis spare --revoke --yes',
+      'redis shop --recover --yes',
+      'preview-link spare --revoke --yes',
+      'name set spare --zone-delegate none --yes',
+    ],
+    protocols: ['text'],
+  },
+  {
+    what: 'invite and remove, and change roles',
+    actions: ['administer'],
+    roles: ['administrator'],
+    scopes: [],
+    isForNetwork: true,
+    commands: [
+      'network invite viewer',
+      'network revoke INVITATION',
+      'network role guest publisher --site spare',
+      'network assign shop guest --yes',
+      'network remove guest --yes',
+    ],
+    protocols: ['invitation'],
+  },
+]
+
+/** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
+export const otherCommands = {
+  'Anybody can read this.': [
+    'sites',
+    'domain check',
+    'dns list',
+    'dns export',
+    'dns history',
+    'dns key list',
+    'dns transfers',
+    'key list',
+    'network members',
+    'network history',
+    'network delegation',
+  ],
+  'Every publisher can add a name, and a key can add those that it is for.': ['name register'],
+  'These publish, and also need the right to their subject.': [
+    'pin-key',
+    'discovery',
+    'zone publish',
+    'zone keep',
+  ],
+  'These need root on a server.': [
+    'network create',
+    'network convert',
+    'network take-over',
+    'network repair',
+  ],
+  'These concern only your own machine, or need an invitation.': [
+    'service maintenance',
+    'network join',
+    'network add',
+    'network list',
+    'network use',
+    'network show',
+  ],
+  'These are for open networks.': [
+    'name renew',
+    'name transfer',
+    'name hand-over',
+    'team',
+    'wallet',
+    'account',
+    'earnings',
+    'edge register',
+    'edge transfer',
+    'edge report',
+    'faucet',
+    'deploy',
+    'powers',
+    'treasury',
+  ],
+} as const
+
+export const commandOf = (command: string | Command): Command =>
+  typeof command === 'string' ? { line: command } : command
