@@ -79,10 +79,8 @@ async function signedNotes(
     answers.flatMap(answer => answer?.notes ?? []).map(note => [JSON.stringify(note), note]),
   )
   if (notes.size === 0) return []
-  const [{ owner, delegate }, team = new Team()] = await Promise.all([
-    readName(chain.reader, chain.addresses, name),
-    readTeam(chain.rpc, chain.addresses),
-  ])
+  const { owner, delegate } = await readName(chain.reader, chain.addresses, name)
+  const team = (await readTeam(chain.rpc, chain.addresses, [owner])) ?? new Team()
   const target = { label: name, owner, delegate }
   const signed = [...notes.values()].map(note => ({
     note,
