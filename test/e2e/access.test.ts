@@ -156,6 +156,8 @@ describe('access to a site', { timeout: 700_000 }, () => {
     await publishes('of the key', ...asKey)
     await succeed('rollback', 'shop', '--yes', ...asKey)
     await served('of Bob')
+    const [newest, ofCi] = await json('history', 'shop')
+    assert.deepEqual([newest.byName, typeof ofCi.url], ['the key ci', 'string'])
     const [listed] = (await json('key', 'list')).keys
     assert.deepEqual([listed.name, listed.madeBy, listed.usedAt > 0], ['ci', 'bob', true])
     const [ofKey] = (await json('redis', 'shop', ...asKey)).urls
