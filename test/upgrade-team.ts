@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { delay } from '../base/io/clock.ts'
 import type { DnsKey } from '../client/domains/domain-keys.ts'
+import type { ListedMember } from '../client/team/members.ts'
 import { parseInvitation } from '../registry-contract/built-in/invitation.ts'
 import { projectRoot, type Ran, ran, until } from './e2e/devnet.ts'
 import { fetchSite } from './e2e/reader.ts'
@@ -53,7 +54,8 @@ const invite = async (program: string, who: string, role: string): Promise<strin
 const edgeInvitation = await invite(earlier, edges[0], 'edge')
 await Promise.all(edges.slice(1).map(edge => startEdge(earlier, edge, `edge join ${edgeInvitation}`)))
 const invitation = await invite(earlier, edges[0], 'publisher')
-for (const who of ['ada', 'ben', 'cleo']) await inxt(earlier, who, `network join ${invitation} --as ${who}`)
+for (const who of ['ada', 'ben', 'cleo', 'dora'])
+  await inxt(earlier, who, `network join ${invitation} --as ${who}`)
 
 begin('ada publishes functions, and connects a signed domain')
 mkdirSync(join(folder, 'site', 'functions'), { recursive: true })
@@ -94,9 +96,25 @@ for (const edge of edges) {
   await startEdge(present, edge, words)
 }
 
+begin('names still belong to members')
+await inxt(present, 'dora', 'publish site wiki')
+await refused(present, edges[1], 'network remove dora', /the sequencer is 203\.0\.113\.1/)
+await refused(present, edges[0], 'network remove dora', /dora owns 1 name: wiki/)
+await inxt(present, edges[0], 'network assign wiki cleo --yes')
+await inxt(present, edges[0], 'network assign wiki dora --yes')
+assert.deepEqual((await inxt(present, edges[0], 'network remove dora --names-to ben --yes')).names, ['wiki'])
+
 begin('the network converts')
 const convert = () => inxt(present, edges[0], 'network convert --administrator cleo --yes')
-assert.equal((await convert()).isChanged, true)
+const { members } = await convert()
+assert.deepEqual(Object.fromEntries(members.map(({ name, sites }: ListedMember) => [name, sites])), {
+  edge1: 'all',
+  edge2: 'all',
+  edge3: 'all',
+  ada: ['shop'],
+  ben: ['wiki'],
+  cleo: 'all',
+})
 assert.equal((await convert()).isChanged, false)
 await refused(present, 'ben', 'publish site shop', /ben has no right to shop/)
 await inxt(earlier, 'ada', 'publish site blog')
@@ -120,14 +138,20 @@ for (const edge of edges) {
   assert.equal(await page(edge, domain, '/news.txt'), '200 by ben')
   assert.deepEqual(await read([edge]), expected)
 }
-const { changes } = await inxt(present, 'cleo', 'network history --limit 100')
+
+begin('a server replaces the last administrator')
+await inxt(present, edges[1], 'network remove cleo --yes')
+await inxt(present, 'eve', `network join ${await invite(present, edges[1], 'administrator')} --as eve`)
+assert.equal((await inxt(present, 'eve', 'network role ben viewer')).role, 'viewer')
+await refused(present, 'ben', 'kv put greeting shop', /ben is a viewer/)
+const { changes } = await inxt(present, 'eve', 'network history --limit 100')
 const history = changes.map(({ by, what }: Record<string, string>) => `${by} ${what}`).join('\n')
 assert.match(
   history,
   /^ben published shop.*^cleo removed ada.*^ada changed the records.*^ada published shop/ms,
 )
 assert.match(
-  JSON.stringify(await inxt(present, 'cleo', 'network history shop')),
+  JSON.stringify(await inxt(present, 'eve', 'network history shop')),
   /"ada","what":"set the secret PASSWORD/,
 )
 
