@@ -21,7 +21,7 @@ export interface Conversion {
   readonly members: readonly ListedMember[]
 }
 
-/** Changes nothing. Faults: access/denied unless the account is the sequencer's, edge/failed, input/invalid, chain/*. */
+/** Changes nothing. Faults: access/denied except for the sequencer, edge/failed, input/invalid, chain/*. */
 export async function planConversion(
   chain: TeamChain,
   account: string,

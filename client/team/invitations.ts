@@ -64,7 +64,7 @@ export async function invite(
   const { chainId } = addresses
   const defaults =
     role === 'edge'
-      ? (request.edgeDefaults ?? (await askForEdgeDefaults(rpc, chainId, wallet)))
+      ? (request.edgeDefaults ?? (await askForEdgeDefaults(rpc, chainId, wallet, Date.now())))
       : noEdgeDefaults
   const made = newInvitation(role === 'edge' ? role : 'publisher', hours, uses)
   const contract = new Members(chain.reader, addresses)

@@ -105,7 +105,8 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
     })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
   if (!invitation?.isEnded) return undefined
-  const what = `the invitation has ended, because ${nameOf(roster, invitation.by)} was removed or lost the role of administrator`
+  const maker = nameOf(roster, invitation.by)
+  const what = `the invitation has ended, because ${maker} was removed or lost the role of administrator`
   throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })
 }
 

@@ -24,13 +24,13 @@ const clockToleranceMs = 600_000
 const textOf = (chainId: number, at: number): string =>
   `INXT: show the settings for a new edge\nchain: ${chainId}\ntime: ${at}`
 
-/** Faults: access/denied, and those of the chain. */
+/** `at` is the present time. Faults: access/denied, and those of the chain. */
 export async function askForEdgeDefaults(
   rpc: Pick<Rpc, 'call'>,
   chainId: number,
   signer: { sign(text: string): Promise<string> },
+  at: number,
 ): Promise<EdgeDefaults> {
-  const at = Date.now()
   const answer = await rpc.call(edgeDefaultsMethod, [at, await signer.sign(textOf(chainId, at))])
   return parse(schema, answer, 'bytes/malformed', 'the settings for a new edge')
 }

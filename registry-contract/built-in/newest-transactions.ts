@@ -12,7 +12,7 @@ const [blocksMax, listMax] = [100, 100]
 /** Only the value of a text record is longer. */
 export const logBytesMax = 1024
 
-/** A transaction must have one of the senders, or a log with one of the subjects. If both lists are empty, all match. */
+/** A transaction must have one of the senders, or a log with one of the subjects. Without both, all match. */
 export const newestFilterSchema = v.object({
   senders: v.pipe(v.array(hex(20)), v.maxLength(listMax)),
   /** A subject is the second topic of a log: the node of a name, or the hash of a domain. */
@@ -36,7 +36,7 @@ export interface PastTransaction {
   readonly logs: readonly Log[]
 }
 
-/** Yields the newest first, and asks for `count` blocks at a time. The lists may have any length. Faults of the chain. */
+/** Yields the newest first, and asks for `count` blocks at a time. Lists may have any length. Faults of the chain. */
 export async function* newestTransactions(
   rpc: Pick<Rpc, 'request'>,
   wanted: Partial<NewestFilter>,

@@ -54,7 +54,7 @@ export class Team {
     for (const event of events) this.apply(event)
   }
 
-  /** Returns the team of the names that an account owns. A private network is one team, unless it has yet to convert. */
+  /** Returns the team of the names that an account owns. A private network is one team, once it has converted. */
   rosterOf(_owner?: string): Roster | undefined {
     return this.#roster.founding && this.#roster
   }

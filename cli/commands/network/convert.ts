@@ -9,7 +9,8 @@ import type { OwnEdgeOptions } from './own-edge.ts'
 import { sitesText } from './role-text.ts'
 
 const widening = [
-  '`inxt network role MEMBER publisher` lets a member change all sites, and `inxt network assign NAME MEMBER` one more.',
+  '`inxt network role MEMBER publisher` lets a member change all sites.',
+  '`inxt network assign NAME MEMBER` gives a member one more site.',
   '`inxt network role MEMBER administrator` lets a member invite and remove others.',
 ].join('\n  ')
 

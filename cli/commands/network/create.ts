@@ -88,7 +88,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
       ] as const)
         line(`\n  ${where}, run:\n\n    ${paint('cyan', command)}`)
       line(
-        `\n  Keep the invitations secret. They are valid for ${hours} hours: the last for one use, the others for ${uses}.`,
+        `\n  Keep the invitations secret. They last ${hours} hours. The third is for one use, the others for ${uses}.`,
       )
     },
   })

@@ -115,7 +115,7 @@ export class StateDatabase {
     return rows.map(minedOf)
   }
 
-  /** Returns the numbers of the newest blocks with such transactions. Without `latestOf`, the cost follows the count. */
+  /** Returns the newest blocks with such transactions. Without `latestOf`, the cost follows the count. */
   newestBlocks({ senders, subjects, latestOf, before, count }: NewestFilter): number[] {
     const newest = (source: string, ...values: string[]): number[] =>
       this.#all(
@@ -125,8 +125,9 @@ export class StateDatabase {
         count,
       ).map(({ number }) => Number(number))
     const sent = "transactions WHERE fields ->> 'from' = ? AND"
-    const isLatest = `EXISTS (SELECT 1 FROM logs own WHERE own.number = transactions.number AND topic0 = ? AND NOT EXISTS (
-      SELECT 1 FROM logs WHERE topic1 = own.topic1 AND number > own.number AND topic0 = own.topic0)) AND`
+    const isLatest = `EXISTS (
+      SELECT 1 FROM logs own WHERE own.number = transactions.number AND topic0 = ? AND NOT EXISTS (
+        SELECT 1 FROM logs WHERE topic1 = own.topic1 AND number > own.number AND topic0 = own.topic0)) AND`
     const found = [
       ...senders.flatMap(one =>
         latestOf ? newest(`${sent} ${isLatest}`, one, latestOf) : newest(sent, one),
