@@ -32,7 +32,7 @@ async function startProvider(
       const batch = Buffer.from(await collect(exportBlocks(cid => find(formatCid(cid)), [first!, ...others])))
       const sent = corrupt(batch)
       if (sent === 'unknown') return void response.writeHead(404).end()
-      response.write(sent ?? batch.subarray(0, batch.length / 2), () =>
+      response.write(sent ?? batch.subarray(0, batch.length >> 1), () =>
         sent === undefined ? response.destroy() : response.end(),
       )
       return

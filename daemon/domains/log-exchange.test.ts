@@ -20,12 +20,12 @@ const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
 const claimant = { domain: 'example.com', owner: wallet.address.toLowerCase() }
 
 /** Starts two edges, which see each other while `members` lists them. */
-async function start(t: TestContext) {
+async function start(t: TestContext, { areApart = false } = {}) {
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())
   const edges = stack.use(new TestEdges())
   const members = [await edges.add(), await edges.add()]
-  const all = [...members]
+  const all = areApart ? members.splice(0) : [...members]
   const open = async (overlay: TestEdge) => {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
     stack.defer(() => rm(folder, { recursive: true }))
@@ -40,11 +40,11 @@ async function start(t: TestContext) {
       exchange.propose(claimant, [], (await changeOf(log, adding(line), owner)).signed)
     return { logs, exchange, add, reopen, texts: () => dataAt(logs.get(claimant), 'a', 'TXT') }
   }
-  const [one, two] = [await open(members[0]!), await open(members[1]!)]
+  const [one, two] = [await open(all[0]!), await open(all[1]!)]
   const soa = { ttlS: 60, data: 'example.com. hostmaster.example.com. 0 60 60 60 60' }
   const first = await changeOf(one.logs.get(claimant), draft => draft.add('@', 'SOA', soa), owner)
   await one.exchange.propose(claimant, [], first.signed)
-  return { one, two, members }
+  return { one, two, members, all }
 }
 
 test('a change is on the disk of every edge when its sender is answered', async t => {
@@ -74,11 +74,10 @@ test('edges have the changes of both sides after a partition', async t => {
 })
 
 test('an edge names the edges that it has not caught up with since its start', async t => {
-  const { one, members } = await start(t)
-  const cut = members.splice(0)
+  const { one, members, all } = await start(t, { areApart: true })
   await one.exchange.round()
   assert.deepEqual(one.exchange.unheard(), ['10.0.0.1'])
-  members.push(...cut)
+  members.push(...all)
   await one.exchange.round()
   assert.deepEqual(one.exchange.unheard(), [])
 })
