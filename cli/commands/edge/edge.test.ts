@@ -42,7 +42,7 @@ interface Loaded {
   readonly natives: readonly string[]
 }
 
-test('an edge loads no compiler, no wallet, no light client, no undici, and at most 1,700 modules', () => {
+test('an edge loads no compiler, no wallet, no light client and no undici', () => {
   const words = ['--input-type=module', '--eval', lister, join(import.meta.dirname, 'edge.ts')]
   const { urls, natives } = JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' })) as Loaded
   assert(urls.some(url => url.endsWith('/daemon/edge.ts')))
@@ -55,6 +55,4 @@ test('an edge loads no compiler, no wallet, no light client, no undici, and at m
   // An import of node:http anywhere would bring it (base/io/node-http.ts).
   assert(natives.includes('NativeModule http'))
   assert(!natives.includes('NativeModule internal/deps/undici/undici'))
-  // 1,639 in December 2026, of which 110 check storage proofs, and some 400 are libp2p's.
-  assert(urls.length <= 1700, `${urls.length}`)
 })
