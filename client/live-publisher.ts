@@ -1,6 +1,9 @@
 // Finds the live version that an account left behind. That version goes on running with the secrets of its site.
 
+import { newestTransactions } from '../registry-contract/built-in/newest-transactions.ts'
 import { contentHistory } from '../registry-contract/io/name-history.ts'
+import { decodeEvent } from '../registry-contract/names/decode-events.ts'
+import { eventsOf } from '../registry-contract/names/event-signatures.ts'
 import { childNode } from '../registry-contract/names/label.ts'
 import { cidOf } from './publish/point-name.ts'
 import { changeBlocksOf } from './registry-from-edges.ts'
@@ -14,4 +17,16 @@ export async function lastPublication(
   const node = childNode(addresses.suffixNode, name)
   const [last] = await contentHistory(rpc, addresses, node, 1, why => changeBlocksOf({ edges }, name, why))
   return last && { by: last.sender.toLowerCase(), at: last.blockAt, root: cidOf(last.contenthash) }
+}
+
+const [publication] = [...eventsOf.NameRegistry].find(([, { name }]) => name === 'ContenthashChanged')!
+
+/** Returns the names of a private network whose content one of the senders has set last. Faults of the chain. */
+export async function livePublications({ rpc }: Pick<OpenChain, 'rpc'>, senders: string[]) {
+  const found: { readonly by: string; readonly node: string; readonly contenthash: string }[] = []
+  for await (const { from: by, logs } of newestTransactions(rpc, { senders, latestOf: publication }))
+    for (const event of logs.map(log => decodeEvent('NameRegistry', log)))
+      if (event?.event === 'ContenthashChanged')
+        found.push({ by, node: event.node, contenthash: event.contenthash })
+  return found
 }

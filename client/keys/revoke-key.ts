@@ -1,17 +1,18 @@
 // Revokes a key of any kind, and finds what it has left behind.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
 import { stateOf } from '../../registry-contract/names/rights.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import type { AppliedChange } from '../await-access-change.ts'
 import { revokeDnsKey } from '../domains/list-domains.ts'
 import { nextGeneration } from '../key-generation.ts'
-import { lastPublication } from '../live-publisher.ts'
+import { lastPublication, livePublications } from '../live-publisher.ts'
 import { inBatches } from '../payments/paid-edges.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { cidOf, contenthashOf, followsPins, followsText } from '../publish/point-name.ts'
@@ -79,10 +80,18 @@ async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome
     ? { isChanged: false }
     : await sendChange(session, `revoke the key ${name}`, callFor({ kind: 'revoked', account }))
   const canPin = scopes.includes('pin')
-  return {
-    ...sent,
-    ...(await leftBehind(session, account, canPin || scopes.includes('publish') ? labels : [], canPin)),
-  }
+  const suspects = canPin
+    ? labels
+    : await publishedSites(session, account, scopes.includes('publish') ? labels : [])
+  return { ...sent, ...(await leftBehind(session, account, suspects, canPin)) }
+}
+
+/** A private network rules out most sites in one request. Elsewhere, and after a failure, all remain. */
+async function publishedSites({ chain }: KeySession, account: string, labels: readonly string[]) {
+  const { builtIn, suffixNode } = chain.addresses
+  const live = builtIn && (await livePublications(chain, [account]).catch(withoutFault))
+  const nodes = live && new Set(live.map(({ node }) => node))
+  return labels.filter(label => nodes?.has(childNode(suffixNode, label)) ?? true)
 }
 
 async function revokeDeployKey(session: KeySession, site: string): Promise<Outcome> {

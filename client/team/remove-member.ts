@@ -2,19 +2,17 @@
 
 import { Fault } from '../../base/fault.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
-import { newestTransactions } from '../../registry-contract/built-in/newest-transactions.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import { hasValidMaker } from '../../registry-contract/names/domain-rights.ts'
-import { eventsOf } from '../../registry-contract/names/event-signatures.ts'
 import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { adoptDnsKey, fromLogs } from '../domains/list-domains.ts'
+import { livePublications } from '../live-publisher.ts'
 import type { InheritancePlan } from '../plan-inheritance.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -39,8 +37,6 @@ export interface RemovalChoices {
   readonly keepsKeys?: boolean | undefined
   readonly heir?: ListedMember | undefined
 }
-
-const [publication] = [...eventsOf.NameRegistry].find(([, { name }]) => name === 'ContenthashChanged')!
 
 /** Changes nothing. Faults of the chain. */
 export async function planRemoval(chain: OpenChain, member: ListedMember): Promise<RemovalPlan> {
@@ -97,16 +93,14 @@ async function presentDeployKeys({ reader, addresses }: OpenChain, roster: Roste
   return found
 }
 
-async function publishedBy({ rpc }: OpenChain, team: Team, senders: string[]) {
+async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
   const liveVersions: RemovalPlan['liveVersions'][number][] = []
   const followedKeys: string[] = []
-  for await (const { from, logs } of newestTransactions(rpc, { senders, latestOf: publication }))
-    for (const event of logs.map(log => decodeEvent('NameRegistry', log))) {
-      if (event?.event !== 'ContenthashChanged') continue
-      const [name, root] = [team.labelOf(event.node) ?? event.node, cidOf(event.contenthash)]
-      if (followsText(event.contenthash)?.endsWith(' key')) followedKeys.push(name)
-      else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, from) })
-    }
+  for (const { by, node, contenthash } of await livePublications(chain, senders)) {
+    const [name, root] = [team.labelOf(node) ?? node, cidOf(contenthash)]
+    if (followsText(contenthash)?.endsWith(' key')) followedKeys.push(name)
+    else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, by) })
+  }
   return { liveVersions, followedKeys }
 }
 

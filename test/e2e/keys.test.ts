@@ -12,13 +12,13 @@ import type { RevokedKey } from '../../client/keys/revoke-key.ts'
 import type { DescribedVersion } from '../../client/publish/version-history.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran } from './devnet.ts'
+import { projectRoot, type Ran, ran, until } from './devnet.ts'
 import { startTeamNetwork } from './team-network.ts'
 
 const program = join(projectRoot, 'cli', 'inxt.mjs')
 const guide = (section: string): Promise<string[]> => commandsIn('publishing/keys.md', section)
 
-describe('keys for programs', { skip: toolsMissing('curl') }, () => {
+describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
   const tokens = new Map<string, string>()
   let [folder, origin] = ['', '']
@@ -27,7 +27,8 @@ describe('keys for programs', { skip: toolsMissing('curl') }, () => {
     const network = await startTeamNetwork(1, stack)
     const { address, httpPort } = network.edges[0]!
     ;[folder, origin] = [network.folder, `http://${address}:${httpPort}`]
-    for (const name of ['ada', 'bob']) await succeed(name, `inxt network join ${network.invitation} --as ${name}`)
+    for (const name of ['ada', 'bob'])
+      await succeed(name, `inxt network join ${network.invitation} --as ${name}`)
   })
   after(() => stack.disposeAsync())
 
@@ -63,8 +64,8 @@ describe('keys for programs', { skip: toolsMissing('curl') }, () => {
     assert.equal(await page(), `by ${who}`)
   }
 
-  const page = async (): Promise<string> =>
-    (await ran('curl', ['-sH', 'Host: mysite.cdn.test', origin])).stdout
+  const page = async (site = 'mysite'): Promise<string> =>
+    (await ran('curl', ['-sH', `Host: ${site}.cdn.test`, origin])).stdout
 
   test('two people and a build server publish one site, and its history names them', async t => {
     await publish('ada')
@@ -132,6 +133,25 @@ describe('keys for programs', { skip: toolsMissing('curl') }, () => {
     const left = await json<KeyList>('ada', 'inxt key list --site mysite')
     assert.deepEqual([left.keys.map(({ name }) => name), left.revocations], [['app'], { purge: 1, redis: 1 }])
     assert.equal(await page(), 'by ci')
+  })
+
+  test('a key returns to the private code of a colleague, which reads the secret of another', async () => {
+    for (const who of ['ada', 'bob']) {
+      await mkdir(join(folder, who, 'api', 'functions'), { recursive: true })
+      const code = `export default { fetch: (_, env) => new Response('${who} ' + env.WORD) }`
+      await writeFile(join(folder, who, 'api', 'functions', 'index.js'), code)
+      await writeFile(join(folder, who, 'api', '_functions.json'), '{}')
+      await succeed(who, 'inxt publish api api')
+    }
+    await succeed('bob', 'echo sesame | inxt secret set WORD api')
+    tokens.set('all', (await json<NewKey>('bob', 'inxt key new all --all-sites')).token)
+    await succeed('all', 'inxt rollback api')
+    await until('the function answers', 60_000, async () => (await page('api')) === 'ada sesame' || undefined)
+    const { liveVersions } = await json<RevokedKey>('all', 'inxt key revoke all')
+    assert.deepEqual(
+      liveVersions.map(({ site }) => site),
+      ['api'],
+    )
   })
 
   test('a key for a domain changes its records, and has a TSIG key', async () => {
