@@ -63,12 +63,13 @@ function createEdge(isPrivate = true) {
   change({ kind: 'founded', administrators: [accountOf(admin)] })
   change({ kind: 'role', account: accountOf(publisher), role: 'publisher', sites: ['shop'] })
   change({ kind: 'role', account: accountOf(viewer), role: 'viewer', sites: 'all' })
-  const state = { isCutOff: false }
+  const state = { isCutOff: false, onConfirm() {} }
   const current = {
     async caughtUp() {},
     holds: () => true,
     async confirm() {
       if (state.isCutOff) throw new Fault('net/unreachable', 'this edge is cut off')
+      state.onConfirm()
     },
   }
   const options = { team: () => team, date, isPrivate, current, uses: new KeyUses(date) }
@@ -320,4 +321,18 @@ test('applications of one team reach each other, and without a team only those o
   assert.equal(belongTogether(createEdge().team, shop, blog), true)
   assert.equal(belongTogether(new Team(), shop, blog), false)
   assert.equal(belongTogether(new Team(), shop, { ...blog, owner: shop.owner }), true)
+})
+
+test('an edge that is cut off starts no command, and one that learns of a removal just then refuses it', async () => {
+  const { access, state, remove } = createEdge()
+  const require = (action: 'command' | 'logs', wallet = publisher) =>
+    access.require(accountOf(wallet), action, 'shop')
+  await require('command')
+  state.isCutOff = true
+  await require('logs')
+  await assert.rejects(require('command'), { code: 'net/unreachable' })
+  await assert.rejects(require('command', stranger), { code: 'access/denied' })
+  state.isCutOff = false
+  state.onConfirm = () => remove(publisher)
+  await assert.rejects(require('command'), /was removed from the team/)
 })

@@ -165,6 +165,8 @@ export class SiteAccess {
     const rule = needsRule ? await this.#rule(label, scopesKey(key!)) : undefined
     const refusal = (): string | undefined =>
       refusalWith(rule?.text === undefined ? [] : parseScopes(rule.text))
+    // A command reads the secrets of an application and changes its volumes, which no later revocation undoes.
+    if (action === 'command' && refusal() === undefined) await this.confirmRights()
     const cause = refusal()
     if (cause !== undefined) {
       const hint = needsRule ? `Set its scopes with: inxt deploy-key new ${label} --scope SCOPE` : undefined
