@@ -31,7 +31,7 @@ export interface Sites {
   earlierRoots?(label: string, root: string): readonly string[]
   /** Whether one of `earlierRoots` may answer, with the secrets of the site. Without this function, all may. */
   mayRun?(label: string, root: string): Promise<boolean>
-  /** Whether one that may not run still answers if it has only files, because its publisher has left a team. */
+  /** Whether one that may not run still answers with its plain files, because its publisher has left a team. */
   keepsFiles?(label: string, root: string): boolean
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined

@@ -21,6 +21,8 @@ export interface RequestContext {
   readonly authority?: Authority
   /** Set by `findSite`. */
   readonly site?: Site
+  /** Set by `earlierFiles` for a version that may not run: the request reaches neither functions nor origins. */
+  readonly isInert?: boolean
   /** Set by `rulesAndSecurityHeaders`. */
   readonly rules?: SiteRules
   /** Set by `accessRules`: the value of the Authorization field, which it has checked and removed. */

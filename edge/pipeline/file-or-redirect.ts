@@ -33,7 +33,8 @@ export function fileOrRedirect(
     const version = versions.versionOf(site)
     const resolve = (path: string) => versions.resolve(site.root, path, request)
     return andThen(locate({ rules, resolve }, requested), located => {
-      if (located.kind === 'origin') return pull(context, located)
+      if (located.kind === 'origin')
+        return context.isInert ? missing(404, required(context, 'target')) : pull(context, located)
       if (located.kind === 'unfit') return unfitPath(located.why)
       if (located.kind === 'missing') return missing(located.status, required(context, 'target'))
       if (located.kind === 'redirect')

@@ -29,7 +29,7 @@ export function functions(
   if (service === undefined) return (context, next) => next(context)
   const answer = answerByFunction(service, suffixes)
   return (context, next) => {
-    if (context.request.isForFiles) return next(context)
+    if (context.request.isForFiles || context.isInert) return next(context)
     const site = required(context, 'site')
     const go = (table: FunctionTable | undefined): Answer => {
       if (table === undefined || isByHash(required(context, 'authority').host)) return next(context)

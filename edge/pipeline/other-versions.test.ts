@@ -2,18 +2,25 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { createMeter } from '../../base/meter.ts'
+import type { FunctionTable } from '../dependencies.ts'
 import { createIngress } from '../ingress.ts'
 import { noBody } from '../semantics/body.ts'
 
 const hashed = 'assets/app.3f9a1c7e5b.js'
 
+interface Circumstances {
+  readonly isOfTeam?: boolean
+  readonly table?: FunctionTable
+}
+
 /** Requests a file that only the earlier version has, whose publisher has lost the right to publish. */
-async function statusOf(others: Record<string, string>, { isOfTeam = true, hasFunctions = false } = {}) {
+async function statusOf(others: Record<string, string>, { isOfTeam = true, table }: Circumstances = {}) {
   const files: Record<string, string> = { [hashed]: 'file', ...others }
   const ingress = createIngress({
     suffixes: ['inxt'],
     ownHosts: [],
     routes: {},
+    pull: () => assert.fail(),
     meter: createMeter(),
     content: {
       resolve: async (root, path) =>
@@ -29,8 +36,7 @@ async function statusOf(others: Record<string, string>, { isOfTeam = true, hasFu
     },
     functions: {
       connect() {},
-      find: ({ root }) =>
-        hasFunctions && root === 'earlier' ? { answersRest: false, match: () => undefined } : undefined,
+      find: ({ root }) => (root === 'earlier' ? table : undefined),
       request: () => assert.fail(),
     },
     sites: {
@@ -54,10 +60,22 @@ async function statusOf(others: Record<string, string>, { isOfTeam = true, hasFu
   return status
 }
 
-test('a team keeps the hashed files of a publisher who has left, unless their version runs anything', async () => {
+const forTheRest: FunctionTable = { answersRest: true, match: () => undefined }
+
+test('a team keeps the hashed files of a publisher who has left, also beside functions and origins', async () => {
   assert.equal(await statusOf({ _redirects: '/a /b 301' }), 200)
   assert.equal(await statusOf({}, { isOfTeam: false }), 404)
-  assert.equal(await statusOf({}, { hasFunctions: true }), 404)
-  assert.equal(await statusOf({ '_proxy.json': '{}' }), 404)
-  assert.equal(await statusOf({ _redirects: '/api/* https://origin.example/:splat 200' }), 404)
+  assert.equal(await statusOf({}, { table: forTheRest }), 200)
+  assert.equal(await statusOf({ '_proxy.json': '{}' }), 200)
+  assert.equal(await statusOf({ _redirects: '/api/* https://origin.example/:splat 200' }), 200)
+})
+
+test('no function, origin or password of that version gets the request', async () => {
+  assert.equal(await statusOf({}, { table: { answersRest: false, match: () => ({ route: '' }) } }), 404)
+  assert.equal(await statusOf({}, { table: { answersRest: false, match: () => 'source' } }), 404)
+  assert.equal(await statusOf({ _redirects: '/assets/* /absent 404!' }, { table: forTheRest }), 404)
+  assert.equal(await statusOf({ _redirects: '/assets/* https://origin.example/:splat 200!' }), 404)
+  assert.equal(await statusOf({ '_proxy.json': '{' }), 404)
+  const access = [{ path: '/assets/*', passwordSecret: 'USERS' }]
+  assert.equal(await statusOf({ '_proxy.json': JSON.stringify({ access }) }), 404)
 })

@@ -12,6 +12,7 @@ import { fieldValue, type IngressResponse } from '../semantics/message.ts'
 import { withoutEmptySegments } from '../semantics/request-target.ts'
 import { mayBeHashed } from '../sites/file-cache-control.ts'
 import type { RuleCache } from '../sites/rule-files.ts'
+import { restricts } from '../sites/unguarded-rewrites.ts'
 import { splitVersionLabel } from '../sites/version-hosts.ts'
 import { faultPage } from './handle-faults.ts'
 
@@ -93,10 +94,10 @@ export function earlierFiles(sources: EarlierSources): IngressStep {
       if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
       const roots = sites.earlierRoots?.(site.label, site.root) ?? []
       if (roots.length === 0) return response
-      return findRoot(sources, roots, context).then(root => {
-        if (root === undefined || sites.refusesPath?.(site.label, root, segments)) return response
+      return findVersion(sources, roots, context).then(found => {
+        if (found === undefined || sites.refusesPath?.(site.label, found.root, segments)) return response
         discard(response.body)
-        const answer = next({ ...context, site: { ...site, root } })
+        const answer = next({ ...context, site: { ...site, root: found.root }, isInert: found.isInert })
         return andThen(answer, earlier => ({ ...earlier, representation: undefined }))
       })
     })
@@ -109,26 +110,29 @@ function mayBeMissing({ status, representation, fields }: IngressResponse): bool
 }
 
 /** An earlier version that cannot be fetched counts as one without the file. */
-async function findRoot(
+async function findVersion(
   sources: EarlierSources,
   roots: readonly string[],
   context: RequestContext,
-): Promise<string | undefined> {
+): Promise<{ readonly root: string; readonly isInert: boolean } | undefined> {
   const path = required(context, 'target').segments.join('/')
+  const { label } = required(context, 'site')
   for (const root of roots) {
     const found = await sources.content.resolve(root, path, context.request.signal).catch(() => undefined)
-    if (found?.kind === 'file' && (await mayAnswer(sources, root, context).catch(withoutFault))) return root
+    if (found?.kind !== 'file') continue
+    if ((await sources.sites.mayRun?.(label, root)) !== false) return { root, isInert: false }
+    if (await isPlainFile(sources, root, context).catch(withoutFault)) return { root, isInert: true }
   }
   return undefined
 }
 
-/** A version without functions, origins and access rules gets neither secrets nor the requests of visitors. */
-async function mayAnswer(sources: EarlierSources, root: string, context: RequestContext): Promise<boolean> {
+/** Whether a version that may not run can answer without a function, and without the secret of an access rule. */
+async function isPlainFile(sources: EarlierSources, root: string, context: RequestContext): Promise<boolean> {
   const { sites, ruleCache, functions } = sources
   const site = required(context, 'site')
-  if ((await sites.mayRun?.(site.label, root)) !== false) return true
   if (sites.keepsFiles?.(site.label, root) !== true) return false
-  const { proxy, redirects } = await ruleCache.load(root, context.request.signal)
-  if (proxy !== undefined || redirects.origins.length > 0) return false
-  return (await functions?.find({ ...site, root }, context.request)) === undefined
+  const { proxy } = await ruleCache.load(root, context.request.signal)
+  if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
+  const table = await functions?.find({ ...site, root }, context.request)
+  return table?.match(required(context, 'target').segments) === undefined
 }
