@@ -8,7 +8,7 @@ import type { VersionsPart } from '../content/open-kept-versions.ts'
 import { createClientLimits } from '../http/api-rate-limits.ts'
 import type { Network } from '../live-network.ts'
 import { TeamPrivacy } from './team-privacy.ts'
-import { VersionVisibility } from './version-visibility.ts'
+import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
   readonly isPrivate: boolean
@@ -36,18 +36,17 @@ export function openPrivacy({
     notesOf: label => otherVersions.kept.notesOf(label),
     wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
     zones,
-    foundedAt: () =>
-      roster()?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')?.at ?? 0,
+    convertedAt: () => convertedAt(roster()),
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
   })
   network.onChange(() => versions.changed())
   return new TeamPrivacy({
-    isTeam: () => roster() !== undefined,
     isEdge: peer => network.registered().some(edge => edge.peer === peer),
     may: (key, action, label) => network.may(key, action, label),
     *labels() {
       for (const { label } of registry.names()) yield label
     },
+    roster,
     access,
     versions,
     findVersion: hostLabel => otherVersions.find(hostLabel),

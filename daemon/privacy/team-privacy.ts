@@ -12,6 +12,7 @@ import type { Privacy, Route, Routes, Site } from '../../edge/dependencies.ts'
 import { canonicalCid } from '../../edge/gateway/cid-host-names.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
 import {
   type LinkToken,
   linkGenerationKey,
@@ -22,7 +23,8 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import type { VersionVisibility } from './version-visibility.ts'
 
 export interface TeamPrivacyOptions {
-  readonly isTeam: () => boolean
+  /** Returns undefined unless the network is a team. */
+  readonly roster: () => Roster | undefined
   readonly isEdge: (peer: string) => boolean
   readonly may: (key: string, action: 'previews' | 'publish', label: string) => boolean
   readonly labels: () => Iterable<string>
@@ -50,7 +52,7 @@ export class TeamPrivacy implements Privacy {
   }
 
   isTeam(): boolean {
-    return this.#options.isTeam()
+    return this.#options.roster() !== undefined
   }
 
   /** Whether the caller may read everything: it is an edge, or the network is no team. */
@@ -71,13 +73,22 @@ export class TeamPrivacy implements Privacy {
   /** Faults: access/denied, also for a block that is not stored; net/limited. */
   async requireBlock(cid: CID, caller: Caller): Promise<void> {
     if (this.isUnlimited(caller) || (await this.isPublicBlock(cid))) return
-    const { rootsWith, versions, labels, may } = this.#options
+    const { rootsWith, versions, may } = this.#options
     const key = await this.#signerOf(caller)
     const sites = rootsWith(cid).flatMap(root => versions.usesOf(formatCid(root)))
     if (sites.some(({ label }) => may(key, 'previews', label))) return
     // A publisher could put any stored block into a site of its own. It also needs uploads that no site names yet.
-    for (const label of labels()) if (may(key, 'publish', label)) return
+    for (const label of this.#possibleSites(key)) if (may(key, 'publish', label)) return
     throw new Fault('access/denied', `${key} may not read this version`)
+  }
+
+  /** Anybody can sign a grant, so a refusal must not cost a check for each name. */
+  *#possibleSites(key: string): Generator<string> {
+    const { roster, labels } = this.#options
+    const team = roster()!
+    for (const { account, label } of team.deployKeys()) if (account === key) yield label
+    const { sites = [] } = team.member(key) ?? team.key(key) ?? {}
+    yield* sites === 'all' ? labels() : sites
   }
 
   /** Adds the check to the routes that are for the team. One without a name in its path is for edges only. */

@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import type { VersionNote } from '../../base/api/publisher.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { VersionVisibility } from './version-visibility.ts'
+import { Roster } from '../../registry-contract/names/roster.ts'
+import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 const foundedAt = 1000
 const rules = (rule: object) => ({ '_proxy.json': JSON.stringify({ access: [{ path: '/a/*', ...rule }] }) })
@@ -23,7 +24,7 @@ function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent =
     notesOf: () => notes as VersionNote[],
     wasLive: async (_, root) => root !== 'neverLive',
     zones: () => ['zone'],
-    foundedAt: () => foundedAt,
+    convertedAt: () => foundedAt,
     files: {
       async read(root, path) {
         if (absent.has(root)) throw new Fault('content/missing', 'no edge has it')
@@ -64,4 +65,10 @@ test('a version that cannot be read is not public until it can', async () => {
   assert.equal(await visibility.isPublic('files'), false)
   absent.clear()
   assert.equal(await visibility.isPublic('files'), true)
+})
+
+test('a network that began as a team has no public previews, whatever the clocks said', () => {
+  const change = { kind: 'founded' as const, administrators: [] }
+  const foundedIn = (block: number) => new Roster([{ kind: 'changed', change, by: '', block, at: foundedAt }])
+  assert.deepEqual([convertedAt(foundedIn(0)), convertedAt(foundedIn(7))], [0, foundedAt])
 })

@@ -12,6 +12,7 @@ import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
 import { optionsBytesMax } from '../../services/functions/options-file.ts'
 import type { SiteFiles } from '../../services/site-files.ts'
 
@@ -21,8 +22,8 @@ export interface VersionSources {
   readonly notesOf: (label: string) => readonly VersionNote[]
   readonly wasLive: (label: string, root: string) => Promise<boolean>
   readonly zones: () => Iterable<string>
-  /** The network became a team at this time. */
-  readonly foundedAt: () => number
+  /** Previews with an earlier date are public. */
+  readonly convertedAt: () => number
   readonly files: SiteFiles
 }
 
@@ -36,6 +37,12 @@ export interface VersionUse {
 const rootsMax = 20_000
 const readMs = 10_000
 const withPrivateCode = v.object({ private: v.object({}) })
+
+/** It is 0 for a network that began as a team, where only a wrong clock can give a preview an earlier date. */
+export function convertedAt(roster: Roster | undefined): number {
+  const founding = roster?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')
+  return founding?.block === 0 ? 0 : (founding?.at ?? 0)
+}
 
 export class VersionVisibility {
   readonly #sources: VersionSources
@@ -94,7 +101,7 @@ export class VersionVisibility {
   }
 
   #readIndex() {
-    const { sites, notesOf, zones, foundedAt } = this.#sources
+    const { sites, notesOf, zones, convertedAt } = this.#sources
     const uses = new Map<string, VersionUse[]>()
     for (const [label, live] of sites()) {
       const add = (root: string, kind: VersionUse['kind']): void =>
@@ -102,7 +109,7 @@ export class VersionVisibility {
       if (live !== undefined) add(live, 'live')
       for (const { isPreview, at, versions } of notesOf(label))
         for (const { root } of versions)
-          add(root, !isPreview ? 'kept' : at < foundedAt() ? 'open preview' : 'preview')
+          add(root, !isPreview ? 'kept' : at < convertedAt() ? 'open preview' : 'preview')
     }
     return { uses, zones: new Set(zones()) }
   }
