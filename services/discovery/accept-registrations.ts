@@ -19,6 +19,8 @@ export interface AcceptanceOptions {
   /** Returns undefined for an unregistered name. */
   readonly ownerOf: (site: string) => string | undefined
   readonly mayRegister: (account: string, site: string) => boolean
+  /** Whether an account is or was one of those that act for the site. */
+  readonly hasEverActed?: (account: string, site: string) => boolean
   /** Whether a peer is a live edge. */
   readonly isEdge: (peer: string) => boolean
   /** Passes a record on to other edges. */
@@ -59,10 +61,14 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
   const requireOwner = (entry: RegisteredInstance, isForwarded: boolean): void => {
     if (mayRegister(entry.signer, entry.site)) return
     const owner = ownerOf(entry.site)
-    if (owner !== undefined)
-      throw new Fault('service/refused', `${entry.site} belongs to ${owner}, not to ${entry.signer}`, {
+    if (owner !== undefined) {
+      const what = options.hasEverActed?.(entry.signer, entry.site)
+        ? `${entry.signer} may not register services of ${entry.site}, or has lost that right`
+        : `${entry.site} belongs to ${owner}, not to ${entry.signer}`
+      throw new Fault('service/refused', what, {
         hint: 'In a team, use a member who may publish the site, or a key with the scope "services".',
       })
+    }
     // A machine repeats its request; another edge does not.
     if (isForwarded) unowned.set(entry.key, entry.record)
     if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)

@@ -179,3 +179,21 @@ test('a private registration reaches other edges without the gossip, outlasts a 
   network.owners.set('mysite', bob)
   assert.deepEqual(restarted.ports(), [])
 })
+
+test('the edge logs once that the services of a signer have ended, and tells the machine why', async () => {
+  const network = new TestNetwork()
+  network.owners.set('mysite', owner.address)
+  const records = { range: async () => [] } as Partial<Records> as Records
+  const host = network.start(1, { peers: { records } })
+  const warnings: unknown[] = []
+  Object.assign(host.log, { warn: (fields: unknown) => warnings.push(fields) })
+  Object.assign(host.sites, { hasEverActed: (key: string) => key === owner.address })
+  const { acceptance } = new Discovery(host, { send() {} }, async () => true)
+  const expiresAt = network.clock.now() + 300_000
+  acceptance.accept(await signedRegistration({}, { expiresAt }), false)
+  network.owners.set('mysite', bob)
+  await network.pass(5000)
+  assert.deepEqual(warnings, [{ site: 'mysite', signer: owner.address }])
+  const renewal = await signedRegistration({}, { expiresAt, sequence: 2 })
+  assert.throws(() => acceptance.accept(renewal, false), /has lost that right/)
+})

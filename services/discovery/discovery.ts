@@ -160,6 +160,7 @@ export class Discovery {
       ...common,
       changes,
       ownerOf: sites.ownerOf,
+      hasEverActed: sites.hasEverActed,
       send: exchange.send,
       date,
       isEdge: peer => peers.members().some(edge => edge.peer === peer),
@@ -277,7 +278,13 @@ export class Discovery {
     const ended = [...signers].flatMap(([id, { site, signer }]) =>
       this.#host.sites.may(signer, 'services', site) ? [] : id,
     )
-    if (ended.some(id => !this.#ended.has(id))) this.changes.allChanged()
+    const added = ended.filter(id => !this.#ended.has(id))
+    if (added.length > 0) this.changes.allChanged()
+    for (const { site, signer } of added.map(id => signers.get(id)!))
+      this.#host.log.warn(
+        { site, signer },
+        'services have left the answers, because their signer has lost the right',
+      )
     this.#ended = new Set(ended)
   }
 
