@@ -2,10 +2,10 @@
 
 import { defaultWalletFile } from '../registry-contract/io/wallet/wallet-file.ts'
 import { addressesOf, type Network } from './network-profile.ts'
-import { type OpenChain, openChain } from './wallet/chain-access.ts'
+import { type OpenChain, type OpenWallet, openChain } from './wallet/chain-access.ts'
 
 /** Faults: config/unreadable, state/broken, chain/*. */
-export async function openToRead(network: Network): Promise<OpenChain> {
+export async function openToRead(network: Network, openWallet?: OpenWallet): Promise<OpenChain> {
   const { rpc, edges } = network
   const walletFile = network.walletFile || defaultWalletFile()
   return openChain({
@@ -13,6 +13,7 @@ export async function openToRead(network: Network): Promise<OpenChain> {
     edges,
     addresses: await addressesOf(network),
     walletFile,
+    openWallet,
     passphrase: async () => '',
   })
 }

@@ -1,11 +1,10 @@
-// The page of `inxt dashboard`: the visitor's sites, the network, what sites cost, and what edges earn.
+// The page of `inxt dashboard`: the visitor's sites, the network, its team, what sites cost, and what edges earn.
 
 import { render } from 'preact'
 import { isUp } from '../client/dashboard/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
 import { EdgePage } from './network/edge-page.tsx'
-import { Members } from './network/members.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
 import { isSite } from './network-source.ts'
@@ -13,6 +12,9 @@ import { Earnings } from './payments/earnings.tsx'
 import { Spending } from './payments/spending.tsx'
 import { useRoute } from './route.tsx'
 import { Sites } from './sites/sites.tsx'
+import { History } from './team/history.tsx'
+import { Keys } from './team/keys.tsx'
+import { Members } from './team/members.tsx'
 import { SignedIn, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
@@ -20,6 +22,8 @@ const titles = {
   sites: 'Sites',
   network: 'Network',
   members: 'Members',
+  keys: 'Keys',
+  history: 'History',
   spending: 'Spending',
   earnings: 'Earnings',
 }
@@ -29,14 +33,17 @@ type PageName = keyof typeof titles
 function pagesOf(network: NetworkState | undefined): PageName[] {
   const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
   if (network === undefined) return first
-  return first.concat(network.isPrivate ? (isSite ? [] : ['members']) : ['spending', 'earnings'])
+  return first.concat(
+    network.isPrivate ? (isSite ? [] : ['members', 'keys', 'history']) : ['spending', 'earnings'],
+  )
 }
 
 function Content({ page, below }: { readonly page: PageName; readonly below: readonly string[] }) {
   if (page === 'spending') return <Spending />
   if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
-  return <SignedIn>{page === 'members' ? <Members /> : <Sites route={below} />}</SignedIn>
+  const pages = { sites: <Sites route={below} />, members: <Members />, keys: <Keys />, history: <History /> }
+  return <SignedIn>{pages[page]}</SignedIn>
 }
 
 function NetworkStatus({ network: { edges, suffix } }: { readonly network: NetworkState }) {

@@ -9,7 +9,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, test } from 'node:test'
+import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
 import type { CommandRequest } from '../client/dashboard/action-events.ts'
 import { projectRoot, until } from './e2e/devnet.ts'
@@ -25,7 +25,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   const stack = new AsyncDisposableStack()
   const problems: string[] = []
   let folder: string
-  let [owner, operator] = [] as unknown as [Page, Page]
+  let [owner, operator, viewer] = [] as unknown as [Page, Page, Page]
 
   /** Runs a command until the suite ends, and returns the first match in its output. */
   async function start(words: readonly string[], wanted: RegExp): Promise<string> {
@@ -69,7 +69,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
           'none',
           ...settings.flatMap(one => ['--set', one]),
         ],
-        /Keep both/,
+        /inxt1_\S+\s/,
       ),
     ])
     const address = await start(
@@ -83,15 +83,29 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       await page.goto(url)
       return page
     }
-    ;[owner, operator] = await Promise.all([open(`http://${edge.address}:9480/`), open(address)])
+    const ofEdge = `http://${edge.address}:9480/`
+    ;[owner, operator, viewer] = await Promise.all([open(ofEdge), open(address), open(ofEdge)])
   })
   after(() => stack.disposeAsync())
+  afterEach(async () => {
+    for (const page of [owner, operator, viewer])
+      for (const text of await page.getByRole('alert').allTextContents()) console.log(`a page says: ${text}`)
+  })
 
   const textAt = async (site: string, path = '/'): Promise<string> =>
     (await fetchSite(edge, `${site}.cdn.test`, path)).body.toString()
 
   const refusalOf = async (page: Page, request: CommandRequest): Promise<string | undefined> =>
     errorCodeOf(page.url(), await page.evaluate<string>("sessionStorage['inxt-token']"), request)
+
+  /** With SCREENSHOTS=FOLDER, the tour leaves pictures of the pages of the team there. */
+  async function inspect(page: Page, name: string): Promise<void> {
+    await expectAccessible(page)
+    const pictures = process.env['SCREENSHOTS']
+    if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`) })
+  }
+
+  const rowOf = (page: Page, text: string) => page.getByRole('row').filter({ hasText: text })
 
   test('the operator invites a guest, who joins and publishes without a wallet', async () => {
     await operator.getByRole('link', { name: 'Members' }).click()
@@ -152,7 +166,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await owner.getByRole('button', { name: 'Edit' }).count(), 1)
   })
 
-  test('sets a secret and a value, which no other member can read', async () => {
+  test('sets a secret and a value, which the operator can read too', async () => {
     await visit(owner, 'sites/shop/secrets')
     await confirm(owner, 'Add a secret', { Name: 'API_KEY', Value: 'hush' }, 'Save')
     await owner.getByText('all their operators can read').waitFor()
@@ -170,12 +184,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('button', { name: 'Open' }).click()
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
-    const ofSite = ['stats', 'logs', 'secret list', 'kv list'].map(command => ({
-      command,
-      arguments: ['shop'],
-    }))
-    for (const request of [...ofSite, { command: 'stats', arguments: ['shop', 'shop'] }])
-      assert.equal(await refusalOf(operator, request), 'access/denied', request.command)
+    assert.equal(await refusalOf(operator, { command: 'kv get', arguments: ['--note', 'shop'] }), undefined)
     assert.equal(await refusalOf(owner, { command: 'deny list', server: edge.address }), 'access/denied')
   })
 
@@ -206,7 +215,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.notEqual(await textAt('blog'), cached)
   })
 
-  test('the operator checks the edge and refuses a site, and its owner gives another away', async () => {
+  test('the operator checks the edge and refuses a site', async () => {
     await visit(operator, `network/${edge.address}`)
     await operator.getByText('the built-in chain answers').waitFor()
     await confirm(operator, 'Refuse content', { 'Name, domain or CID': 'blog' }, 'Refuse')
@@ -217,16 +226,160 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       async () => (await fetchSite(edge, 'blog.cdn.test', '/')).status === 451 || undefined,
     )
     await expectAccessible(operator)
-    await visit(owner, 'sites/shop/settings')
-    await owner.getByRole('button', { name: 'Transfer' }).click()
-    await owner.getByLabel('New owner').selectOption({ index: 1 })
-    await owner.getByLabel('Hand over').check()
-    await owner.getByLabel('Type shop to confirm').fill('shop')
-    await owner.getByRole('dialog').getByRole('button', { name: 'Transfer' }).click()
-    await owner.getByText('This is not one of your sites').waitFor()
-    await visit(operator, 'sites')
-    await operator.getByText(/requests? in 14 days/).waitFor()
-    assert.equal(await refusalOf(operator, { command: 'kv get', arguments: ['--note', 'shop'] }), undefined)
+  })
+
+  test("an administrator invites a viewer on the edge's page, who sees one site and changes nothing", async () => {
+    assert.equal(
+      await refusalOf(owner, { command: 'network invite', arguments: ['viewer'] }),
+      'access/denied',
+    )
+    await visit(operator, 'members')
+    await rowOf(operator, '(you)').waitFor()
+    await operator.getByRole('button', { name: 'Change role' }).click()
+    await operator.getByRole('dialog').getByLabel('Role').selectOption('administrator')
+    await operator.getByRole('button', { name: 'Save' }).click()
+    for (const name of ['shop', 'other']) {
+      await writeFile(join(folder, 'site', 'index.html'), `draft of ${name}`)
+      await visit(owner, 'sites/_new')
+      await owner.getByLabel('Name of the site').fill(name)
+      await owner.locator('input[type=file]').setInputFiles(join(folder, 'site'))
+      await owner.getByRole('button', { name: 'Show changes' }).click()
+      await owner.getByRole('button', { name: 'Publish as preview' }).click()
+      await owner.locator('a[href*="inxt-preview="]').waitFor()
+      await visit(owner, 'members')
+      await owner.getByRole('heading', { name: 'Members' }).waitFor()
+    }
+    await owner.getByRole('button', { name: 'Invite' }).click()
+    await owner.getByRole('dialog').getByLabel('Role').selectOption('viewer')
+    await owner.getByLabel('For', { exact: true }).selectOption('named')
+    await owner.getByLabel('Sites', { exact: true }).fill(',')
+    await owner.getByRole('button', { name: 'Make the invitation' }).click()
+    await owner.getByRole('dialog').getByRole('alert').waitFor()
+    await owner.getByLabel('Sites', { exact: true }).fill('shop')
+    await inspect(owner, 'invite')
+    await owner.getByRole('button', { name: 'Make the invitation' }).click()
+    await viewer.getByLabel('Invitation').fill((await owner.getByText(/^inxt1_/).textContent())!)
+    await owner.getByRole('button', { name: 'Close' }).click()
+    await viewer.getByLabel('Your name').fill('Ben')
+    await viewer.getByRole('button', { name: 'Join' }).click()
+    await viewer.getByText(/requests? in 14 days/).waitFor()
+    assert.deepEqual(await viewer.locator('.sites h2').allTextContents(), ['shop'])
+    const reading =
+      /^(Changes|Check again|Export|Move the DNS|Keep my provider|Copy|DNS records|Show as a table)$/
+    const parts = {
+      versions: 'Previews',
+      domains: 'Enter these name',
+      dns: '192.0.2.2',
+      origin: 'has no origin',
+    }
+    for (const [part, text] of Object.entries({
+      ...parts,
+      services: 'No application',
+      secrets: 'Publishers',
+    })) {
+      await visit(viewer, `sites/shop/${part}`)
+      await viewer.getByText(text).first().waitFor()
+      for (const label of await viewer.locator('main :is(button, .button)').allTextContents())
+        assert.match(label.trim(), reading, part)
+    }
+    await inspect(viewer, 'viewer')
+    await visit(viewer, 'sites/shop/versions')
+    const link = new URL((await viewer.locator('a[href*="inxt-preview="]').getAttribute('href'))!)
+    assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')
+    await inspect(viewer, 'versions')
+    const previewsOf = async (name: string, page?: Page): Promise<number> =>
+      JSON.parse(await (await send(page, 'GET', `/site?name=${name}`)).text()).previews.length
+    assert.deepEqual(
+      await Promise.all([previewsOf('other', owner), previewsOf('other', viewer), previewsOf('shop')]),
+      [1, 0, 0],
+    )
+    assert.equal((await send(viewer, 'POST', '/folder')).status, 403)
+    assert.equal(await refusalOf(viewer, { command: 'kv list', arguments: ['shop'] }), 'access/denied')
+  })
+
+  /** Sends a request to the edge's dashboard past the page, as its visitor or as a stranger. */
+  async function send(page: Page | undefined, method: string, path: string, body?: RequestInit['body']) {
+    const token = await page?.evaluate<string>("sessionStorage['inxt-token']")
+    const headers = { authorization: `Bearer ${token}` }
+    return fetch(new URL(path, owner.url()), { method, headers, body: body ?? null, duplex: 'half' })
+  }
+
+  async function setRoleOfBen(role: string, site: string): Promise<void> {
+    const request = { command: 'network role', arguments: ['Ben', role], options: { site } }
+    assert.equal(await refusalOf(owner, request), undefined)
+  }
+
+  /** The body never ends. */
+  async function stalledUpload(): Promise<{ readonly answer: Promise<Response> }> {
+    const { id } = (await (await send(viewer, 'POST', '/folder')).json()) as { id: string }
+    const body = new ReadableStream({ start: stream => stream.enqueue(new Uint8Array(10)) })
+    return { answer: send(viewer, 'PUT', `/folder?folder=${id}&path=a`, body) }
+  }
+
+  async function followedLog(site: string): Promise<{ readonly text: Promise<string> }> {
+    const request = { command: 'logs', arguments: [site], options: { follow: true, requests: true } }
+    return { text: (await send(viewer, 'POST', '/do/command', JSON.stringify(request))).text() }
+  }
+
+  test('a publisher makes and revokes keys, and a narrowed role counts at once', async t => {
+    await setRoleOfBen('publisher', 'shop')
+    await viewer.getByRole('link', { name: 'Publish a folder' }).waitFor()
+    await visit(viewer, 'keys')
+    for (const name of ['old', 'ci']) {
+      await viewer.getByRole('button', { name: 'New key' }).click()
+      await viewer.getByLabel('Name', { exact: true }).fill(name)
+      await inspect(viewer, 'new-key')
+      await viewer.getByRole('button', { name: 'Make the key' }).click()
+      await viewer.getByText(/^inxtk1_/).waitFor()
+      await inspect(viewer, 'token')
+      await viewer.getByRole('button', { name: 'Close' }).click()
+    }
+    await rowOf(viewer, 'ci').getByText('Never used').waitFor()
+    await rowOf(viewer, 'old').getByRole('button', { name: 'Revoke' }).click()
+    await viewer.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click()
+    await viewer.getByText('old is revoked.').waitFor()
+    await viewer.getByRole('button', { name: 'All', exact: true }).click()
+    await rowOf(viewer, 'old').getByText('Revoked').waitFor()
+    await inspect(viewer, 'keys')
+    const [upload, log] = [await stalledUpload(), await followedLog('shop')]
+    await setRoleOfBen('viewer', 'other')
+    const at = Date.now()
+    assert.equal((await upload.answer).status, 403)
+    assert.match(await log.text, /access\/denied/)
+    t.diagnostic(`the upload and the log ended after ${Date.now() - at} ms`)
+    await viewer.getByRole('button', { name: 'New key' }).waitFor({ state: 'detached' })
+  })
+
+  test('a removal first shows what ends, ends the sign-in, and is in the history', async t => {
+    await setRoleOfBen('publisher', 'shop')
+    const [upload, log] = [await stalledUpload(), await followedLog('shop')]
+    await visit(owner, 'history')
+    await rowOf(owner, 'Ben').first().waitFor()
+    await visit(owner, 'members')
+    await rowOf(owner, 'Ben').waitFor()
+    await inspect(owner, 'members')
+    await rowOf(owner, 'Ben').getByRole('button', { name: 'Remove' }).click()
+    await owner.getByRole('dialog').getByText('The key ci').waitFor()
+    await inspect(owner, 'remove')
+    await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
+    await owner.getByText('Ben is removed.').waitFor()
+    const at = Date.now()
+    assert.match(await (await upload.answer).text(), /wallet\/refused/)
+    assert.match(await log.text, /"error"/)
+    await viewer.getByRole('heading', { name: /^Sign in to/ }).waitFor()
+    t.diagnostic(`the sign-in ended after ${Date.now() - at} ms`)
+    assert.ok(Date.now() - at < 5000)
+    await visit(owner, 'history')
+    await rowOf(owner, 'removed')
+      .filter({ hasText: /Ada.*Ben/ })
+      .waitFor()
+    await inspect(owner, 'history')
+    await owner.getByRole('searchbox').fill('shop')
+    await owner.getByRole('button', { name: 'Filter' }).click()
+    await rowOf(owner, 'set the secret API_KEY').getByText('Ada').waitFor()
+    await owner.setViewportSize({ width: 375, height: 720 })
+    await inspect(owner, 'phone')
+    assert.ok(await owner.evaluate('document.documentElement.scrollWidth <= innerWidth'))
     assert.deepEqual(problems, [])
   })
 })

@@ -4,7 +4,7 @@
 //   GET /network                   the edges in short
 //   GET /why?name=&client=         which edges DNS names for a client
 //   GET /site?name=                the versions of a site, and who stores the live one
-//   GET /sites?owner=              up to 200 sites that an account may publish
+//   GET /sites?owner=              up to 200 sites that an account has a right to
 //   GET /site-page?owner=&search=&first=  a page of all of them; /own-site?owner=&name= returns one
 //   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
@@ -52,7 +52,7 @@ export function createDashboard(
   const reads: Readonly<Record<string, Read>> = {
     '/network': (_, now) => network.edges(now),
     '/why': parameters => network.why(parameters),
-    '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.isSignedIn(request)),
+    '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.readerOf(request)),
     '/sites': ({ owner = '' }) => network.sitesOf(owner),
     '/site-page': ({ owner = '', search = '', first = '' }) => network.sitePage(owner, search, first),
     '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),

@@ -28,6 +28,8 @@ interface Waiting {
 /** EIP-1193: disconnected. */
 const closed = (): WalletError => new WalletError(4900, 'The page was closed.')
 
+const stopped = (): Fault => new Fault('net/limited', 'The page has stopped reading.')
+
 const runningMax = 32
 /** A page that leaves this many events unread has left. */
 const unreadMax = 20_000
@@ -46,8 +48,8 @@ export class PageRequests {
   }
 
   /**
-   * Runs an action for this account; its events are the body. After `left` aborts, the wallet no longer answers. Fault
-   * net/limited.
+   * Runs an action for this account; its events are the body. After `left` aborts, the wallet no longer answers, and
+   * the body ends. Fault net/limited.
    */
   respond(address: string, left: AbortSignal, run: (page: Page) => Promise<unknown>): IngressResponse {
     if (this.#running >= runningMax)
@@ -70,12 +72,19 @@ export class PageRequests {
         emit({ wallet: { id, method, params } })
         return promise
       }
+      const end = (event: ActionEvent): void => {
+        if (!isOpen) return
+        isOpen = false
+        controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
+        controller.close()
+      }
+      // The action may take long to notice.
+      signal.addEventListener('abort', () => end(errorEvent(isFault(left.reason) ? left.reason : stopped())))
       this.#running++
       void resultOf(run({ signal, emit, onProgress: progress => emit({ progress }), askWallet })).then(
         event => {
           this.#running--
-          emit(event)
-          if (isOpen) controller.close()
+          end(event)
           cancelled.abort()
         },
       )
@@ -103,8 +112,12 @@ async function resultOf(running: Promise<unknown>): Promise<ActionEvent> {
   try {
     return { result: (await running) ?? null }
   } catch (error) {
-    if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
-    const [what, meaning, hint] = error.responseLines()
-    return { error: { code: error.code, what, meaning, hint } }
+    return errorEvent(error)
   }
+}
+
+function errorEvent(error: unknown): ActionEvent {
+  if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
+  const [what, meaning, hint] = error.responseLines()
+  return { error: { code: error.code, what, meaning, hint } }
 }

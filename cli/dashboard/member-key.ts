@@ -3,12 +3,11 @@
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { addressesOf } from '../../client/network-profile.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { findNetwork, type NetworkOptions, openChainFor } from '../open-chain.ts'
+import { type NetworkOptions, openChainFor } from '../open-chain.ts'
 import type { UnlockedWallet } from './local-wallet.ts'
 
 const requestSchema = v.object({
@@ -16,13 +15,6 @@ const requestSchema = v.object({
   invitation: v.optional(v.pipe(v.string(), v.trim()), ''),
   name: v.optional(v.pipe(v.string(), v.trim(), v.maxBytes(64, 'must have at most 64 bytes')), ''),
 })
-
-/** Returns the accounts in lower case, or undefined for an open network. Faults as `openChainFor`. */
-export async function readMembers(options: NetworkOptions): Promise<string[] | undefined> {
-  if ((await addressesOf(await findNetwork(options))).builtIn === undefined) return undefined
-  await using chain = await openChainFor(options)
-  return (await new Members(chain.reader, chain.addresses).list()).map(({ account }) => account)
-}
 
 /** Faults: input/invalid, access/denied, chain/*. */
 export async function openMemberKey(options: NetworkOptions, fields: unknown): Promise<UnlockedWallet> {
@@ -35,7 +27,7 @@ export async function openMemberKey(options: NetworkOptions, fields: unknown): P
   const wallet = await openWallet(rpc, addresses.chainId)
   const address = wallet.address.toLowerCase()
   if ((await members.list()).some(({ account }) => account === address)) return { address, openWallet }
-  const hint = 'Ask the operator for an invitation for publishers.'
+  const hint = 'Ask an administrator for an invitation.'
   if (typed === '')
     throw new Fault('access/denied', `This key is no member of ${addresses.suffix}.`, { hint })
   // The edges that the invitation names are not asked, because the visitor could have written them.

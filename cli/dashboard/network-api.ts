@@ -1,4 +1,4 @@
-// Answers of the dashboard about edges, sites and domains, which need no sign-in.
+// Answers of the dashboard about edges, sites and domains, which need no sign-in. Only previews depend on the visitor.
 
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
@@ -11,16 +11,18 @@ import {
   type SiteOverview,
 } from '../../client/dashboard/network-overview.ts'
 import { AccountSites, type SitePage } from '../../client/dashboard/site-pages.ts'
+import { ownClaims } from '../../client/domains/held-claim.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type OwnSite, ownSites } from '../../client/own-sites.ts'
+import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { describeVersions, siteHistory } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
-import { holderOf } from '../../registry-contract/names/team.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../commands/domain/domain-lookup.ts'
 import { hostRecords } from '../commands/domain/print-servers.ts'
@@ -57,24 +59,24 @@ export class NetworkAnswers {
     return callEdge(edge!, edgeApi.why, { query })
   }
 
-  /** The wallet of this machine reads what a team keeps private, so that is shown only after a sign-in. */
-  async site(typed: string, isSignedIn: boolean): Promise<SiteOverview> {
+  /** `openWallet` signs for the visitor. The wallet of this machine may have more rights, so it is never used. */
+  async site(typed: string, openWallet: OpenWallet): Promise<SiteOverview> {
     const network = await this.#findNetwork()
     const name = await siteLabel(typed)
-    await using own = await openChainFor(this.#options)
-    const chain = isSignedIn
-      ? own
-      : { ...own, usedWallet: () => Promise.reject(new Fault('wallet/refused', 'nobody has signed in')) }
+    await using chain = await openChainFor(this.#options, openWallet)
     const edges = await liveEdges(network)
     const described = await describeVersions(chain, edges, name, versionsMax)
     const open = (url: string | null): string | null => (url && browserUrl([url], network)) ?? null
     const versions = described.versions.map(version => ({ ...version, url: open(version.url) }))
-    // Edges of release 42b76520 list no previews.
-    const ofMachine = (await listPreviews())
+    const isTeam = await keepsPrivate(chain)
+    const hasLinks = isTeam && described.previews.length > 0 && (await seesVersions(chain, name))
+    const linked = hasLinks ? await linkPreviews(chain, await chain.usedWallet(), edges, name) : []
+    // Edges of release 42b76520 list no previews. A team has none of them, and other visitors made these.
+    const ofMachine = (isTeam ? [] : await listPreviews())
       .filter(one => one.name === name && one.suffix === network.suffix)
       .filter(({ cid }) => described.previews.every(preview => preview.cid !== cid))
       .map(({ cid, publishedAt }) => ({ cid, at: publishedAt, url: null, branchUrl: null }))
-    const previews = [...described.previews, ...ofMachine]
+    const previews = [...(isTeam ? linked : described.previews), ...ofMachine]
       .filter(({ cid }) => versions.every(version => version.cid !== cid))
       .map(one => ({ ...one, publishedAt: one.at, url: open(one.url), branchUrl: open(one.branchUrl) }))
     const live = versions[0]?.cid
@@ -90,7 +92,7 @@ export class NetworkAnswers {
   }
 
   /** Release 42b76520 has this list, which ends at 200 names. The page uses `sitePage`. */
-  async sitesOf(owner: string): Promise<ListedSite[]> {
+  async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
     return await this.#withUrls(await ownSites(chain, account))
@@ -104,7 +106,7 @@ export class NetworkAnswers {
     return { ...page, sites: await this.#withUrls(page.sites) }
   }
 
-  /** Returns null unless the account may publish the site. */
+  /** Returns null unless the account has a right to the site. */
   async ownSite(owner: string, typed: string): Promise<ListedSite | null> {
     const account = requireAddress(owner, 'an address')
     const name = await siteLabel(typed)
@@ -113,7 +115,7 @@ export class NetworkAnswers {
     return site === undefined ? null : (await this.#withUrls([site]))[0]!
   }
 
-  async #withUrls(sites: readonly OwnSite[]): Promise<ListedSite[]> {
+  async #withUrls<Site extends OwnSite>(sites: readonly Site[]): Promise<(Site & Pick<ListedSite, 'url'>)[]> {
     const network = await this.#findNetwork()
     return sites.map(site => ({
       ...site,
@@ -138,8 +140,9 @@ export class NetworkAnswers {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
     const { claims, edges, result } = await domainState(chain, domain, requireRoots(this.#options.roots))
-    const own = claims.find(({ claim }) => holderOf(claim) === account)
-    const isServed = result.kind === 'served' && holderOf(result.claim) === account
+    const held = await ownClaims(chain, claims, account)
+    const isServed = result.kind === 'served' && held.some(({ claim }) => claim.owner === result.claim.owner)
+    const own = held.find(({ claim }) => claim.owner === account) ?? held[0]
     const isMissing = own !== undefined && !isServed
     const nameServers = isMissing ? nameServersOf(own.claim, edges) : []
     const security = isServed ? await securityAt(edges, domain, result.delegation.ds) : undefined

@@ -31,6 +31,8 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
     { command: 'diff', arguments: ['.', '..'] },
     { command: 'diff', arguments: ['b'.repeat(59), 'b'.repeat(59)] },
     { command: 'network revoke', arguments: ['/etc/hosts'], server: '127.0.0.2' },
+    { command: 'network revoke', arguments: ['/etc/hosts'] },
+    { command: 'network invite', arguments: ['edge'], options: { data: '/var/lib/inxt' } },
     { command: 'logs', arguments: ['mysite', 'more'] },
     { command: 'logs', arguments: ['mysite'], options: { wallet: 'other.json' } },
     { command: 'logs', arguments: ['mysite'], options: { help: true } },
@@ -47,6 +49,7 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
       JSON.stringify(request),
     )
   requireAllowed({ command: 'origin', arguments: ['mysite'], options: { rules: '-' } })
+  requireAllowed({ command: 'secret remove', arguments: ['KEY', 'mysite'], options: { copies: '1' } })
 })
 
 test('no argument becomes an option', () => {

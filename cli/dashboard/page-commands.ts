@@ -39,6 +39,7 @@ const cid = { test: (word: string) => /^b[a-z2-7]{45,120}$/.test(word) && versio
 const text = /^/
 const record = [text, text, text]
 const recordOptions = ['ttl', 'weight', 'check', 'backup', 'near', 'dry-run']
+const invitationId = /^[0-9a-f]{8}$/
 const repeatedMax = 500
 
 export const pageCommands: Readonly<Record<string, PageCommand>> = {
@@ -66,8 +67,8 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
   'preview-link': { arguments: [site], options: ['revoke'] },
   'purge-key': { arguments: [site], options: ['revoke'] },
   'secret list': { arguments: [site] },
-  'secret set': { arguments: [text, site], options: ['preview', 'yes'] },
-  'secret remove': { arguments: [text, site], options: ['preview'] },
+  'secret set': { arguments: [text, site], options: ['preview', 'yes', 'copies'] },
+  'secret remove': { arguments: [text, site], options: ['preview', 'copies'] },
   'deploy-key list': { arguments: [site] },
   'deploy-key new': { arguments: [site], options: ['scope'], writes: 'out' },
   'deploy-key revoke': { arguments: [site] },
@@ -81,16 +82,24 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
   'service list': { arguments: [site], needs: 'owner' },
   'service remove': { arguments: [text], options: ['under', 'type', 'host'], needs: 'local' },
   'network members': {},
+  'network history': { more: text, options: ['limit'] },
+  'network invite': { arguments: [text], options: ['site', 'hours', 'uses'] },
+  'network revoke': { arguments: [invitationId] },
+  'network role': { arguments: [text, text], options: ['site'] },
+  'network remove': { arguments: [text], options: ['keep-keys', 'names-to', 'stop-transfers', 'yes'] },
+  'key new': { arguments: [text], options: ['site', 'all-sites', 'domain', 'scope', 'expires'] },
+  'key list': { options: ['all'] },
+  'key revoke': { arguments: [text] },
 }
 
-/** These run with the data folder and the settings of an edge. */
+/** These run with the data folder and the settings of an edge. Until a conversion, only it can change members. */
 export const serverCommands: Readonly<Record<string, PageCommand>> = {
   doctor: {},
   'deny list': {},
   'deny add': { arguments: [text], options: ['reason'] },
   'deny remove': { arguments: [text] },
   'network invite': { arguments: [text], options: ['hours', 'uses'] },
-  'network revoke': { arguments: [/^[0-9a-f]{8}$/] },
+  'network revoke': { arguments: [invitationId] },
   'network remove': { arguments: [text], options: ['names-to', 'yes'] },
 }
 

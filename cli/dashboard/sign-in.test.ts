@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
+import type { Membership } from './membership.ts'
 import { SignIn } from './sign-in.ts'
 
 const host = '127.0.0.1:5390'
@@ -75,7 +77,7 @@ async function tokenOf(signIn: SignIn): Promise<string> {
 test('a private network admits only members, and a removal ends the sign-in and its actions', async () => {
   const address = wallet.address.toLowerCase()
   let members: string[] = []
-  const signIn = new SignIn(async () => members)
+  const signIn = new SignIn(async () => ({ members }))
   await assert.rejects(tokenOf(signIn), { code: 'access/denied' })
   members = [address]
   const token = await tokenOf(signIn)
@@ -91,11 +93,30 @@ test('the requests of an upload share a recent list, and nobody passes without o
   let reads = 0
   const signIn = new SignIn(async () => {
     if (++reads > 1) throw new Error('the chain does not answer')
-    return [wallet.address.toLowerCase()]
+    return { members: [wallet.address.toLowerCase()] }
   })
   const token = await tokenOf(signIn)
   await signIn.memberOf(token, now + 999, 1000)
   await assert.rejects(signIn.memberOf(token, now + 1000, 1000), /does not answer/)
   const local = signIn.admit({ address: wallet.address, isLocal: true }, now)
   assert.ok((await signIn.memberOf(`Bearer ${local.token}`, now)).isLocal)
+})
+
+test('a removal ends a running request within 5 s, also for the key of this machine', async t => {
+  t.mock.timers.enable({ apis: ['setInterval', 'Date'], now })
+  const address = wallet.address.toLowerCase()
+  for (const isLocal of [false, true]) {
+    let membership: Membership = { members: [address] }
+    const signIn = new SignIn(async () => membership)
+    const token = `Bearer ${signIn.admit({ address, isLocal }, Date.now()).token}`
+    using watch = signIn.watch(token)
+    await signIn.rightsOf(token, Date.now())
+    membership = { members: [], removed: [address] }
+    const ended = once(watch.signal, 'abort')
+    t.mock.timers.tick(2000)
+    await ended
+    assert.equal(watch.signal.reason.code, 'wallet/refused')
+    assert.throws(() => signIn.visitorOf(token, Date.now()), { code: 'wallet/refused' })
+    await assert.rejects(signIn.requireNotRemoved(address, Date.now()), { code: 'access/denied' })
+  }
 })

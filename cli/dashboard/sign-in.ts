@@ -3,22 +3,29 @@
 // The server writes the text and remembers it, so nothing of the signed text has to be parsed. A token is sent in a
 // header and not as a cookie: browsers send the cookies of a loopback address to all of its ports.
 //
-// A private network admits only its members, and each request checks that again. An open one admits every account.
+// A private network admits only its members, and each request checks that again, also while it runs. An open one
+// admits every account.
 
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
 import { LRUCache } from 'lru-cache'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import type { TeamRights } from '../../client/dashboard/network-overview.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
+import type { Membership } from './membership.ts'
 
 /** A visitor has this long to confirm the request in the wallet. */
 const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
 /** This limits prompts and visitors each. A new one replaces the one that was not used for longest. */
 const countMax = 100
-const invitationHint = 'Ask the operator for an invitation for publishers.'
+const invitationHint = 'Ask an administrator for an invitation.'
+/** Requests that come often, such as those of an upload, share the list of members for this long. */
+export const sharedMs = 1000
+/** A request that runs is checked this often. With `sharedMs`, it ends within 5 s of a removal. */
+const watchMs = 2000
 
 export interface Visitor {
   /** The address is in lower case. */
@@ -58,8 +65,13 @@ export interface SignInAnswer {
   readonly now: number
 }
 
-/** It is undefined for an open network. Accounts are in lower case. */
-type Members = readonly string[] | undefined
+/** It is undefined for an open network. */
+type Members = Membership | undefined
+
+export interface Watch extends Disposable {
+  /** Its reason is a Fault. */
+  readonly signal: AbortSignal
+}
 
 export class SignIn {
   readonly #readMembers: () => Promise<Members>
@@ -117,6 +129,15 @@ export class SignIn {
     return this.admit({ address: prompt.address }, now)
   }
 
+  /** The key of this machine may also be a deploy key, so only a removed member is refused. Fault access/denied. */
+  async requireNotRemoved(address: string, now: number): Promise<void> {
+    const members = await this.#members(now, 0).catch(withoutFault)
+    if (members?.removed?.includes(address))
+      throw new Fault('access/denied', 'The key of this computer was removed from the network.', {
+        hint: invitationHint,
+      })
+  }
+
   /** Returns a token for a visitor who has proved to have the account. */
   admit({ address, openWallet, isLocal }: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
     const token = randomBytes(32).toString('hex')
@@ -133,17 +154,61 @@ export class SignIn {
   }
 
   /**
-   * Like `visitorOf`, but signs a removed member out. The key of this machine needs no check, so that an operator can
-   * examine an edge whose chain does not answer. Faults of the chain.
+   * Like `visitorOf`, but signs a removed member out. The key of this machine waits for no check here, so that an
+   * operator can examine an edge whose chain does not answer. Faults of the chain.
    */
   async memberOf(authorization: string | undefined, now: number, ageMaxMs = 0): Promise<Visitor> {
     const visitor = this.visitorOf(authorization, now)
-    if (visitor.isLocal || (await this.#isMember(visitor.address, now, ageMaxMs))) return visitor
+    const { isLocal, address } = visitor
+    if (
+      isLocal
+        ? !this.#known?.members?.removed?.includes(address)
+        : await this.#isMember(address, now, ageMaxMs)
+    )
+      return visitor
     this.signOut(authorization)
     throw new Fault('wallet/refused', 'You are no member of this network any more.', {
       meaning: 'The request was not carried out.',
       hint: invitationHint,
     })
+  }
+
+  /** Returns null outside a team. Faults as `memberOf`, whose check includes the key of this machine here. */
+  async rightsOf(authorization: string | undefined, now: number, ageMaxMs = 0): Promise<TeamRights | null> {
+    this.visitorOf(authorization, now)
+    const members = await this.#members(now, ageMaxMs)
+    const { address } = await this.memberOf(authorization, now, sharedMs)
+    return members?.rights?.get(address) ?? null
+  }
+
+  /**
+   * Checks a request while it runs. The signal aborts when the sign-in ends, or when `check` throws access/denied. A
+   * silent chain ends nothing, because the edges check each signature themselves.
+   */
+  watch(authorization: string | undefined, check?: (rights: TeamRights | null) => void): Watch {
+    const { signedOut } = this.visitorOf(authorization, Date.now())
+    const ended = new AbortController()
+    const end = (): void => ended.abort(refused('The sign-in has ended.'))
+    signedOut.signal.addEventListener('abort', end)
+    let isAsking = false
+    const timer = setInterval(async () => {
+      if (isAsking) return
+      isAsking = true
+      try {
+        const rights = await this.rightsOf(authorization, Date.now(), sharedMs)
+        check?.(rights)
+      } catch (error) {
+        if (!isFault(error) || error.code === 'access/denied') ended.abort(error)
+      }
+      isAsking = false
+    }, watchMs)
+    return {
+      signal: ended.signal,
+      [Symbol.dispose]() {
+        clearInterval(timer)
+        signedOut.signal.removeEventListener('abort', end)
+      },
+    }
   }
 
   signOut(authorization: string | undefined): void {
@@ -152,11 +217,15 @@ export class SignIn {
 
   /** A list that is younger than `ageMaxMs` can admit, but only a new one refuses. */
   async #isMember(address: string, now: number, ageMaxMs: number): Promise<boolean> {
-    const isIn = (members: Members): boolean => members?.includes(address) ?? true
-    if (this.#known && Math.abs(now - this.#known.at) < ageMaxMs && isIn(this.#known.members)) return true
+    const isIn = (found: Members): boolean => found?.members.includes(address) ?? true
+    return isIn(await this.#members(now, ageMaxMs)) || (ageMaxMs > 0 && isIn(await this.#members(now, 0)))
+  }
+
+  async #members(now: number, ageMaxMs: number): Promise<Members> {
+    if (this.#known && Math.abs(now - this.#known.at) < ageMaxMs) return this.#known.members
     const members = await this.#readMembers()
     this.#known = { at: now, members }
-    return isIn(members)
+    return members
   }
 }
 

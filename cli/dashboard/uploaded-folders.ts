@@ -3,6 +3,7 @@
 //
 // A request names the id of its folder. Otherwise a tab would publish the files that another tab has sent since.
 
+import { addAbortListener } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -67,8 +68,16 @@ export class ReceivedFolders implements AsyncDisposable {
     return basename(path)
   }
 
-  /** Faults: `input/invalid` for a path that leads elsewhere, `bytes/too-large`, `config/unreadable`. */
-  async add(key: FolderKey, path: string, body: AsyncIterable<Uint8Array>): Promise<void> {
+  /**
+   * Faults: `input/invalid` for a path that leads elsewhere, `bytes/too-large`, `config/unreadable`, and the reason of
+   * `signal`, after which the folder is deleted.
+   */
+  async add(
+    key: FolderKey,
+    path: string,
+    body: AsyncIterable<Uint8Array>,
+    signal?: AbortSignal,
+  ): Promise<void> {
     const folder = this.#requireFolder(key)
     const parts = path.split('/')
     const isPlain = parts.every(part => !['', '.', '..'].includes(part) && !unsafe.test(part))
@@ -86,8 +95,13 @@ export class ReceivedFolders implements AsyncDisposable {
     }
     await this.use(key, async () => {
       await mkdir(dirname(file), { recursive: true })
-      await pipeline(counted, createWriteStream(file))
-    }).catch(error => {
+      signal?.throwIfAborted()
+      const aborted = Promise.withResolvers<never>()
+      using _ = signal && addAbortListener(signal, () => aborted.reject(signal.reason))
+      // After an abort, `pipeline` closes the file, but still waits for a sender that has stalled.
+      await Promise.race([pipeline(counted, createWriteStream(file), { signal }), aborted.promise])
+    }).catch(async error => {
+      if (signal?.aborted && this.#folders.get(key.account) === folder) await this.#remove(key.account)
       throw error instanceof Fault ? error : unreadable(path, error)
     })
   }

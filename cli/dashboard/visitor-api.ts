@@ -5,15 +5,21 @@ import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { WalletAnswer } from '../../client/dashboard/action-events.ts'
-import type { PlanOverview, VisitorOverview } from '../../client/dashboard/network-overview.ts'
+import type { PlanOverview, TeamRights, VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
+import { deniedByTeam } from '../../client/rights.ts'
+import { findMember, requireAdministrator, requireRoles } from '../../client/team/members.ts'
+import { planRemoval, type RemovalPlan } from '../../client/team/remove-member.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { ignoreFile } from '../../content/io/excluded-files.ts'
 import { json } from '../../edge/json-response.ts'
 import { collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
@@ -21,9 +27,10 @@ import type { Fields } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
 import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
-import { openMemberKey, readMembers } from './member-key.ts'
+import { openMemberKey } from './member-key.ts'
+import { readMembership } from './membership.ts'
 import { ownEdges, serversOf } from './own-servers.ts'
-import { SignIn, type Visitor } from './sign-in.ts'
+import { SignIn, sharedMs, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
 import { actions } from './wallet-actions.ts'
 
@@ -31,8 +38,13 @@ const jsonBytesMax = 100_000
 /** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
 const actionBytesMax = 8 * 1024 * 1024
 const changesShown = 200
-/** An upload has thousands of requests, which share the list of members for this long. */
-const uploadCheckMs = 1000
+
+/** A request that only reads cannot ask the wallet in a browser, and so reads as a stranger. */
+const noWallet: OpenWallet = () => Promise.reject(new Fault('wallet/refused', 'no key has signed in'))
+
+function requireUploader(rights: TeamRights | null): void {
+  if (rights?.role === 'viewer') throw deniedByTeam('a viewer may not publish')
+}
 
 export class VisitorRoutes implements AsyncDisposable {
   readonly #findNetwork: () => Promise<Network>
@@ -47,18 +59,16 @@ export class VisitorRoutes implements AsyncDisposable {
   constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
-    this.#signIn = new SignIn(() => readMembers(options))
+    this.#signIn = new SignIn(() => readMembership(options))
     this.#onAction = onAction
   }
 
-  /** On a private network, only members can sign in. */
-  async isSignedIn({ fields, receivedAt }: IngressRequest): Promise<boolean> {
-    try {
-      await this.#signIn.memberOf(fieldValue(fields, 'authorization'), receivedAt, 0)
-      return true
-    } catch (error) {
-      return withoutFault(error) ?? false
-    }
+  /** Returns the key with which a request reads what a team keeps private. */
+  async readerOf({ fields, receivedAt }: IngressRequest): Promise<OpenWallet> {
+    const visitor = await this.#signIn
+      .memberOf(fieldValue(fields, 'authorization'), receivedAt)
+      .catch(withoutFault)
+    return visitor?.openWallet ?? noWallet
   }
 
   /** Faults as the actions, and `wallet/refused` without a sign-in. */
@@ -67,6 +77,7 @@ export class VisitorRoutes implements AsyncDisposable {
     const host = fieldValue(fields, 'host') ?? ''
     const authorization = fieldValue(fields, 'authorization')
     const signedIn = (ageMaxMs = 0): Promise<Visitor> => this.#signIn.memberOf(authorization, now, ageMaxMs)
+    const rights = (ageMaxMs = 0) => this.#signIn.rightsOf(authorization, now, ageMaxMs)
     const sent = async (bytesMax = jsonBytesMax): Promise<Fields> => {
       const value = await collectJson(body, bytesMax)
       return typeof value === 'object' && value !== null ? (value as Fields) : {}
@@ -88,21 +99,30 @@ export class VisitorRoutes implements AsyncDisposable {
         return json(200, await findLocalWallet(this.#options))
       case 'POST /sign-in/local': {
         const { passphrase = '' } = await sent()
-        return json(200, this.#signIn.admit({ ...(await this.#unlock(`${passphrase}`)), isLocal: true }, now))
+        const unlocked = await this.#unlock(`${passphrase}`)
+        await this.#signIn.requireNotRemoved(unlocked.address, now)
+        return json(200, this.#signIn.admit({ ...unlocked, isLocal: true }, now))
       }
       case 'POST /sign-in/member':
         return json(200, this.#signIn.admit(await openMemberKey(this.#options, await sent()), now))
       case 'GET /visitor':
-        return json(200, await this.#visitor(await signedIn()))
+        return json(200, await this.#visitor(await signedIn(), await rights(sharedMs)))
+      case 'GET /rights':
+        return json(200, await rights(sharedMs))
+      case 'GET /removal':
+        return json(200, await this.#removal(await signedIn(), searchParams.get('member') ?? ''))
       case 'POST /sign-out':
         this.#signIn.visitorOf(authorization, now)
         return json(200, this.#signIn.signOut(authorization))
       case 'POST /folder':
-        return json(200, { id: await this.#folders.begin((await signedIn()).address) })
+        requireUploader(await rights())
+        return json(200, { id: await this.#folders.begin((await signedIn(sharedMs)).address) })
       case 'PUT /folder': {
         const { folder: id, path = '' } = Object.fromEntries(searchParams)
-        const { address } = await signedIn(uploadCheckMs)
-        return json(200, await this.#folders.add({ account: address, id }, path, body))
+        requireUploader(await rights(sharedMs))
+        const { address } = await signedIn(sharedMs)
+        using watch = this.#signIn.watch(authorization, requireUploader)
+        return json(200, await this.#folders.add({ account: address, id }, path, body, watch.signal))
       }
       case 'POST /wallet': {
         const { address } = await signedIn()
@@ -117,10 +137,27 @@ export class VisitorRoutes implements AsyncDisposable {
     const visitor = await signedIn()
     const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
     const context = { network, options: this.#options, visitor, folders: this.#folders }
-    const left = AbortSignal.any([request.signal, visitor.signedOut.signal])
-    return this.#requests.respond(visitor.address, left, page =>
-      actions[name]!({ ...context, page }, given).finally(this.#onAction),
-    )
+    const watch = this.#signIn.watch(authorization)
+    try {
+      return this.#requests.respond(
+        visitor.address,
+        AbortSignal.any([request.signal, watch.signal]),
+        async page => {
+          using _ = watch
+          return await actions[name]!({ ...context, page }, given).finally(this.#onAction)
+        },
+      )
+    } catch (error) {
+      watch[Symbol.dispose]()
+      throw error
+    }
+  }
+
+  async #removal({ address }: Visitor, member: string): Promise<RemovalPlan> {
+    await using chain = await openChainFor(this.#options, noWallet)
+    const list = await requireAdministrator(chain, address)
+    requireRoles(list)
+    return await planRemoval(chain, findMember(list.members, member))
   }
 
   /** Each check takes 128 MiB and half a second, so there is one at a time. */
@@ -134,16 +171,19 @@ export class VisitorRoutes implements AsyncDisposable {
     }
   }
 
-  async #visitor(visitor: Visitor): Promise<VisitorOverview> {
+  async #visitor(visitor: Visitor, rights: TeamRights | null): Promise<VisitorOverview> {
     const { address, isLocal = false } = visitor
     await using chain = await openChainFor(this.#options)
     const { addresses, reader } = chain
-    const [edges, { eth, inxt }, servers, members] = await Promise.all([
+    const [edges, { eth, inxt }, servers, members, team] = await Promise.all([
       ownEdges(chain, address),
       chain.balancesOf(address),
       serversOf(visitor, this.#options),
       addresses.builtIn ? new Members(reader, addresses).list() : [],
+      readTeam(chain.rpc, addresses),
     ])
+    const people = team?.people
+    const known = people ? [...people.members(), ...people.keys(), ...people.deployKeys()] : []
     return {
       address,
       ethWei: `${eth}`,
@@ -152,11 +192,13 @@ export class VisitorRoutes implements AsyncDisposable {
       servers: servers.map(server => server.address),
       isLocal,
       members: Object.fromEntries(members.map(({ account, name }) => [account, name])),
+      names: Object.fromEntries(known.map(({ account }) => [account, nameOf(people, account)])),
+      rights,
     }
   }
 
   async #plan(
-    { address: account, isLocal }: Visitor,
+    { address: account, isLocal, openWallet = noWallet }: Visitor,
     { name: typed, folder: id, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
   ): Promise<PlanOverview> {
     const name = await siteLabel(typeof typed === 'string' ? typed : '')
@@ -164,7 +206,7 @@ export class VisitorRoutes implements AsyncDisposable {
       await this.#folders.add({ account, id }, policyFile, Readable.from([utf8(edgeRules)]))
     // The plan is for the plain files, also if they will be encrypted.
     const makePublic = isEncrypted === true || isPublic === true
-    const request = { network: await this.#findNetwork(), name, makePublic }
+    const request = { network: await this.#findNetwork(), name, makePublic, openWallet }
     const plan = await this.#folders.use({ account, id, isLocal }, sent =>
       planPublication({ ...request, ...sent }, true, account),
     )
@@ -175,6 +217,7 @@ export class VisitorRoutes implements AsyncDisposable {
       files,
       bytes,
       ownership,
+      ...(plan.refusal !== undefined && { refusal: plan.refusal }),
       gasWei: `${gasWei}`,
       rentWei: `${rentWei}`,
       changes: changes.slice(0, changesShown),

@@ -1,14 +1,15 @@
 // What the dashboard shows of a network: the reports of its edges in short, and the versions of a site.
 
+import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import type { Network } from '../network-profile.ts'
-import type { OwnSite } from '../own-sites.ts'
 import type { FileChange } from '../publish/compare-versions.ts'
 import type { PublicationPlan } from '../publish/dry-run.ts'
 import type { DescribedVersion, SitePreview } from '../publish/version-history.ts'
 import { edgeReports } from '../status.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
+import type { AccountSite } from './site-pages.ts'
 
-export interface ListedSite extends OwnSite {
+export interface ListedSite extends AccountSite {
   /** A browser of this machine can open it. */
   readonly url: string | null
 }
@@ -50,6 +51,14 @@ export interface LocalWallet {
   readonly isEncrypted: boolean
 }
 
+/** What a member of a private network's team may do. */
+export interface TeamRights {
+  readonly role: TeamRole
+  readonly sites: Sites
+  /** The member can revoke the keys with these accounts, whatever its role. */
+  readonly keys: readonly string[]
+}
+
 /** The account that has signed in to the dashboard. */
 export interface VisitorOverview {
   /** The address is in lower case. */
@@ -64,11 +73,18 @@ export interface VisitorOverview {
   readonly isLocal: boolean
   /** A private network has names for the accounts of its members. */
   readonly members: Readonly<Record<string, string>>
+  /** It also has the names of former members and of keys. */
+  readonly names: Readonly<Record<string, string>>
+  /** It is null unless the account is a member of a private network that is a team. */
+  readonly rights: TeamRights | null
 }
 
 /** The changes and the cost of a publication, before anything is spent. */
 export interface PlanOverview
-  extends Pick<PublicationPlan, 'files' | 'bytes' | 'ownership' | 'foldersWithoutIndex' | 'ruleNotes'> {
+  extends Pick<
+    PublicationPlan,
+    'files' | 'bytes' | 'ownership' | 'refusal' | 'foldersWithoutIndex' | 'ruleNotes'
+  > {
   readonly name: string
   readonly gasWei: string
   readonly rentWei: string

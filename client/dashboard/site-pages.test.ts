@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { newPrivateKey, TestNetwork } from '../../registry-contract/built-in/io/testing-network.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { claimCall, claimOf } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { AccountSites } from './site-pages.ts'
@@ -34,4 +35,31 @@ test('a page reads only its own sites, and leaves out those that the account no 
   assert.deepEqual((await own.site('cedar'))?.domains, ['example.test'])
   assert.equal((await ofGuest.site('birch'))?.isOwner, false)
   assert.deepEqual([await own.site('given'), await own.site('free')], [undefined, undefined])
+})
+
+test('in a team, a member has the sites and domains that its role allows, whoever made them', async () => {
+  await using network = await TestNetwork.found()
+  const { addresses } = network
+  const edge = network.edges[0]!
+  const [wallet, guest] = await Promise.all([edge.wallet(), edge.wallet(newPrivateKey())])
+  await network.members(guest).join(guest, network.invitations.publisher, 'publisher', 'guest')
+  const names = new NameTransactions({ wallet, addresses })
+  for (const label of ['aspen', 'birch']) await names.register(label)
+  for (const [domain, by] of [
+    ['ours.test', wallet],
+    ['guest.test', guest],
+  ] as const)
+    await by.send(claimCall(addresses, claimOf(addresses, domain, by.address, 'birch')))
+  await wallet.send(teamCall({ kind: 'founded', administrators: [] }))
+  const account = guest.address.toLowerCase()
+  const sites = new AccountSites({ rpc: edge.rpc, reader: wallet, addresses }, account)
+  const listed = async () =>
+    (await sites.page('', 0, 5)).sites.map(({ name, domains, actions }) => `${name} ${domains} ${actions}`)
+  assert.deepEqual(await listed(), ['birch guest.test dns'])
+  await wallet.send(teamCall({ kind: 'role', account, role: 'viewer', sites: ['birch'] }))
+  assert.deepEqual(await listed(), ['birch guest.test,ours.test previews,logs,statistics'])
+  assert.equal(await sites.site('aspen'), undefined)
+  await wallet.send(teamCall({ kind: 'role', account, role: 'publisher', sites: 'all' }))
+  const { isOwner, publishers } = (await sites.site('aspen'))!
+  assert.deepEqual([isOwner, publishers, await sites.site('free')], [true, ['guest'], undefined])
 })

@@ -42,7 +42,7 @@ export async function planPublication(
   publisher?: string,
 ): Promise<PublicationPlan> {
   const { name, imported, edges } = await importFor(request)
-  await using chain = await openToRead(request.network)
+  await using chain = await openToRead(request.network, request.openWallet)
   await keepEncrypted(chain, edges, {
     name,
     version: imported,

@@ -9,6 +9,7 @@ import { Dialog } from './dialog.tsx'
 import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
 import { Difference } from './lists.tsx'
 import { useOnChange } from './on-change.tsx'
+import { type SiteAction, useMay } from './site-rights.tsx'
 import { toast } from './toasts.tsx'
 
 interface CommandButtonProps<Result> {
@@ -18,6 +19,10 @@ interface CommandButtonProps<Result> {
   /** This is the label of the button that confirms. */
   readonly confirm?: string
   readonly isDangerous?: boolean
+  /** The button is not shown unless the visitor may do this with the site. */
+  readonly needs?: SiteAction
+  /** The dialog cannot be confirmed yet. */
+  readonly isWaiting?: boolean
   /** The visitor must type this text to confirm. */
   readonly typed?: string
   /** Several commands run in order, until one fails. */
@@ -31,7 +36,8 @@ interface CommandButtonProps<Result> {
 
 export function CommandButton<Result>(props: CommandButtonProps<Result>) {
   const [isOpen, setOpen] = useState(false)
-  const { label, title, class: kind } = props
+  const { label, title, class: kind, needs } = props
+  if (!useMay(needs)) return null
   return (
     <>
       <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
@@ -86,7 +92,10 @@ function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly on
   // A link in the dialog, or a newer list behind it, also ends the dialog.
   useEffect(() => () => void (hasStarted.current && onChange()), [])
   const isBlocked =
-    action.isRunning || difference?.length === 0 || (typed !== undefined && values?.['typed'] !== typed)
+    props.isWaiting ||
+    action.isRunning ||
+    difference?.length === 0 ||
+    (typed !== undefined && values?.['typed'] !== typed)
   return (
     <Dialog title={title} onClose={onClose}>
       {close => (

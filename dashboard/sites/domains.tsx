@@ -18,6 +18,7 @@ const ways = [
 export function Domains({ site: { name, domains } }: SiteProps) {
   const add = (
     <CommandButton
+      needs="manage"
       label="Add a domain"
       class="main"
       title={`Add a domain to ${name}`}
@@ -61,6 +62,7 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
         Check again
       </button>
       <CommandButton
+        needs="dns"
         label="Remove"
         title={`Remove ${domain}`}
         isDangerous

@@ -122,6 +122,7 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
   })
   return (
     <CommandButton
+      needs="publish"
       label="Edit"
       title="Edit the origin"
       confirm="Publish"
@@ -170,6 +171,7 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
 function EditRules({ name, rules }: EditProps) {
   return (
     <CommandButton
+      needs="publish"
       label="Edit the rules"
       title="Edit _proxy.json"
       confirm="Publish"
@@ -211,6 +213,7 @@ function Purge({ name }: { readonly name: string }) {
   return (
     <>
       <CommandButton
+        needs="purge"
         label="Purge some"
         title="Purge some responses"
         confirm="Purge"
@@ -232,6 +235,7 @@ function Purge({ name }: { readonly name: string }) {
         />
       </CommandButton>
       <CommandButton
+        needs="purge"
         label="Purge everything"
         title={`Purge everything of ${name}`}
         confirm="Purge"
@@ -253,6 +257,7 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
   const isReplaced = site !== undefined && isPublished(site)
   return (
     <CommandButton
+      needs="publish"
       label="Connect a server"
       title="Connect an existing server"
       confirm="Connect"

@@ -16,7 +16,6 @@ import { VersionSource } from './versions.tsx'
 export function Overview(props: SiteProps) {
   const { name } = props.site
   const isLive = isPublished(props.site)
-  const traffic = useTraffic(name, 7)
   const health = useCommand<{ checks: CheckResult[] }>(
     isLive ? { command: 'doctor', arguments: [name] } : undefined,
   )
@@ -36,17 +35,24 @@ export function Overview(props: SiteProps) {
           </Read>
         </Card>
       )}
-      <Card class="wide" title="The last 7 days" tools={<a href={`#sites/${name}/traffic`}>More figures</a>}>
-        <Read of={traffic} what="traffic">
-          {statistics => <TrafficSummary statistics={statistics} />}
-        </Read>
-      </Card>
+      {props.site.actions.includes('statistics') && <LastWeek name={name} />}
     </>
   )
 }
 
+function LastWeek({ name }: { readonly name: string }) {
+  const traffic = useTraffic(name, 7)
+  return (
+    <Card class="wide" title="The last 7 days" tools={<a href={`#sites/${name}/traffic`}>More figures</a>}>
+      <Read of={traffic} what="traffic">
+        {statistics => <TrafficSummary statistics={statistics} />}
+      </Read>
+    </Card>
+  )
+}
+
 function LiveVersion(props: SiteProps) {
-  const { name, domains, expiresAt } = props.site
+  const { name, domains, expiresAt, actions, publishers = [] } = props.site
   const { answer, problem } = useVersions(props)
   const { edges } = useNetwork()
   const nameOf = useAccountName()
@@ -55,7 +61,7 @@ function LiveVersion(props: SiteProps) {
   if (live === undefined || !isPublished(live))
     return (
       <Empty title="Nothing is published">
-        <p>Publish a folder{live && ', or restore an earlier version'}.</p>
+        {actions.includes('publish') && <p>Publish a folder{live && ', or restore an earlier version'}.</p>}
       </Empty>
     )
   return (
@@ -64,17 +70,21 @@ function LiveVersion(props: SiteProps) {
         ['Version', <VersionSource key="source" version={live} />],
         [
           'Published',
-          <span key="at" title={timeText(live.at)}>{`${agoText(live.at)} by ${nameOf(live.by)}`}</span>,
+          <span
+            key="at"
+            title={timeText(live.at)}
+          >{`${agoText(live.at)} by ${nameOf(live.by, live.byName)}`}</span>,
         ],
         live.bytes !== null && ['Size', bytesText(live.bytes)],
         live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
         live.cid !== null && ['Copies', `${answer.holders.length} of ${edges.length} edges store all of it`],
-        [
+        (domains.length > 0 || actions.includes('manage')) && [
           'Domains',
           <a key="domains" href={`#sites/${name}/domains`}>
             {domains.join(', ') || 'Add a domain'}
           </a>,
         ],
+        publishers.length > 0 && ['Publishers', publishers.join(', ')],
         !neverExpires(expiresAt) && ['Registered until', dayText(expiresAt)],
       ]}
     />

@@ -215,7 +215,9 @@ function Plan({ plan, fields }: PlanProps) {
   return (
     <>
       {!published && (
-        <p class={plan.ownership === 'taken' ? 'notice problem' : ''}>{owners[plan.ownership]}</p>
+        <p class={plan.ownership === 'taken' ? 'notice problem' : ''}>
+          {plan.refusal ? `You cannot publish this site: ${plan.refusal}.` : owners[plan.ownership]}
+        </p>
       )}
       <Figures
         rows={[

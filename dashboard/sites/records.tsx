@@ -56,15 +56,17 @@ const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
-export function Records({ site: { name, domains }, below: [wanted] }: SiteProps) {
+export function Records({ site: { name, domains, actions }, below: [wanted] }: SiteProps) {
   const domain = domains.find(one => one === wanted) ?? domains[0]
   if (domain !== undefined) return <Zone key={domain} name={name} domain={domain} domains={domains} />
   return (
     <Card class="wide" title="DNS records">
       <Empty title="Records belong to a domain">
-        <a class="button main" href={`#sites/${name}/domains`}>
-          Add a domain
-        </a>
+        {actions.includes('manage') && (
+          <a class="button main" href={`#sites/${name}/domains`}>
+            Add a domain
+          </a>
+        )}
       </Empty>
     </Card>
   )
@@ -173,6 +175,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
               <td class="actions">
                 <RecordButton domain={domain} record={record} />
                 <CommandButton
+                  needs="dns"
                   label="Delete"
                   class="small"
                   title={`Delete ${name} ${type}`}
@@ -213,6 +216,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
   })
   return (
     <CommandButton
+      needs="dns"
       label={record ? 'Edit' : 'Add a record'}
       class={record ? 'small' : 'main'}
       title={record ? `Edit ${record.name} ${record.type}` : `Add a record to ${domain}`}
@@ -287,6 +291,7 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
             <td class="actions">
               {lines.length > 0 && (
                 <CommandButton
+                  needs="dns"
                   label="Undo"
                   class="small"
                   title={`Undo the change ${id.slice(0, 8)}`}

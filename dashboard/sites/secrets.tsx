@@ -9,6 +9,7 @@ import { inxtText } from '../format-amounts.ts'
 import { agoText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { ReadCard, useCommand } from '../wallet/use-command.tsx'
+import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 /** `inxt secret list` marks the secrets of previews so. */
@@ -23,28 +24,50 @@ const scopes = {
   command: 'Run commands in the application',
 }
 
-export function Secrets({ site: { name } }: SiteProps) {
+export function Secrets({ site: { name, actions } }: SiteProps) {
+  const isTeam = useVisitor().visitor!.rights !== null
   return (
     <>
       <SecretList name={name} />
+      {isTeam && (
+        <Card
+          class="wide"
+          title="Keys for programs"
+          note="A site can have many, each with its own rights and expiry."
+          tools={
+            <a class="button" href="#keys">
+              All keys
+            </a>
+          }
+        />
+      )}
       <DeployKey name={name} />
-      <PurgeKeys name={name} />
+      {actions.includes('manage') && <PurgeKeys name={name} />}
     </>
   )
 }
 
+/** A change needs two edges, unless the visitor accepts one. */
+function OneCopy() {
+  const { edges } = useNetwork()
+  if (edges.length < 2) return null
+  return <Check name="oneCopy" label="Go on even if only one edge stores the change" />
+}
+
 function SecretList({ name }: { readonly name: string }) {
   const list = useCommand<SecretListResponse>({ command: 'secret list', arguments: [name] }, { signs: true })
+  const nameOf = useAccountName()
   const set = (label: string, key?: string, isPreview = false) => (
     <CommandButton
+      needs="secrets"
       label={label}
       class={key ? 'small' : 'main'}
       title={key ? `Replace ${key}` : 'Add a secret'}
       confirm="Save"
-      command={({ key: typed = '', value = '', preview }) => ({
+      command={({ key: typed = '', value = '', preview, oneCopy }) => ({
         command: 'secret set',
         arguments: [key ?? typed.trim(), name],
-        options: { preview: key ? isPreview : preview !== undefined },
+        options: { preview: key ? isPreview : preview !== undefined, copies: oneCopy && '1' },
         input: value,
       })}
       done="The secret is saved. Functions get it within ten seconds."
@@ -56,6 +79,7 @@ function SecretList({ name }: { readonly name: string }) {
       {!key && <Field label="Name" name="key" placeholder="API_KEY" required />}
       <Field label="Value" name="value" rows={3} required />
       {!key && <Check name="preview" label="For previews, instead of the live site" />}
+      <OneCopy />
     </CommandButton>
   )
   return (
@@ -68,7 +92,7 @@ function SecretList({ name }: { readonly name: string }) {
     >
       {({ secrets }) => (
         <Table empty="The site has no secrets" class="rows" heads={['Name', 'For', 'Set', 'Actions']}>
-          {secrets.map(({ key: listed, at }) => {
+          {secrets.map(({ key: listed, at, by }) => {
             const isPreview = listed.startsWith(previewMark)
             const key = listed.slice(isPreview ? previewMark.length : 0)
             return (
@@ -77,24 +101,28 @@ function SecretList({ name }: { readonly name: string }) {
                 <td>
                   <Badge tone={isPreview ? 'plain' : 'info'}>{isPreview ? 'Previews' : 'Live site'}</Badge>
                 </td>
-                <td title={timeText(at)}>{agoText(at)}</td>
+                <td title={timeText(at)}>
+                  {agoText(at)} <small>{by && nameOf(by)}</small>
+                </td>
                 <td class="actions">
                   {set('Replace', key, isPreview)}
                   <CommandButton
+                    needs="secrets"
                     label="Delete"
                     class="small"
                     title={`Delete ${key}`}
                     isDangerous
-                    command={() => ({
+                    command={({ oneCopy }) => ({
                       command: 'secret remove',
                       arguments: [key, name],
-                      options: { preview: isPreview },
+                      options: { preview: isPreview, copies: oneCopy && '1' },
                     })}
                     done={`${key} is deleted.`}
                   >
                     <p>
                       Within ten seconds, functions and rules that need it fail. Its value cannot be restored.
                     </p>
+                    <OneCopy />
                   </CommandButton>
                 </td>
               </tr>
@@ -118,6 +146,7 @@ function DeployKey({ name }: { readonly name: string }) {
     <>
       {key && (
         <CommandButton
+          needs="manage"
           label="Revoke"
           title="Revoke the deploy key"
           isDangerous
@@ -130,6 +159,7 @@ function DeployKey({ name }: { readonly name: string }) {
         </CommandButton>
       )}
       <CommandButton
+        needs="manage"
         label="New deploy key"
         title="Make a deploy key"
         confirm="Make the key"
@@ -200,6 +230,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
   const tools = (
     <>
       <CommandButton
+        needs="manage"
         label="Revoke all"
         title="Revoke all purge keys"
         isDangerous
@@ -209,6 +240,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
         <p>Within ten seconds, edges refuse every purge key of {name} that was made until now.</p>
       </CommandButton>
       <CommandButton
+        needs="manage"
         label="New purge key"
         title="Make a purge key"
         confirm="Make the key"

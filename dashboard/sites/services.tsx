@@ -34,11 +34,11 @@ const tones: Readonly<Record<string, Tone>> = {
 
 const State = ({ state }: { readonly state: string }) => <Badge tone={tones[state] ?? 'bad'}>{state}</Badge>
 
-export function Services({ site: { name } }: SiteProps) {
+export function Services({ site: { name, actions } }: SiteProps) {
   return (
     <>
       <Application name={name} />
-      <ServiceList name={name} />
+      {actions.includes('manage') && <ServiceList name={name} />}
     </>
   )
 }
@@ -64,6 +64,7 @@ function Application({ name }: { readonly name: string }) {
         Refresh
       </button>
       <CommandButton
+        needs="publish"
         label="Scale"
         title={`Scale ${name}`}
         command={({ count = '' }) => ({ command: 'app scale', arguments: [name, count] })}
@@ -116,6 +117,7 @@ function ServiceList({ name }: { readonly name: string }) {
       <td class="actions">
         {visitor!.isLocal && (
           <CommandButton
+            needs="services"
             label="Remove"
             class="small"
             title={`Remove ${title}`}

@@ -10,7 +10,10 @@ import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
 
 export function Settings(props: SiteProps) {
-  const { name, expiresAt, isOwner } = props.site
+  const { name, expiresAt, isOwner, role } = props.site
+  const { isPrivate } = useNetwork()
+  // The names of a private network stay with its team.
+  const canTransfer = role === undefined ? isOwner : role === 'administrator' && !isPrivate
   const isLive = isPublished(props.site)
   const hasEnded = expiresAt < Date.now()
   return (
@@ -23,7 +26,7 @@ export function Settings(props: SiteProps) {
           tools={<Renew {...props} />}
         />
       )}
-      {isOwner && !hasEnded && (
+      {canTransfer && !hasEnded && (
         <Card
           class="wide risky"
           title="Transfer"
@@ -36,7 +39,7 @@ export function Settings(props: SiteProps) {
         title="Removal"
         note={
           isLive
-            ? 'The site goes offline. The name and its history stay yours.'
+            ? 'The site goes offline. Its name and its history stay.'
             : 'The site is offline. The name stays registered.'
         }
         tools={isLive && <Unpublish {...props} />}

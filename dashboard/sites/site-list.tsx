@@ -21,7 +21,9 @@ const typingMs = 200
 const repeatMs = 120_000
 
 export function SiteList() {
-  const owner = useVisitor().visitor!.address
+  const { visitor, rightsRound } = useVisitor()
+  const { address: owner, rights } = visitor!
+  const isViewer = rights?.role === 'viewer'
   // The text is undefined until the visitor searches. From then on, the field stays whatever is found.
   const [typed, setTyped] = useState<string>()
   const [{ search, starts }, setView] = useState({ search: '', starts: [] as readonly number[] })
@@ -35,7 +37,7 @@ export function SiteList() {
   const { question, answer, problem } = useAnswer<SitePage<ListedSite>>(
     '/site-page',
     `${query}`,
-    round,
+    round + rightsRound,
     repeatMs,
   )
   const waiting = problem ? (
@@ -44,20 +46,24 @@ export function SiteList() {
     <Loading text="Reading your sites…" />
   )
   if (answer === undefined && typed === undefined) return waiting
-  if (answer?.count === 0 && typed === undefined) return <FirstSteps />
+  if (answer?.count === 0 && typed === undefined && !isViewer) return <FirstSteps />
   // The answer to the question before stays until the new one arrives.
   const isCurrent = question.endsWith(`?${query}`)
   return (
     <>
-      <Heading title="Your sites" note={answer && countText(answer.count, 'site')}>
+      <Heading title={rights ? 'Sites' : 'Your sites'} note={answer && countText(answer.count, 'site')}>
         {(typed !== undefined || answer!.count > 6) && <Search label="Search sites" search={setTyped} />}
-        <a class="button main" href="#sites/_new">
-          New site
-        </a>
+        {!isViewer && (
+          <a class="button main" href="#sites/_new">
+            New site
+          </a>
+        )}
       </Heading>
       <MemberKeyNotice />
       {answer === undefined && waiting}
-      {answer?.sites.length === 0 && <Empty title="No site matches" />}
+      {answer?.sites.length === 0 && (
+        <Empty title={search ? 'No site matches' : 'There is no site for you to see'} />
+      )}
       {answer?.sites[0] && <Cards key={question} sites={answer.sites} />}
       <Pager
         starts={starts}
@@ -72,7 +78,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
   const names = sites.map(({ name }) => name)
   const { answer: times } = useAnswer<Record<string, number>>('/publications', `names=${names}`, 0, repeatMs)
   const counted = sites
-    .filter(({ isOwner, expiresAt }) => isOwner && expiresAt > Date.now())
+    .filter(({ actions, expiresAt }) => actions.includes('statistics') && expiresAt > Date.now())
     .map(({ name }) => name)
   const request = { command: 'stats', arguments: counted, options: { days: `${days}` } }
   const traffic = useCommand<SiteStatistics | SiteStatistics[]>(counted.length > 0 ? request : undefined, {
@@ -102,7 +108,10 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
                 <SiteState site={site} />
               </div>
               <p>{isPublished(site) && site.url ? <SiteLink url={site.url} /> : 'No address yet'}</p>
-              <p>{site.domains.join(', ') || (!site.isOwner && 'You may publish it.')}</p>
+              <p>
+                {site.domains.join(', ') ||
+                  (!site.isOwner && site.actions.includes('publish') && 'You may publish it.')}
+              </p>
               <Requests statistics={statistics.get(site.name)} />
               <p title={at ? timeText(at) : undefined}>
                 {at

@@ -4,6 +4,7 @@ import type { ListedSite } from '../../client/dashboard/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
+import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Retry } from '../controls/states.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -43,22 +44,47 @@ const parts = {
 } as const
 type PartName = keyof typeof parts
 
+/** A part is shown if the visitor may do this. All others show public data. */
+const partNeeds: Partial<Record<PartName, SiteAction>> = {
+  traffic: 'statistics',
+  logs: 'logs',
+  secrets: 'secretNames',
+  values: 'values',
+  settings: 'publish',
+  publish: 'publish',
+}
+
+const partsOf = ({ actions }: ListedSite): PartName[] =>
+  (Object.keys(parts) as PartName[]).filter(
+    name => partNeeds[name] === undefined || actions.includes(partNeeds[name]),
+  )
+
 export function Sites({ route: [name, ...route] }: { readonly route: readonly string[] }) {
+  const isViewer = useVisitor().visitor!.rights?.role === 'viewer'
   if (name === undefined) return <SiteList />
-  return name === newSite ? <NewSite /> : <Site key={name} name={name} route={route} />
+  if (name === newSite) return isViewer ? <SiteList /> : <NewSite />
+  return <Site key={name} name={name} route={route} />
 }
 
 function Site({ name, route }: { readonly name: string; readonly route: readonly string[] }) {
   const [part = 'overview', ...below] = route
   const [round, reload] = useRound()
-  const query = new URLSearchParams({ owner: useVisitor().visitor!.address, name })
-  const { answer: site, problem } = useAnswer<ListedSite | null>('/own-site', `${query}`, round, repeatMs)
+  const { visitor, rightsRound } = useVisitor()
+  const query = new URLSearchParams({ owner: visitor!.address, name })
+  const { answer: site, problem } = useAnswer<ListedSite | null>(
+    '/own-site',
+    `${query}`,
+    round + rightsRound,
+    repeatMs,
+  )
   if (site === undefined) return problem ? <Retry problem={problem} reload={reload} /> : <Loading />
   if (site !== null) {
-    const known = Object.hasOwn(parts, part) ? (part as PartName) : 'overview'
+    const known = partsOf(site).find(one => one === part) ?? 'overview'
     return (
       <OnChange reload={reload}>
-        <SitePage site={site} part={known} below={below} round={round} />
+        <SiteRights value={site.actions}>
+          <SitePage site={site} part={known} below={below} round={round} />
+        </SiteRights>
       </OnChange>
     )
   }
@@ -67,7 +93,7 @@ function Site({ name, route }: { readonly name: string; readonly route: readonly
       <Heading title={name} above={['Sites', '#sites']} />
       <section>
         <Empty title="This is not one of your sites">
-          <p>It belongs to another account, or its name is not registered.</p>
+          <p>You have no right to it, or its name is not registered.</p>
         </Empty>
       </section>
     </>
@@ -85,7 +111,7 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
   return (
     <>
       <Heading title={site.name} part={title} above={['Sites', '#sites']} note={note}>
-        {part !== 'publish' && (
+        {part !== 'publish' && site.actions.includes('publish') && (
           <a class="button" href={`#sites/${site.name}/publish`}>
             <Icon name="publish" /> <span class="label">Publish a folder</span>
           </a>
@@ -93,7 +119,7 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
       </Heading>
       <div class="sided">
         <nav aria-label="Parts of the site">
-          {(Object.keys(parts) as PartName[])
+          {partsOf(site)
             .filter(name => name !== 'publish')
             .map(name => (
               <a

@@ -152,6 +152,7 @@ function Redis({ name }: { readonly name: string }) {
   return (
     <>
       <CommandButton
+        needs="manage"
         label="Revoke all"
         title="Revoke all Redis passwords"
         isDangerous

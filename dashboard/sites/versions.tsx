@@ -11,7 +11,7 @@ import { Difference } from '../controls/lists.tsx'
 import { Badge, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
-import { useAccountName } from '../wallet/visitor.tsx'
+import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { type Content, isPublished, type SiteProps, useVersions } from './site-state.tsx'
 
 type Version = SiteOverview['versions' | 'previews'][number] & Content
@@ -21,6 +21,7 @@ const changesShown = 500
 
 export function Versions(props: SiteProps) {
   const { answer, problem } = useVersions(props)
+  const isTeam = useVisitor().visitor!.rights !== null
   if (answer === undefined)
     return problem ? <Problem text={problem} /> : <Loading text="Reading the versions…" />
   const { versions, previews } = answer
@@ -36,7 +37,12 @@ export function Versions(props: SiteProps) {
         <Card
           class="wide"
           title="Previews"
-          note="They have addresses of their own, and are compared with the live version."
+          note={
+            isTeam
+              ? 'Whoever has one of these links sees that preview.'
+              : 'They have addresses of their own, and are compared with the live version.'
+          }
+          tools={isTeam && <RevokeLinks name={props.site.name} />}
         >
           <Table heads={heads} class="rows versions">
             {previews.map(preview => (
@@ -62,6 +68,22 @@ export function Versions(props: SiteProps) {
         </Table>
       </Card>
     </>
+  )
+}
+
+function RevokeLinks({ name }: { readonly name: string }) {
+  return (
+    <CommandButton
+      needs="manage"
+      label="Revoke the links"
+      title="Revoke all links to previews"
+      confirm="Revoke"
+      isDangerous
+      command={() => ({ command: 'preview-link', arguments: [name], options: { revoke: true } })}
+      done="The links have ended."
+    >
+      <p>Links that were passed on stop working. The previews stay, and this page gets new links to them.</p>
+    </CommandButton>
   )
 }
 
@@ -107,7 +129,7 @@ function Row({ version, before, isLive, children }: RowProps) {
         </div>
       </td>
       <td title={timeText(at)}>
-        {agoText(at)} <small>{'by' in version && nameOf(version.by)}</small>
+        {agoText(at)} <small>{'by' in version && nameOf(version.by, version.byName)}</small>
       </td>
       <td class="number optional">{bytes !== null && bytesText(bytes)}</td>
       <td class="actions">
@@ -166,6 +188,7 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
   const label = isPreview ? 'Promote' : 'Roll back'
   return (
     <CommandButton
+      needs="publish"
       label={label}
       class="small"
       title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}

@@ -9,6 +9,7 @@ import { Loading, Problem } from '../controls/states.tsx'
 import { accountText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useTitle } from '../route.tsx'
+import { roleText } from '../team/role-fields.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { walletError } from './browser-wallets.ts'
 import { forgetMemberKey, openMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
@@ -179,6 +180,7 @@ export function VisitorAccount() {
       </button>
       {opened === 'account' && (
         <PlainDialog title="Your account" onClose={close}>
+          {visitor.rights && <p>You are {roleText(visitor.rights)}.</p>}
           <Copyable text={visitor.address} />
           <MemberKeyNotice canForget />
         </PlainDialog>
@@ -207,7 +209,7 @@ export function MemberKeyNotice({ canForget = false }: { readonly canForget?: bo
   return (
     <div class="notice banner">
       <p>
-        This browser keeps the key that owns your sites. With a copy, you can sign in elsewhere and use
+        This browser keeps the key with which you sign in. With a copy, you can sign in elsewhere and use
         commands (<code>--wallet FILE</code>). Keep the copy secret.
       </p>
       <button type="button" onClick={save}>

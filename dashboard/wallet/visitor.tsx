@@ -8,6 +8,7 @@ import type { ProgressEvent } from '../../client/progress.ts'
 import { ask, endedText, request, send, token } from '../api.ts'
 import { accountText, hexOf } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
+import { useRound } from '../use-polling.tsx'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
 
 interface ActionListeners {
@@ -30,6 +31,7 @@ type VisitorState = ReturnType<typeof useVisitorState>
 const sourceItem = 'inxt-wallet'
 const codeItem = 'inxt-code'
 const otherTabMs = 300
+const rightsMs = 3000
 
 /** Returns a KeySource, or the `rdns` of a wallet in the browser. */
 export const signedInWith = (): string | null => sessionStorage.getItem(sourceItem)
@@ -79,10 +81,14 @@ export function useVisitor(): VisitorState {
   return useContext(VisitorContext)!
 }
 
-/** Returns a function that names an account: by its member in a private network, and by its address otherwise. */
-export function useAccountName(): (address: string) => string {
+/** Returns a function that names an account: by its member or key, or else by its address. */
+export function useAccountName(): (address: string, name?: string) => string {
   const { visitor } = useVisitor()
-  return address => visitor?.members[address.toLowerCase()] || accountText(address)
+  return (address, name) => {
+    const account = address.toLowerCase()
+    const known = [name, visitor?.names[account], visitor?.members[account]]
+    return known.find(one => one && one.toLowerCase() !== account) ?? accountText(address)
+  }
 }
 
 export function useVisitorState() {
@@ -104,6 +110,32 @@ export function useVisitorState() {
       setVisitor(undefined)
     })
   }
+
+  // In a private network, an administrator can remove the visitor or change its role at any time.
+  const isMember = visitor !== undefined && Object.hasOwn(visitor.members, visitor.address)
+  const rightsText = JSON.stringify(visitor?.rights ?? null)
+  const [rightsRound, reloadSites] = useRound()
+  const lastRights = useRef<string>(undefined)
+  useEffect(() => {
+    if (visitor === undefined) return
+    if ((lastRights.current ?? rightsText) !== rightsText) reloadSites()
+    lastRights.current = rightsText
+  }, [visitor])
+  useEffect(() => {
+    if (!isMember) return undefined
+    let isAsking = false
+    const timer = window.setInterval(async () => {
+      if (isAsking || document.hidden) return
+      isAsking = true
+      const isChanged = await ask('/rights').then(
+        rights => JSON.stringify(rights) !== rightsText,
+        ({ code }: ActionError) => code === 'wallet/refused',
+      )
+      if (isChanged) await refresh()
+      isAsking = false
+    }, rightsMs)
+    return () => clearInterval(timer)
+  }, [isMember, rightsText])
 
   const admit = async (path: string, fields: object, source: string): Promise<void> => {
     keepSignIn((await send<{ token: string }>(path, fields)).token, source)
@@ -167,13 +199,15 @@ export function useVisitorState() {
       else if ('note' in event) listeners.onNote?.(event.note)
       else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
       else if ('result' in event) return event.result as Result
-      else
+      else {
+        if (event.error.code === 'wallet/refused') void refresh()
         throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
+      }
     }
     void refresh()
     throw new Error(endedText)
   }
-  return { wallets, visitor, isResuming, signIn, signInWith, signOut, refresh, act }
+  return { wallets, visitor, rightsRound, isResuming, signIn, signInWith, signOut, refresh, act }
 }
 
 async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {

@@ -1,0 +1,76 @@
+// Who changed what in a private network, the newest first.
+
+import { useState } from 'preact/hooks'
+import type { History as Changes } from '../../client/team/history.ts'
+import { submitting } from '../controls/fields.tsx'
+import { Heading, Table } from '../controls/layout.tsx'
+import { Difference } from '../controls/lists.tsx'
+import { countText, timeText, versionText } from '../format-text.ts'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+
+const [step, limitMax] = [50, 1000]
+const linesMax = 6
+
+/** The other pages name a version by the end of its CID. */
+const shortened = (what: string): string => what.replace(/\bb[a-z2-7]{45,}$/, versionText)
+
+export function History() {
+  const [{ subject, limit }, setView] = useState({ subject: '', limit: step })
+  const request = {
+    command: 'network history',
+    arguments: subject ? [subject] : [],
+    options: { limit: `${limit}` },
+  }
+  const history = useCommand<Changes>(request, { signs: true })
+  const label = 'Site, domain, member or key'
+  return (
+    <>
+      <Heading
+        title="History"
+        note="Changes of members, keys, versions, domains and records. A site also lists its secrets."
+      >
+        <form
+          onSubmit={submitting(values => setView({ subject: values['subject']?.trim() ?? '', limit: step }))}
+        >
+          <input type="search" name="subject" size={26} aria-label={label} placeholder={label} />
+          <button type="submit">Filter</button>
+        </form>
+      </Heading>
+      <section aria-label="Changes">
+        <Read of={history} what="changes">
+          {({ changes }) => (
+            <>
+              <Table class="rows" heads={['Time', 'Who', 'Change']} empty="Nothing was changed">
+                {changes.map(({ at, by, what, difference = [] }, i) => (
+                  <tr key={i}>
+                    <td class="day soft">{timeText(at)}</td>
+                    <td>
+                      <b>
+                        <bdi>{by}</bdi>
+                      </b>
+                    </td>
+                    <td class="breaks" title={what}>
+                      {shortened(what)}
+                      {difference.length > 0 && <Difference lines={difference.slice(0, linesMax)} />}
+                      {difference.length > linesMax && (
+                        <small>and {countText(difference.length - linesMax, 'more line')}</small>
+                      )}
+                    </td>
+                  </tr>
+                ))}
+              </Table>
+              {changes.length === limit && limit < limitMax && (
+                <button
+                  type="button"
+                  onClick={() => setView({ subject, limit: Math.min(limitMax, 4 * limit) })}
+                >
+                  Show earlier changes
+                </button>
+              )}
+            </>
+          )}
+        </Read>
+      </section>
+    </>
+  )
+}

@@ -1,0 +1,203 @@
+// The members and the open invitations of a private network. Administrators change them with their own key. Until a
+// network of release 0.3.0 converts, only the operator of the sequencer does.
+
+import type { ListedMember, MemberList } from '../../client/team/members.ts'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Copyable, Field } from '../controls/fields.tsx'
+import { Card, Heading, Table } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { Badge } from '../controls/states.tsx'
+import { accountText, countText, timeText } from '../format-text.ts'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
+import { RemoveMember } from './remove-member.tsx'
+import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.tsx'
+
+interface Powers {
+  readonly canChange: boolean
+  /** It is undefined unless the key of the sequencer signs. */
+  readonly server: string | undefined
+}
+
+type ListProps = MemberList & Powers
+
+const people = ['publisher', 'viewer', 'administrator'] as const
+
+export function Members() {
+  const list = useCommand<MemberList>({ command: 'network members' })
+  const { servers, rights } = useVisitor().visitor!
+  const { isTeam = true, members, sequencer } = list.result ?? {}
+  const address = members?.find(({ account }) => account === sequencer)?.address
+  const server = isTeam ? undefined : servers.find(one => one === address)
+  const powers = { server, canChange: rights?.role === 'administrator' || server !== undefined }
+  const note = isTeam ? (
+    'The team owns all sites and domains. Administrators invite and remove its members.'
+  ) : (
+    <>
+      Only <code>sudo inxt dashboard</code> on {address} invites and removes members, until{' '}
+      <code>inxt network convert</code> has run there.
+    </>
+  )
+  return (
+    <OnChange reload={list.reload}>
+      <Heading title="Members" note={note}>
+        {powers.canChange && <Invite server={server} />}
+      </Heading>
+      <Read of={list} what="members">
+        {found => (
+          <div class="grid">
+            <Card class="wide" title="People and servers">
+              <MemberTable {...found} {...powers} />
+            </Card>
+            <Card class="wide" title="Open invitations">
+              <Invitations {...found} {...powers} />
+            </Card>
+          </div>
+        )}
+      </Read>
+    </OnChange>
+  )
+}
+
+function Invite({ server }: Pick<Powers, 'server'>) {
+  const isTeam = server === undefined
+  return (
+    <CommandButton
+      label="Invite"
+      class="main"
+      title="Make an invitation"
+      confirm="Make the invitation"
+      command={values => ({
+        command: 'network invite',
+        arguments: [values['role'] ?? ''],
+        options: {
+          hours: values['hours'],
+          uses: values['uses'],
+          ...(isTeam && { site: siteOption(values) }),
+        },
+        ...(!isTeam && { server }),
+      })}
+      done={({ invitation, role }: { invitation: string; role: string }) => (
+        <>
+          <p>
+            Keep it secret. It is not shown again. The guest{' '}
+            {role !== 'edge' && 'enters it on a dashboard, or '}runs{' '}
+            <code>{role === 'edge' ? 'sudo inxt edge' : 'inxt network'} join INVITATION</code>.
+          </p>
+          <Copyable text={invitation} />
+        </>
+      )}
+    >
+      <RoleFields roles={isTeam ? [...people, 'edge'] : ['publisher', 'edge']} hasSites={isTeam} />
+      <div class="fields">
+        <Field label="Valid for hours" name="hours" type="number" min={1} value={24} required />
+        <Field label="Number of guests" name="uses" type="number" min={1} value={1} required />
+      </div>
+    </CommandButton>
+  )
+}
+
+function ChangeRole({ member }: { readonly member: ListedMember }) {
+  const { account, name, domains = [] } = member
+  return (
+    <CommandButton
+      label="Change role"
+      class="small"
+      title={`Change the role of ${name}`}
+      confirm="Save"
+      command={values => ({
+        command: 'network role',
+        arguments: [account, values['role'] ?? ''],
+        options: { site: siteOption(values) },
+      })}
+      done={`The role of ${name} is saved.`}
+    >
+      <RoleFields roles={people} present={member} hasSites />
+      <p class="soft">
+        It counts at once, also for the keys that {name} made.
+        {member.role === 'administrator' && ' With a lower role, their open invitations end.'}
+        {domains.length > 0 && ` The separate right to ${domains.join(', ')} ends.`}
+      </p>
+    </CommandButton>
+  )
+}
+
+function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProps) {
+  const own = useVisitor().visitor!.address
+  return (
+    <Table class="rows" heads={['Name', 'Role', ...(isTeam ? ['Sites'] : []), 'Key:optional', 'Actions']}>
+      {members.map(member => {
+        const { account, name, role, address } = member
+        return (
+          <tr key={account}>
+            <td class="breaks">
+              <b>
+                <bdi>{name}</bdi>
+              </b>{' '}
+              {account === own && <span class="soft">(you)</span>}
+              {role === 'edge' && (
+                <small>{address ? <a href={`#network/${address}`}>{address}</a> : 'not started'}</small>
+              )}
+            </td>
+            <td>
+              <Badge tone={role === 'edge' || role === 'administrator' ? 'info' : 'plain'}>
+                {account === sequencer ? 'Edge, sequencer' : capitalized(role)}
+              </Badge>
+            </td>
+            {isTeam && <td class="breaks">{sitesText(member)}</td>}
+            <td class="hash optional" title={account}>
+              {accountText(account)}
+            </td>
+            <td class="actions">
+              {canChange && isTeam && role !== 'edge' && <ChangeRole member={member} />}
+              {canChange && account !== sequencer && (
+                <RemoveMember member={member} members={members} server={server} />
+              )}
+            </td>
+          </tr>
+        )
+      })}
+    </Table>
+  )
+}
+
+function Invitations({ invitations, canChange, server }: ListProps) {
+  return (
+    <Table
+      class="rows"
+      heads={['Invitation', 'Role', 'Valid until', 'Left:number', 'Actions']}
+      empty="No invitation is open"
+    >
+      {invitations.map(({ id, role, sites, by, expiresAt, usesLeft }) => (
+        <tr key={id}>
+          <td>
+            <code>{id}</code> <small>{by && `by ${by}`}</small>
+          </td>
+          <td class="breaks">
+            {capitalized(role)} <small>{sitesText({ sites })}</small>
+          </td>
+          <td>{timeText(expiresAt)}</td>
+          <td class="number">{countText(usesLeft, 'use')}</td>
+          <td class="actions">
+            {canChange && (
+              <CommandButton
+                label="Revoke"
+                class="small"
+                title={`Revoke ${id}`}
+                isDangerous
+                command={() => ({
+                  command: 'network revoke',
+                  arguments: [id],
+                  ...(server !== undefined && { server }),
+                })}
+                done="The invitation is revoked."
+              >
+                <p>Nobody can join with it any more. Those who have used it stay members.</p>
+              </CommandButton>
+            )}
+          </td>
+        </tr>
+      ))}
+    </Table>
+  )
+}
