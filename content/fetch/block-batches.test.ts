@@ -92,7 +92,7 @@ describe('storing a site of many small files', () => {
   const corruptions: [string, Corrupt][] = [
     ['of an earlier version', () => 'unknown'],
     ['that breaks off', () => undefined],
-    ['that sends wrong bytes', batch => batch.fill(1, batch.length / 2)],
+    ['that sends wrong bytes', batch => batch.fill(1, batch.length >> 1)],
     ['that sends nothing', () => new Uint8Array()],
     ['that sends other blocks', batch => Buffer.concat([batch, batch.subarray(batch[0]! + 1)])],
   ]
