@@ -1,17 +1,19 @@
 // What people do. An action runs commands, and tells the model what they change. It may meet any fault.
 
-import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Outcome } from './commands.ts'
 import type { Host } from './host.ts'
-import { absent, Violation } from './model.ts'
+import { absent } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
+import type { Actor } from './people.ts'
+import { pageText } from './requests.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
-import { type Domain, hostOf, type Member, readVersion, type Site, writeVersion } from './team.ts'
+import { type Domain, hostOf, readVersion, type Site, writeVersion } from './team.ts'
+import { privateKeyOf } from './team-actions.ts'
 
 /** The default of two minutes would leave little time for anything else. */
 const patience = '--timeout 25'
-const [largeSitesMax, domainsMax, membersMax] = [8, 3, 4]
+const [largeSitesMax, domainsMax] = [8, 3]
 const pagesAtOnce = 10
 
 export const actions: Steps = {
@@ -20,8 +22,13 @@ export const actions: Steps = {
     async run(soak) {
       const { team } = soak
       if (team.sitesOf('files', 'app').length >= largeSitesMax) return impossible
-      const isApp = team.sitesOf('app').length === 0 || soak.chance(0.3)
-      return publish(soak, team.addSite(isApp ? 'app' : 'files', soak.pick(team.active)!))
+      const isApp = team.sitesOf('app').length === 0 || (team.sitesOf('files').length > 0 && soak.chance(0.3))
+      const site = team.addSite(isApp ? 'app' : 'files')
+      const member = soak.pick(team.active.filter(({ role }) => role !== 'viewer'))!
+      await publish(soak, site, member)
+      // A publisher of named sites gets those that it registers.
+      if (member.sites !== 'all' && site.versions.length > 0) member.sites = [...member.sites, site.name]
+      return undefined
     },
   },
   publish: forSite(8, ['files', 'app'], publish),
@@ -32,13 +39,24 @@ export const actions: Steps = {
   preview: forSite(3, ['files'], async (soak, site) => {
     const [version, folder] = newVersion(soak, site)
     const words = `publish ${folder} ${site.name} --preview ${patience}`
-    const { result, json } = await soak.as<{ cid: string; urls: string[] }>(site.owner, words)
+    const author = soak.actorFor(site)
+    const { result, json } = await soak.as<{ cid: string; urls: string[] }>(author, words)
     if (result !== 'confirmed') return
-    const host = new URL(json.urls[0]!).hostname
+    const { hostname, search } = new URL(json.urls[0]!)
     const name = `the preview of ${site.name}`
     soak.team.facts.delete(name)
-    const load = (address: string) => readVersion('files', path => soak.browser.load(address, host, path))
-    await soak.team.fact(name, load).change(version, async () => ({ result }))
+    soak.team.previews.set(name, author)
+    const read = async (address: string): Promise<string> => {
+      const load = (path: string) => soak.browser.load(address, hostname, path)
+      const found = await readVersion('files', path => load(path + search))
+      // A version that has been live is public.
+      if (site.live.everPossible.has(version)) return found
+      const byCid = (path: string) => soak.browser.load(address, `${json.cid}.ipfs.${suffix}`, path)
+      for (const page of await Promise.all([load('/'), byCid('/'), load(`/ipfs/${json.cid}/`)]))
+        if (page.status < 400) return `${pageText(page)} to a stranger`
+      return found
+    }
+    await soak.team.fact(name, read).change(version, async () => ({ result }))
     if (soak.chance(0.3)) await goLive(soak, site, version, `promote ${site.name} ${json.cid}`)
   }),
   'roll back': forSite(3, ['files', 'app'], async (soak, site) => {
@@ -81,79 +99,47 @@ export const actions: Steps = {
   'change a record': {
     weight: 6,
     async run(soak) {
-      const domain = soak.pick(soak.team.domains.filter(({ site }) => site.owner.state === 'active'))
+      const domain = soak.pick(soak.team.domains)
       if (domain === undefined) return impossible
       const label = soak.pick(['a', 'b', 'c'])!
       const fact = soak.team.record(domain, label)
       const value = isSet(fact.value) && soak.chance(0.3) ? absent : soak.unique('text')
       const words = `${domain.name} ${label} TXT`
       const line = value === absent ? `dns remove ${words}` : `dns set ${words} ${value}`
-      return fact.change(value, () => soak.as(domain.site.owner, line))
+      return fact.change(value, () => soak.as(soak.actorFor(domain.site), line))
     },
   },
   'put an origin behind the edges': {
     weight: 2,
     async run(soak) {
       if (soak.team.sitesOf('proxy').length > 0) return impossible
-      const site = soak.team.addSite('proxy', soak.pick(soak.team.active)!)
+      const site = soak.team.addSite('proxy')
       const version = soak.unique('v')
       soak.origin.set(hostOf(site), version)
-      return goLive(soak, site, version, `proxy ${site.name} http://${soak.network.bed.hub}`)
+      return goLive(
+        soak,
+        site,
+        version,
+        `proxy ${site.name} http://${soak.network.bed.hub}`,
+        soak.memberFor(site),
+      )
     },
   },
   purge: forSite(3, ['proxy'], (soak, site) => {
     const version = soak.unique('v')
     return site.live.change(version, async () => {
       soak.origin.set(hostOf(site), version)
-      const { result } = await soak.as(site.owner, `purge ${site.name} --all`)
+      const { result } = await soak.as(soak.actorFor(site), `purge ${site.name} --all`)
       // The origin has changed in any case.
       return { result: result === 'confirmed' ? result : ('unknown' as const) }
     })
-  }),
-  invite: {
-    weight: 2,
-    async run(soak) {
-      if (soak.team.active.length >= membersMax || !soak.network.sequencer.isOn) return impossible
-      return invite(soak)
-    },
-  },
-  remove: {
-    weight: 1,
-    async run(soak) {
-      const { team, network } = soak
-      const gone = soak.pick(team.active)!
-      const heir = soak.pick(team.active.filter(member => member !== gone))
-      const isOneLeaving = team.members.some(({ state }) => state === 'leaving')
-      if (heir === undefined || isOneLeaving || !network.sequencer.isOn) return impossible
-      gone.state = 'leaving'
-      const words = `network remove ${gone.name} --names-to ${heir.name} --yes`
-      const finish = (): void => {
-        gone.state = 'removed'
-        for (const site of team.sites) if (site.owner === gone) site.owner = heir
-      }
-      if ((await soak.on(network.sequencer, words)).result === 'confirmed') return finish()
-      return soak.later(() => soak.insist(() => soak.on(network.sequencer, words)).then(finish))
-    },
-  },
-  'a removed member tries a change': forSite(2, ['app'], async (soak, site) => {
-    const gone = soak.pick(soak.team.members.filter(({ state }) => state === 'removed'))
-    if (gone === undefined || !soak.isBetweenFaults) return impossible
-    const records = soak.team.domains.map(({ name }) => `dns set ${name} a TXT refused`)
-    const words = soak.pick([`secret set A ${site.name} --yes`, `kv put a ${site.name}`, ...records])!
-    const { result } = await soak.as(gone, words, {
-      input: 'refused',
-      expected: /own|member|claim|wallet|key/,
-    })
-    if (result === 'confirmed') throw new Violation(1, `${gone.name} was removed, but could run \`${words}\``)
-    return undefined
   }),
   'publish from the dashboard': {
     weight: 1,
     async run(soak) {
       if (!soak.isBetweenFaults) return impossible
-      const [member, server] = [soak.pick(soak.team.active)!, soak.pick(soak.network.edges)!]
-      const folder = join(soak.network.laptop.mountPoint, 'home', member.name, 'inxt', 'members')
-      const { privateKey } = JSON.parse(readFileSync(join(folder, readdirSync(folder)[0]!), 'utf8'))
+      const [member, server] = [soak.pick(soak.team.administrators)!, soak.pick(soak.network.edges)!]
+      const privateKey = privateKeyOf(soak, member)
       for (const [imported, version] of [
         ['../own.json', 'published'],
         ['/var/lib/inxt/operator.json', absent],
@@ -202,13 +188,19 @@ function newVersion(soak: Soak, site: Site): [version: string, folder: string] {
   return [version, `./${site.name}`]
 }
 
-function publish(soak: Soak, site: Site): Promise<void> {
+function publish(soak: Soak, site: Site, by?: Actor): Promise<void> {
   const [version, folder] = newVersion(soak, site)
-  return goLive(soak, site, version, `publish ${folder} ${site.name}`)
+  return goLive(soak, site, version, `publish ${folder} ${site.name}`, by)
 }
 
-async function goLive(soak: Soak, site: Site, version: string, words: string): Promise<void> {
-  const command = () => soak.as<{ root: string }>(site.owner, `${words} ${patience}`)
+async function goLive(
+  soak: Soak,
+  site: Site,
+  version: string,
+  words: string,
+  by = soak.actorFor(site),
+): Promise<void> {
+  const command = () => soak.as<{ root: string }>(by, `${words} ${patience}`)
   const { result, json } = await site.live.change(version, command)
   if (result === 'confirmed') site.versions.push({ version, root: json.root })
 }
@@ -222,16 +214,16 @@ function changeState(
   remove: string,
 ): Promise<Outcome> {
   const fact = soak.team.state(site, kind, name)
-  if (isSet(fact.value) && soak.chance(0.25)) return fact.change(absent, () => soak.as(site.owner, remove))
+  if (isSet(fact.value) && soak.chance(0.25))
+    return fact.change(absent, () => soak.as(soak.actorFor(site), remove))
   const input = soak.unique(kind)
-  return fact.change(input, () => soak.as(site.owner, set, { input }))
+  return fact.change(input, () => soak.as(soak.actorFor(site), set, { input }))
 }
 
 /** Sets the same secret and the same value at each call. */
 export async function setStates(soak: Soak, site: Site): Promise<void> {
-  const [input, { owner, name }] = [soak.unique('state'), site]
-  if (owner.state !== 'active') return
-  const set = (words: string) => () => soak.as(owner, words, { input })
+  const [input, { name }] = [soak.unique('state'), site]
+  const set = (words: string) => () => soak.as(soak.actorFor(site), words, { input })
   await soak.team.state(site, 'secret', 'A').change(input, set(`secret set A ${name} --yes`))
   await soak.team.state(site, 'value', 'a').change(input, set(`kv put a ${name}`))
 }
@@ -239,16 +231,16 @@ export async function setStates(soak: Soak, site: Site): Promise<void> {
 /** Publishes new sites of one page, and new versions of earlier ones. Call it while nothing is wrong. */
 export async function publishPages(soak: Soak, added: number, changed: number): Promise<void> {
   const { team, network } = soak
-  const owner = soak.pick(team.active)!
-  for (let i = 0; i < added; i++) team.addSite('page', owner)
-  const own = team.sites.filter(site => site.kind === 'page' && site.owner === owner)
+  const author = soak.pick(team.administrators)!
+  for (let i = 0; i < added; i++) team.addSite('page')
+  const own = team.sites.filter(site => site.kind === 'page')
   const earlier = Array.from({ length: changed }, () => soak.pick(own)!)
   const batch = [...own.slice(own.length - added), ...earlier].map(site => ({
     site,
     version: soak.unique('v'),
   }))
   const pages = batch.map(({ site, version }) => `${site.name}=${version}`).join(' ')
-  const line = `XDG_CONFIG_HOME=~/${owner.name} node /usr/local/soak/publish-many.mjs ${suffix} ${pages}`
+  const line = `XDG_CONFIG_HOME=~/${author.name} node /usr/local/soak/publish-many.mjs ${suffix} ${pages}`
   for (const { site, version } of batch) await site.live.change(version, async () => ({ result: 'unknown' }))
   await soak.resources.measure(network.edges, batch.length, async () => {
     const { roots } = await soak.insist(() => soak.shell<{ roots: string[] }>(network.laptop, line))
@@ -262,22 +254,11 @@ export async function publishPages(soak: Soak, added: number, changed: number): 
 /** Claiming again changes nothing, and prints the present name servers. */
 export async function delegateDomain(soak: Soak, { name, site }: Domain): Promise<Outcome> {
   const outcome = await soak.as<{ servers: NameServer[] }>(
-    site.owner,
+    soak.memberFor(site),
     `domain claim ${name} ${site.name} --yes`,
   )
   if (outcome.result === 'confirmed') await soak.network.delegate(name, outcome.json.servers)
   return outcome
-}
-
-export async function invite(soak: Soak): Promise<void> {
-  const invited = await soak.on<{ invitation: string }>(
-    soak.network.sequencer,
-    'network invite publisher --uses 1',
-  )
-  if (invited.result !== 'confirmed') return
-  const member: Member = { name: soak.unique('member'), state: 'active' }
-  const { result } = await soak.as(member, `network join ${invited.json.invitation} --as ${member.name}`)
-  if (result === 'confirmed') soak.team.members.push(member)
 }
 
 /** The archive is on another disk than the edge. */

@@ -5,9 +5,9 @@
 import { backUp, setStates } from './actions.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
-import { absence, addServer, forget, takeOver } from './servers.ts'
+import { addServer, forget, takeOver } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
-import type { Trouble } from './troubles.ts'
+import { absence, type Trouble } from './troubles.ts'
 
 const dayMs = 86_400_000
 const wrongClock = new RegExp(`clock|${absence.source}`)
@@ -65,7 +65,7 @@ export const faults: Steps = {
     if (soak.isSecondFault) return impossible
     const others = soak.spared.filter(other => other !== server && soak.chance(0.25))
     const hosts = [server, ...others]
-    return suffer(soak, `${hosts.join(', ')} cut off`, away(...hosts), async () => {
+    return suffer(soak, `${hosts.join(', ')} cut off`, { ...away(...hosts), isCutOff: true }, async () => {
       await soak.network.bed.partition([hosts.map(({ machine }) => machine)])
       return () => soak.network.bed.heal()
     })
@@ -84,8 +84,7 @@ export const faults: Steps = {
       return async () => {
         await setStates(soak, site)
         // A preview lasts a week.
-        for (const name of soak.team.facts.keys())
-          if (name.startsWith('the preview')) soak.team.facts.delete(name)
+        soak.team.forgetPreviewsOf()
         await end()
       }
     })
@@ -241,7 +240,7 @@ async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => P
   }
   const changes = ['publish', 'change a secret', 'change a value', 'change a record']
   const startLagging = await stop(witness === undefined ? [] : others.filter(other => other !== witness))
-  if (others.length > 0) for (const change of changes) await soak.act(change)
+  if (others.length > 0) for (const change of [...changes, 'revoke a key']) await soak.act(change)
   const startWitness = await stop(witness === undefined ? [] : [witness])
   soak.log(`${server} ${what}`)
   const end = soak.troubles.begin(away(server))
@@ -251,6 +250,6 @@ async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => P
   if (witness !== undefined)
     await soak.untilAnswering(others.filter(other => other !== witness).concat(server))
   // The publication comes last, when the edges have had time to find each other.
-  for (const change of changes.toReversed()) await soak.act(change)
+  for (const change of ['try a change without the right', ...changes.toReversed()]) await soak.act(change)
   await startWitness()
 }

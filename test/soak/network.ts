@@ -57,6 +57,8 @@ export class Network {
   /** These servers are off. */
   readonly spares: Host[]
   sequencer: Host
+  /** So many servers have left the network. */
+  leftCount = 0
   readonly #delegations = new Map<string, readonly string[]>()
 
   private constructor(bed: Testbed, world: OutsideWorld, prefix: string, hosts: readonly Host[]) {

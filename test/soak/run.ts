@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 import { removeFolder } from '../remove-folder.ts'
-import { actions, invite, publishPages } from './actions.ts'
+import { actions, publishPages } from './actions.ts'
 import { faults } from './faults.ts'
 import { Network } from './network.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
+import { invite, remove, teamActions } from './team-actions.ts'
 
 export interface SoakOptions {
   readonly servers: number
@@ -34,6 +35,9 @@ const firstActions = [
   'connect a domain',
   'put an origin behind the edges',
   'publish from the dashboard',
+  'change a secret',
+  'change a record',
+  'make a key',
 ]
 
 /** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
@@ -49,7 +53,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
     network,
     origin: await openOrigin(network.bed.hub, stack),
     random: seededRandom(seed),
-    actions,
+    actions: { ...actions, ...teamActions },
     faults: Object.fromEntries(Object.entries(faults).filter(([name]) => only.test(name))),
     writeLog,
     report(violation) {
@@ -60,7 +64,11 @@ export async function runSoak(options: SoakOptions): Promise<string> {
   })
   const over = new AbortController()
   stack.defer(() => over.abort())
-  await Promise.race([soak.reader.run(seededRandom(seed), over.signal), live(soak, options)])
+  await Promise.race([
+    soak.reader.run(seededRandom(seed), over.signal),
+    soak.endedKeys.run(over.signal),
+    live(soak, options),
+  ])
     .then(() => {
       if (violations.length > 0) throw new Error(violations.join('\n'))
     })
@@ -76,8 +84,14 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   await found(soak)
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
-  await invite(soak)
+  await invite(soak, { role: 'administrator', sites: 'all' })
   for (const name of firstActions) await soak.act(name)
+  // The founder of all sites, domains and keys leaves first.
+  await invite(soak, { role: 'administrator', sites: 'all' })
+  await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
+  for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
+  await soak.check('some')
+  for (const name of ['change a role', 'revoke a key']) await soak.act(name)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
     await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))
@@ -92,7 +106,7 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   await soak.check('all')
 }
 
-function summary({ counts, reader, team, resources }: Soak): string {
+function summary({ counts, reader, endedKeys, team, resources }: Soak): string {
   const steps = [...counts].sort().map(([name, count]) => `${name}: ${count}`)
   const publications = team.sites.reduce((sum, { versions }) => sum + versions.length, 0)
   const [firstMs, lastMs] = resources.costsMs?.map(Math.round) ?? []
@@ -100,6 +114,8 @@ function summary({ counts, reader, team, resources }: Soak): string {
     `No violation. ${steps.join(', ')}.`,
     `${team.sites.length} sites, ${publications} publications, ${team.facts.size} facts.`,
     `The reader loaded ${reader.counts.pages} pages; ${reader.counts.excused} failed while no edge could serve them.`,
+    `Edges refused ended keys ${endedKeys.counts.refused} times.`,
+    `${endedKeys.counts.excused} reads of such keys passed at edges that could not know of the end.`,
     `An edge had at most ${useText(resources.peak)}.`,
     ...(firstMs
       ? [`A publication cost an edge ${firstMs} ms of CPU time at first, and ${lastMs} ms at last.`]

@@ -1,5 +1,6 @@
 // Rule 1: once the faults end, the edges become healthy by themselves, and each serves all that was confirmed.
 
+import { delay } from '../../base/io/clock.ts'
 import { until } from '../e2e/devnet.ts'
 import { type Host, isRunning } from './host.ts'
 import { type Fact, Violation } from './model.ts'
@@ -7,6 +8,7 @@ import { type Fact, Violation } from './model.ts'
 const healingMs = 240_000
 const servingMs = 60_000
 const factsAtOnce = 4
+const pauseMs = 250
 
 /** Waits until each edge names all edges, has the same chain, and reports no problem. */
 export async function requireHealth(edges: readonly Host[]): Promise<void> {
@@ -47,4 +49,27 @@ async function requireFact(edges: readonly Host[], fact: Fact): Promise<void> {
     if (wrong !== undefined) throw new Error(wrong)
     return true
   }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
+}
+
+/** Rule 5: until `change` ends, every edge gives each reader the same answer as before, at the first attempt. */
+export async function requireSteady(
+  edges: readonly Host[],
+  facts: readonly Fact[],
+  change: Promise<unknown>,
+): Promise<void> {
+  let isOver = false
+  const readAt = async (edge: Host): Promise<void> => {
+    for (let isLast = false; !isLast; await delay(pauseMs)) {
+      isLast = isOver
+      for (const fact of facts) {
+        const found = await fact.read(edge.address).catch(({ message }: Error) => `nothing (${message})`)
+        if (!fact.possible.has(found))
+          throw new Violation(
+            5,
+            `${edge} serves ${found} for ${fact.name}, and not ${[...fact.possible].join(' or ')}`,
+          )
+      }
+    }
+  }
+  await Promise.all([change.finally(() => (isOver = true)), ...edges.map(readAt)])
 }

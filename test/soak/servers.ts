@@ -4,14 +4,7 @@ import { delegateDomain } from './actions.ts'
 import type { Host } from './host.ts'
 import { type NameServer, suffix } from './network.ts'
 import type { Soak } from './soak.ts'
-
-/** A command that fails because an edge is away, or has not caught up, says one of these. */
-export const absence = new RegExp(
-  [
-    '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
-    'only \\d+ of \\d+ edges|changes wait|has restarted|reaches no majority',
-  ].join('|'),
-)
+import { absence } from './troubles.ts'
 
 export async function found(soak: Soak): Promise<void> {
   const { network } = soak
@@ -63,6 +56,7 @@ export async function forget(soak: Soak, server: Host): Promise<void> {
   await server.stopEdge('SIGTERM')
   await server.cutPower()
   network.spares.push(server)
+  network.leftCount++
 }
 
 async function updateDelegations(soak: Soak): Promise<void> {

@@ -4,14 +4,16 @@ import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random, sample } from '../../base/random.ts'
 import { until } from '../e2e/devnet.ts'
 import { judgeCommand, type Outcome } from './commands.ts'
+import { EndedKeys } from './ended-keys.ts'
 import type { Host } from './host.ts'
 import { type Fact, Violation } from './model.ts'
 import type { Network } from './network.ts'
+import { type Actor, isKey, type Member, mayChange } from './people.ts'
 import { Reader } from './reader.ts'
 import { Browser } from './requests.ts'
 import { Resources } from './resources.ts'
 import { requireHealth, requireServed } from './served.ts'
-import { hostOf, type Member, Team } from './team.ts'
+import { hostOf, type Site, Team } from './team.ts'
 import { Troubles } from './troubles.ts'
 
 /** A row of the tables in actions.ts and faults.ts. It returns `impossible` if it cannot happen now. */
@@ -49,6 +51,7 @@ export class Soak {
   readonly browser: Browser
   readonly team: Team
   readonly reader: Reader
+  readonly endedKeys: EndedKeys
   readonly troubles = new Troubles()
   readonly resources = new Resources()
   readonly log: (line: string) => void
@@ -69,6 +72,7 @@ export class Soak {
     this.browser = new Browser(setup.network.world.issuer)
     this.team = new Team(this.browser)
     this.reader = new Reader(this.network, this.troubles, this.browser, setup.report)
+    this.endedKeys = new EndedKeys(this.network, this.troubles, setup.report)
   }
 
   /** Returns a text that no earlier call returned. */
@@ -84,6 +88,15 @@ export class Soak {
     return sample(this.#setup.random, items, 1)[0]
   }
 
+  /** Returns a member or a key that may change the site. */
+  actorFor({ name }: Site): Actor {
+    return this.pick([...this.team.members, ...this.team.keys].filter(actor => mayChange(actor, name)))!
+  }
+
+  memberFor({ name }: Site): Member {
+    return this.pick(this.team.members.filter(member => mayChange(member, name)))!
+  }
+
   /** These edges have no fault now. */
   get spared(): Host[] {
     return this.network.edges.filter(edge => !this.troubles.strikes(edge))
@@ -93,7 +106,7 @@ export class Soak {
   async shell<T>(host: Host, line: string, expected?: RegExp): Promise<Outcome<T>> {
     const [startedAt, { boots }] = [performance.now(), host]
     const shown = line
-      .replace(/inxt1_\S+|0x[0-9a-f]{64}| --set \S+| --json|XDG_CONFIG_HOME=~./g, '')
+      .replace(/inxt1_\S+|INXT_KEY=\S+ |0x[0-9a-f]{64}| --set \S+| --json|XDG_CONFIG_HOME=~./g, '')
       .slice(0, 150)
     const ran = await host.run(line).catch(({ message }: Error) => {
       if (host.isOn && host.boots === boots) throw new Violation(3, `\`${shown}\` did not end: ${message}`)
@@ -109,9 +122,13 @@ export class Soak {
     return outcome
   }
 
-  /** Runs a command of the member on the laptop. */
-  as<T>(member: Member, words: string, { input = '', expected }: CommandOptions = {}): Promise<Outcome<T>> {
-    const line = `${input && `printf ${input} | `}XDG_CONFIG_HOME=~/${member.name} inxt ${words} --json`
+  /** Runs a command of the member or the key on the laptop. */
+  as<T>(actor: Actor, words: string, { input = '', expected }: CommandOptions = {}): Promise<Outcome<T>> {
+    // A token is all that a build server needs, while the edges in it are there.
+    const isOutdated = isKey(actor) && actor.leftBefore < this.network.leftCount
+    const home = `XDG_CONFIG_HOME=~/${(isOutdated ? this.team.administrators[0]! : actor).name}`
+    const key = isKey(actor) ? ` INXT_KEY=${actor.token} KEY=${actor.name}` : ''
+    const line = `${input && `printf ${input} | `}${home}${key} inxt ${words} --json`
     return this.shell(this.network.laptop, line, expected)
   }
 

@@ -5,12 +5,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { absent, Fact } from './model.ts'
 import { suffix } from './network.ts'
+import { type Actor, isKey, type Key, type Member } from './people.ts'
 import { type Browser, lookUp, type Page, pageText } from './requests.ts'
-
-export interface Member {
-  readonly name: string
-  state: 'active' | 'leaving' | 'removed'
-}
 
 /** An `app` has a function that shows its secrets and values. A `page` is one file. */
 export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
@@ -18,7 +14,6 @@ export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
 export interface Site {
   readonly name: string
   readonly kind: SiteKind
-  owner: Member
   /** The value is the version. For a proxy, it is that of the origin. */
   readonly live: Fact
   uploads: number
@@ -78,9 +73,15 @@ export async function readVersion(kind: SiteKind, load: (path: string) => Promis
 
 export class Team {
   readonly members: Member[] = []
+  readonly keys: Key[] = []
   readonly sites: Site[] = []
   readonly domains: Domain[] = []
   readonly facts = new Map<string, Fact>()
+  /** The author of each preview, by the name of its fact. */
+  readonly previews = new Map<string, Actor>()
+  lastEnded: Actor | undefined
+  /** This is a value of `performance.now`. */
+  rightsChangedAt = 0
   readonly #browser: Browser
 
   constructor(browser: Browser) {
@@ -91,26 +92,43 @@ export class Team {
     return this.members.filter(({ state }) => state === 'active')
   }
 
+  get administrators(): Member[] {
+    return this.active.filter(({ role }) => role === 'administrator')
+  }
+
+  get validKeys(): Key[] {
+    return this.keys.filter(({ state, maker }) => state === 'active' && maker.state === 'active')
+  }
+
+  /** Whether a change of rights waits for its repetition. */
+  get isChanging(): boolean {
+    return [...this.members, ...this.keys].some(({ state }) => state === 'changing')
+  }
+
+  /** A preview ends with the rights of its author. Without an actor, all are forgotten. */
+  forgetPreviewsOf(actor?: Actor): void {
+    for (const [name, author] of this.previews)
+      if (actor === undefined || author === actor || (isKey(author) && author.maker === actor))
+        this.facts.delete(name)
+  }
+
   /** Edges store at most this much of the large files. */
   get contentBytes(): number {
     const large = this.sites.filter(({ kind }) => kind === 'files' || kind === 'app')
     return large.reduce((sum, { uploads }) => sum + Math.min(uploads, versionsMax) * dataBytes, 0)
   }
 
-  /** Returns the sites of these kinds that are known to exist, and that their owner can change. */
+  /** Returns the sites of these kinds that are known to exist. */
   sitesOf(...kinds: SiteKind[]): Site[] {
-    return this.sites.filter(
-      ({ kind, owner, versions }) => kinds.includes(kind) && owner.state === 'active' && versions.length > 0,
-    )
+    return this.sites.filter(({ kind, versions }) => kinds.includes(kind) && versions.length > 0)
   }
 
-  addSite(kind: SiteKind, owner: Member): Site {
+  addSite(kind: SiteKind): Site {
     const name = `${kind}${this.sites.length + 1}`
     const read = (address: string) => this.readHost(address, hostOf({ name }), kind)
     const site = {
       name,
       kind,
-      owner,
       live: this.fact(name, read, kind === 'proxy'),
       uploads: 0,
       versions: [],

@@ -10,12 +10,23 @@ export interface Trouble {
   readonly hosts: readonly Host[]
   /** These servers must still serve readers. */
   readonly isServing?: boolean
+  /** These servers cannot reach the others. */
+  readonly isCutOff?: boolean
 }
+
+/** A command that fails because an edge is away, or has not caught up, says one of these. */
+export const absence = new RegExp(
+  [
+    '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
+    'only \\d+ of \\d+ edges|changes wait|has restarted|reaches no majority|is cut off from|has not caught up',
+  ].join('|'),
+)
 
 export class Troubles {
   readonly #active = new Set<Trouble>()
   readonly #recent = new Set<Trouble>()
   readonly #endedAt = new Map<Host, number>()
+  readonly #cutOffUntil = new Map<Host, number>()
 
   get isCalm(): boolean {
     return this.#recent.size === 0
@@ -29,7 +40,10 @@ export class Troubles {
   begin(trouble: Trouble): () => void {
     this.#active.add(trouble)
     this.#recent.add(trouble)
+    const cutOff = trouble.isCutOff ? trouble.hosts : []
+    for (const host of cutOff) this.#cutOffUntil.set(host, Number.POSITIVE_INFINITY)
     return () => {
+      for (const host of cutOff) this.#cutOffUntil.set(host, performance.now())
       this.#active.delete(trouble)
       if (!trouble.isServing) for (const host of trouble.hosts) this.#endedAt.set(host, performance.now())
     }
@@ -42,6 +56,10 @@ export class Troubles {
 
   strikes(host: Host): boolean {
     return [...this.#active].some(({ hosts }) => hosts.includes(host))
+  }
+
+  wasCutOff(host: Host, sinceAt: number): boolean {
+    return (this.#cutOffUntil.get(host) ?? Number.NEGATIVE_INFINITY) >= sinceAt
   }
 
   /** Whether nothing has kept the server from serving since this value of `performance.now`. */

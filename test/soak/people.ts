@@ -1,0 +1,35 @@
+// The members and keys of the soak test, and what the model expects that they may do.
+
+export type Role = 'administrator' | 'publisher' | 'viewer'
+
+interface Holder {
+  readonly name: string
+  /** Nobody uses it while a command about its rights has no clear result. */
+  state: 'active' | 'changing' | 'ended'
+  sites: 'all' | readonly string[]
+}
+
+export interface Member extends Holder {
+  role: Role
+}
+
+export interface Key extends Holder {
+  readonly token: string
+  readonly maker: Member
+  /** So many servers had left when the token was made. It names edges that may be gone since. */
+  readonly leftBefore: number
+}
+
+export type Actor = Member | Key
+
+export const isKey = (actor: Actor): actor is Key => 'token' in actor
+
+/** Every role may read the statistics of its sites, and the keys of the test have that scope. */
+export function covers(actor: Actor, site: string): boolean {
+  if (actor.state !== 'active' || (actor.sites !== 'all' && !actor.sites.includes(site))) return false
+  return !isKey(actor) || covers(actor.maker, site)
+}
+
+export function mayChange(actor: Actor, site: string): boolean {
+  return covers(actor, site) && (isKey(actor) ? actor.maker : actor).role !== 'viewer'
+}
