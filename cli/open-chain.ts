@@ -130,7 +130,12 @@ function noteEarlier({ hash, sentAt }: SentTransaction): void {
   )
 }
 
-export function walletFileOf({ wallet }: AccountOptions, network?: Network): string {
+/** Fault input/invalid for a token, which later errors would quote as the name of a file. */
+export function walletFileOf({ wallet }: Pick<AccountOptions, 'wallet'>, network?: Network): string {
+  if (/^\s*inxtk1_[\w-]{50}/.test(wallet ?? ''))
+    throw new Fault('input/invalid', '--wallet takes a file, and not the token of a key', {
+      hint: `Put the token into the variable ${keyVariable}.`,
+    })
   if (wallet !== undefined) return wallet
   return fromEnvironment(keyVariable) ? keyVariableFile : network?.walletFile || defaultWalletFile()
 }

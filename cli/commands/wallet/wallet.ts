@@ -9,7 +9,7 @@ import { readSecretFile } from '../../../base/io/passphrase.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { createKeystore, readSecret } from '../../../registry-contract/io/wallet/keystore.ts'
 import { defaultWalletFile, readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
-import { type AccountOptions, openChainFor, openChainIfAny } from '../../open-chain.ts'
+import { type AccountOptions, openChainFor, openChainIfAny, walletFileOf } from '../../open-chain.ts'
 import { choosePassphrase, promptSecret } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireAddress } from './parse-address.ts'
@@ -55,7 +55,7 @@ interface ShowOptions extends AccountOptions {
 /** Balances need a chain: a devnet in `--data`, or `--rpc` and `--addresses`. */
 export async function walletShow(options: ShowOptions): Promise<void> {
   await using chain = await openChainIfAny(options)
-  const file = options.wallet ?? chain?.walletFile ?? defaultWalletFile()
+  const file = chain?.walletFile ?? walletFileOf(options)
   const address = (await readWalletAddress(file)) ?? (await chain?.openWallet())?.address
   if (address === undefined) {
     throw new Fault('state/broken', `${file} contains no address`, {
