@@ -4,6 +4,7 @@
 #   kubectl -n inxt exec edge-0 -- inxt network invite edge --data /var/lib/inxt > invitation
 #   kubectl -n inxt create secret generic inxt-invitation --from-file invitation
 #   kubectl -n inxt exec edge-0 -- inxt network delegation --data /var/lib/inxt
+#   kubectl -n inxt exec edge-0 -- inxt network invite administrator --data /var/lib/inxt   # for your laptop
 # Keep the secret after it has expired: without it, a first pod that has lost its volume would found another network.
 # Pods that you add later need a new invitation in it.
 apiVersion: kustomize.config.k8s.io/v1beta1

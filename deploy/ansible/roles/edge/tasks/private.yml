@@ -16,7 +16,8 @@
       ignore_unreachable: true
       register: inxt_others
 
-    # In a network of release 0.3.0, only the sequencer succeeds.
+    # An unused invitation would stay open, so the first success ends the search. In a network of release 0.3.0, only
+    # the sequencer succeeds.
     - name: Ask these hosts for an invitation
       ansible.builtin.command:
         argv:
@@ -30,13 +31,16 @@
           - "--config={{ hostvars[item].inxt_config | default(inxt_config) }}/edge.json"
       delegate_to: "{{ item }}"
       loop: "{{ inxt_others.results | selectattr('stat', 'defined') | selectattr('stat.exists') | map(attribute='item') | list }}"
+      when: inxt_asked is not defined or inxt_asked.rc | default(0) != 0
       failed_when: false
       no_log: true
       register: inxt_asked
 
     - name: Keep the invitation
       ansible.builtin.set_fact:
-        inxt_invitation: "{{ inxt_asked.results | selectattr('rc', 'eq', 0) | map(attribute='stdout') | first | default('') }}"
+        inxt_invitation: >-
+          {{ inxt_asked.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | map(attribute='stdout')
+          | first | default('') }}
       no_log: true
 
     - name: Refuse to found a second network
@@ -45,7 +49,7 @@
           inxt_invitation != '' or (inventory_hostname == groups['edges'][0] and inxt_asked.results | length == 0
           and inxt_others.results | rejectattr('stat', 'defined') | list | length == 0)
         fail_msg: >-
-          No sequencer gave an invitation. Start it, or run `inxt network take-over` on another edge. A new network is
+          No edge gave an invitation. Start the sequencer, or run `inxt network take-over` on another edge. A new network is
           founded by the first host of the group, alone in its batch, while all hosts can be reached.
         quiet: true
 
