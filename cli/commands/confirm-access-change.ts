@@ -20,6 +20,8 @@ export function warnOfLateEdges({ block, unconfirmedEdges: late = [] }: Partial<
   if (late.length > 0)
     createTerminal(process.stderr).line(
       `\n  warning: ${listed(late)} did not confirm the change. The former rights may apply there until` +
-        `\n  block ${block} has been read. \`inxt status\` shows the block of each edge.`,
+        (block === undefined
+          ? '\n  the change arrives from another edge.'
+          : `\n  block ${block} has been read. \`inxt status\` shows the block of each edge.`),
     )
 }

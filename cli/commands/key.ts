@@ -182,6 +182,8 @@ export async function keyRevoke(name: string, options: SendingOptions): Promise<
     )
   for (const site of revoked.unreadSites)
     printWarning(`It is unknown who published the live version of ${site}. Check \`inxt history ${site}\`.`)
+  if (revoked.stoppedTransfers.length > 0)
+    printWarning(`Zone transfers with ${listed(revoked.stoppedTransfers)} stop until they get another key.`)
   if (options.json) return printJson(revoked)
   createTerminal().line(
     `\n  ${name} ${revoked.isChanged ? 'is revoked' : 'is not in use, so nothing was changed'}.\n`,

@@ -8,7 +8,7 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
-import { adoptKey, type DnsKey, dnsKeysOf, revokeKey } from './domain-keys.ts'
+import { adoptKey, type DnsKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from './domain-keys.ts'
 import { heldClaim } from './held-claim.ts'
 import { authorOf, openZone, teamOf, unclaimed } from './open-zone.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
@@ -40,14 +40,19 @@ export async function listDnsChanges(
   return { changes: found.sort((a, b) => b.at - a.at), unread }
 }
 
-/** Faults: input/invalid, access/denied, and those of `RemoteZone`. */
-export function revokeDnsKey(
+/** Zone transfers with `servers` used the key. Faults: input/invalid, access/denied, and those of `RemoteZone`. */
+export async function revokeDnsKey(
   chain: OpenChain,
   wallet: Wallet,
   domain: string,
   name: string,
-): Promise<ChangeResult> {
-  return change(chain, wallet, domain, `revoke the key ${name}`, draft => revokeKey(draft, name))
+): Promise<ChangeResult & { readonly servers: readonly string[] }> {
+  let servers: string[] = []
+  const result = await change(chain, wallet, domain, `revoke the key ${name}`, draft => {
+    servers = serversWith(draft.log, keyNamed(draft.log, name).id)
+    revokeKey(draft, name)
+  })
+  return { ...result, servers }
 }
 
 /** The key is then valid while the wallet may change the domain. Faults as above. */

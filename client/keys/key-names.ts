@@ -2,7 +2,6 @@
 
 import { Fault } from '../../base/fault.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
-import { isKeyName } from '../../registry-contract/names/team-change.ts'
 
 const siteKinds = ['deploy', 'pin', 'purge', 'redis'] as const
 
@@ -18,7 +17,8 @@ export function formatKeyName(key: KeyName): string {
 
 /** The Fault input/invalid never quotes the text, which may be a token. */
 export function parseKeyName(text: string): KeyName {
-  if (isKeyName(text)) return { kind: 'key', name: text }
+  // The contract of open networks accepts any label, and every key must be revocable.
+  if (isLabel(text)) return { kind: 'key', name: text }
   const [, domain, name] = /^dns:([a-z0-9.-]{1,253})\/([a-z0-9-]{1,63})$/.exec(text) ?? []
   if (domain !== undefined && name !== undefined) return { kind: 'dns', domain, name }
   const kind = siteKinds.find(one => text.startsWith(`${one}:`))

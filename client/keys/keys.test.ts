@@ -3,10 +3,12 @@ import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { formatKeyName, parseKeyName } from './key-names.ts'
 import { lastTransactionAt } from './last-transaction.ts'
 import { type KeyTerms, parseKeyScopes, requireTerms } from './new-key.ts'
+import { keysNamed } from './revoke-key.ts'
 
 test('a token names its network and up to three edges, also with the longest suffix', () => {
   const edges = [1, 2, 3, 4].map(i => ({
@@ -36,6 +38,18 @@ test('every kind of key has a name, and a token in its place is not quoted', () 
       () => parseKeyName(text),
       error => isFault(error, 'input/invalid') && error.message === 'this is not the name of a key',
     )
+})
+
+test('every valid key with a name is revoked, whatever name the contract has accepted', () => {
+  for (const name of ['0xab', 'a'.repeat(63)]) assert.deepEqual(parseKeyName(name), { kind: 'key', name })
+  const keys = [
+    { account: 'first', name: 'ci' },
+    { account: 'second', name: 'ci' },
+    { account: 'revoked', name: 'ci', isRevoked: true },
+    { account: 'expired', name: 'old', untilAt: 1 },
+  ] as unknown as TeamKey[]
+  const accounts = (name: string): string[] => keysNamed(keys, name, 2).map(({ account }) => account)
+  assert.deepEqual(['ci', 'old', 'other'].map(accounts), [['first', 'second'], ['expired'], []])
 })
 
 test('a key that could not be used is refused before anything is sent', () => {

@@ -7,6 +7,7 @@ import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.t
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { stateOf } from '../../registry-contract/names/rights.ts'
+import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import type { AppliedChange } from '../await-access-change.ts'
@@ -18,6 +19,7 @@ import { liveVersion } from '../publish/follow-source.ts'
 import { cidOf, contenthashOf, followsPins, followsText } from '../publish/point-name.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import { requireRight } from '../rights.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { parseKeyName } from './key-names.ts'
 import { type KeySession, requireKeyTeam, sendChange } from './key-team.ts'
 
@@ -37,13 +39,21 @@ export interface RevokedKey extends Partial<AppliedChange> {
   readonly liveVersions: readonly LeftVersion[]
   /** It is unknown who published the live versions of these sites. */
   readonly unreadSites: readonly string[]
+  /** Zone transfers with these addresses used the key. */
+  readonly stoppedTransfers: readonly string[]
 }
 
 type Outcome = Partial<Omit<RevokedKey, 'name'>>
 
 /** `name` is one of `listKeys`. Faults: input/invalid, access/denied, name/taken, wallet/*, chain/*, net/*. */
 export async function revokeKey(session: KeySession, name: string): Promise<RevokedKey> {
-  const nothing = { isChanged: true, unconfirmedEdges: [], liveVersions: [], unreadSites: [] }
+  const nothing = {
+    isChanged: true,
+    unconfirmedEdges: [],
+    liveVersions: [],
+    unreadSites: [],
+    stoppedTransfers: [],
+  }
   return { name, ...nothing, ...(await revoke(session, name)) }
 }
 
@@ -52,8 +62,8 @@ async function revoke(session: KeySession, name: string): Promise<Outcome> {
   const key = parseKeyName(name)
   if (key.kind === 'key') return revokeTeamKey(session, key.name)
   if (key.kind === 'dns') {
-    await revokeDnsKey(chain, wallet, key.domain, key.name)
-    return {}
+    const { unconfirmed, servers } = await revokeDnsKey(chain, wallet, key.domain, key.name)
+    return { unconfirmedEdges: unconfirmed, stoppedTransfers: servers }
   }
   const { kind, site } = key
   await requireRight(chain, wallet.address, 'manage', site)
@@ -67,29 +77,36 @@ async function revoke(session: KeySession, name: string): Promise<Outcome> {
   )
 }
 
+/** Returns all valid keys with a name, or else the newest. The contract of open networks lets keys share a name. */
+export function keysNamed(keys: readonly TeamKey[], name: string, now: number): TeamKey[] {
+  const named = keys.filter(key => key.name === name)
+  const valid = named.filter(key => stateOf(key, now) === 'valid')
+  return valid.length > 0 ? valid : named.slice(-1)
+}
+
 async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome> {
   const { labels: readLabels, roster, callFor } = await requireKeyTeam(session)
-  // Only the newest key with a name can be valid, unless a clock is wrong.
-  const named = roster.keys().filter(key => key.name === name)
-  const key = named.findLast(one => stateOf(one, Date.now()) === 'valid') ?? named.at(-1)
-  if (key === undefined)
+  const keys = keysNamed(roster.keys(), name, Date.now())
+  if (keys.length === 0)
     throw new Fault('input/invalid', `there is no key ${name}`, { hint: '`inxt key list` shows the names.' })
-  const { account, sites, scopes, isRevoked } = key
-  const labels = (await readLabels()).filter(label => sites === 'all' || sites.includes(label))
-  const sent = isRevoked
-    ? { isChanged: false }
-    : await sendChange(session, `revoke the key ${name}`, callFor({ kind: 'revoked', account }))
+  const labels = (await readLabels()).filter(label =>
+    keys.some(({ sites }) => sites === 'all' || sites.includes(label)),
+  )
+  let sent: Outcome = { isChanged: false }
+  for (const { account } of keys.filter(({ isRevoked }) => !isRevoked))
+    sent = await sendChange(session, `revoke the key ${name}`, callFor({ kind: 'revoked', account }))
+  const [accounts, scopes] = [keys.map(key => key.account), keys.flatMap(key => key.scopes)]
   const canPin = scopes.includes('pin')
   const suspects = canPin
     ? labels
-    : await publishedSites(session, account, scopes.includes('publish') ? labels : [])
-  return { ...sent, ...(await leftBehind(session, account, suspects, canPin)) }
+    : await publishedSites(session, accounts, scopes.includes('publish') ? labels : [])
+  return { ...sent, ...(await leftBehind(session.chain, accounts, suspects, canPin)) }
 }
 
 /** A private network rules out most sites in one request. Elsewhere, and after a failure, all remain. */
-async function publishedSites({ chain }: KeySession, account: string, labels: readonly string[]) {
+async function publishedSites({ chain }: KeySession, accounts: string[], labels: readonly string[]) {
   const { builtIn, suffixNode } = chain.addresses
-  const live = builtIn && (await livePublications(chain, [account]).catch(withoutFault))
+  const live = builtIn && (await livePublications(chain, accounts).catch(withoutFault))
   const nodes = live && new Set(live.map(({ node }) => node))
   return labels.filter(label => nodes?.has(childNode(suffixNode, label)) ?? true)
 }
@@ -103,7 +120,7 @@ async function revokeDeployKey(session: KeySession, site: string): Promise<Outco
     zeroAddress,
   )
   const sent = await sendChange(session, `revoke the deploy key of ${site}`, call)
-  return { ...sent, ...(await leftBehind(session, delegate, [site], false)) }
+  return { ...sent, ...(await leftBehind(chain, [delegate], [site], false)) }
 }
 
 /** The site stops following its pins, and stays at its present version. */
@@ -118,8 +135,13 @@ async function revokePinningKey(session: KeySession, site: string): Promise<Outc
   return { ...sent, liveVersions: cid === undefined ? [] : [{ site, cid }] }
 }
 
-/** The key is revoked by now, so a silent chain is no error. */
-async function leftBehind({ chain }: KeySession, account: string, sites: readonly string[], canPin: boolean) {
+/** Finds the live versions of some accounts. They may have lost their rights by now, so a silent chain is no error. */
+export async function leftBehind(
+  chain: OpenChain,
+  accounts: readonly string[],
+  sites: readonly string[],
+  canPin: boolean,
+) {
   const unreadSites: string[] = []
   const found = await inBatches(sites, async (site): Promise<LeftVersion[]> => {
     try {
@@ -127,7 +149,8 @@ async function leftBehind({ chain }: KeySession, account: string, sites: readonl
       const [cid = null, follows] = [cidOf(contenthash), followsText(contenthash)]
       if (cid === null && follows === undefined) return []
       const isOwn =
-        (canPin && followsPins(contenthash)) || (await lastPublication(chain, site))?.by === account
+        (canPin && followsPins(contenthash)) ||
+        accounts.includes((await lastPublication(chain, site))?.by ?? '')
       return isOwn ? [{ site, cid, ...(follows && { follows }) }] : []
     } catch (error) {
       if (!isFault(error)) throw error

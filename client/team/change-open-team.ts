@@ -5,6 +5,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { domainsClaimedBy, namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import {
   consentText,
   createTeamCall,
@@ -18,6 +19,8 @@ import type { TeamKey, TeamMember } from '../../registry-contract/names/roster.t
 import { isKeyName, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
+import { leftBehind } from '../keys/revoke-key.ts'
+import { listClaims } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { findTeam, type OpenTeam } from './open-teams.ts'
 
@@ -149,4 +152,19 @@ export function planRemoval(access: TeamAccess, member: TeamMember): { call: Cal
     .keys()
     .filter(key => key.sponsor === account && stateOf(key, Date.now()) === 'valid')
   return { call: teamChangeCall(addresses, team.address, { kind: 'removed', account }), keys }
+}
+
+/** Finds what outlasts a removal: live versions, and the member's own claims for sites of the team. Faults: chain/*. */
+export async function leftByMember(chain: OpenChain, { address, roster }: OpenTeam, { account }: TeamMember) {
+  const sites = (await namesHeldBy(chain, address)).flatMap(({ owner, label }) =>
+    owner === address ? label : [],
+  )
+  const domains: string[] = []
+  for (const domain of await domainsClaimedBy(chain.rpc, chain.addresses, account)) {
+    const claims = await listClaims(chain, domain)
+    if (claims.some(({ claim, label }) => claim.owner === account && sites.includes(label ?? '')))
+      domains.push(domain)
+  }
+  const keys = roster.keys().flatMap(key => (key.sponsor === account ? key.account : []))
+  return { domains, ...(await leftBehind(chain, [account, ...keys], sites, false)) }
 }

@@ -1,12 +1,13 @@
 // `inxt team create|join|add|role|remove|members`: the people of a team on an open network.
 
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import {
   findMember,
   foundedTeam,
   foundingCall,
   type Grant,
   joinCode,
+  leftByMember,
   planAddition,
   planRemoval,
   presentMembers,
@@ -14,6 +15,7 @@ import {
   type TeamAccess,
 } from '../../../client/team/change-open-team.ts'
 import { findTeam, teamsOf } from '../../../client/team/open-teams.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Call } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { teamRegistryOf } from '../../../registry-contract/io/wallet/team-transactions.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
@@ -52,16 +54,22 @@ export async function teamJoin(
   line(`    inxt team add ${team.address} ${code} YOUR_NAME\n`)
 }
 
+interface Change {
+  readonly what: string
+  readonly account: string
+  readonly call: Call
+}
+
 /** Sends one change, and waits until the edges apply it. */
 async function change(
   typed: string,
   options: SendingOptions,
-  plan: (access: TeamAccess) => { readonly what: string; readonly account: string; readonly call: Call },
+  plan: (access: TeamAccess, chain: OpenChain) => Change | Promise<Change>,
 ): Promise<void> {
   await using chain = await openChainFor(options)
   const team = await findTeam(chain, typed)
   const wallet = await chain.openWallet()
-  const { what, account, call } = plan({ addresses: chain.addresses, team, by: wallet.address })
+  const { what, account, call } = await plan({ addresses: chain.addresses, team, by: wallet.address }, chain)
   const { transaction, blockNumber } = await sendConfirmed(wallet, what, call, options)
   const unconfirmedEdges = await confirmAccessChange(chain, blockNumber, options)
   if (options.json) return printJson({ team: team.address, account, transaction, unconfirmedEdges })
@@ -106,11 +114,30 @@ export async function teamRole(
 }
 
 export async function teamRemove(team: string, typed: string, options: SendingOptions): Promise<void> {
-  await change(team, options, access => {
+  await change(team, options, async (access, chain) => {
     const member = findMember(access.team, typed)
     const { call, keys } = planRemoval(access, member)
     if (keys.length > 0)
       printWarning(`These keys end with ${member.name}: ${listed(keys.map(({ name }) => name))}.`)
+    printWarning(
+      `The passwords, service registrations and keys of domains that ${member.name} made end, with the zone ` +
+        'transfers that use them. A zone file that this member signed expires unless somebody has its keys.',
+    )
+    // A removal may be urgent, so it does not depend on old logs of the chain.
+    const left = await leftByMember(chain, access.team, member).catch(withoutFault)
+    if (left === undefined) printWarning(`The domains and live versions of ${member.name} could not be read.`)
+    const { domains = [], liveVersions = [], unreadSites = [] } = left ?? {}
+    if (domains.length > 0)
+      printWarning(
+        `${member.name} keeps control of ${listed(domains)}. To end this, run ` +
+          '`inxt domain claim DOMAIN SITE --owner team`, and change the name servers.',
+      )
+    for (const { site, cid, follows } of liveVersions)
+      printWarning(
+        `${member.name} chose the live version of ${site} (${cid ?? follows}), which reads the secrets.`,
+      )
+    if (unreadSites.length > 0)
+      printWarning(`It is unknown who published the live version of ${listed(unreadSites)}.`)
     return { what: `remove ${member.name}`, account: member.account, call }
   })
 }
