@@ -19,7 +19,9 @@ export async function lastPublication(
   return last && { by: last.sender.toLowerCase(), at: last.blockAt, root: cidOf(last.contenthash) }
 }
 
-const [publication] = [...eventsOf.NameRegistry].find(([, { name }]) => name === 'ContenthashChanged')!
+const topicOf = (event: string): string =>
+  [...eventsOf.NameRegistry].find(([, { name }]) => name === event)![0]
+const [publication, zonePublication] = [topicOf('ContenthashChanged'), topicOf('ZonehashChanged')]
 
 /** Returns the names of a private network whose content one of the senders has set last. Faults of the chain. */
 export async function livePublications({ rpc }: Pick<OpenChain, 'rpc'>, senders: string[]) {
@@ -28,5 +30,17 @@ export async function livePublications({ rpc }: Pick<OpenChain, 'rpc'>, senders:
     for (const event of logs.map(log => decodeEvent('NameRegistry', log)))
       if (event?.event === 'ContenthashChanged')
         found.push({ by, node: event.node, contenthash: event.contenthash })
+  return found
+}
+
+/** Works like `livePublications`, for the zone files of names. */
+export async function liveZoneFiles({ rpc }: Pick<OpenChain, 'rpc'>, senders: string[]) {
+  const found: { readonly node: string; readonly root: string }[] = []
+  for await (const { logs } of newestTransactions(rpc, { senders, latestOf: zonePublication }))
+    for (const event of logs.map(log => decodeEvent('NameRegistry', log))) {
+      if (event?.event !== 'ZonehashChanged') continue
+      const root = cidOf(event.zonehash)
+      if (root !== undefined) found.push({ node: event.node, root })
+    }
   return found
 }

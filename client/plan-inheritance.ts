@@ -8,9 +8,16 @@ import { domainsClaimedBy, type HeldName } from '../registry-contract/io/wallet/
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../registry-contract/names/team.ts'
 import { signerOfText } from '../registry-contract/signed/signed-text.ts'
+import { serversWith } from './domains/domain-keys.ts'
 import { openZone } from './domains/open-zone.ts'
+import {
+  type ExpiringZone,
+  expiringZones,
+  type NamedFile,
+  readPublishedFile,
+} from './domains/published-file.ts'
 import { lastPublication } from './live-publisher.ts'
-import { followsText } from './publish/point-name.ts'
+import { cidOf, followsText } from './publish/point-name.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
 import { surveyEdges } from './team/survey-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
@@ -40,6 +47,8 @@ export interface InheritancePlan {
   }[]
   /** The private keys of these zones are on the machine that signed them. */
   readonly signedDomains: readonly string[]
+  /** The member signed these zone files. Only the machine with their keys can renew them. */
+  readonly expiringZones: readonly ExpiringZone[]
   /** No edge answered with the records of these domains, so their keys are unknown. */
   readonly unreadDomains: readonly string[]
   /** The member published these versions, which stay live. */
@@ -82,20 +91,31 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   }
 }
 
-async function readZones(chain: OpenChain, claims: readonly ClaimEntry[], { account, isRemoved }: Leaver) {
-  const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
+async function readZones(
+  chain: OpenChain,
+  claims: readonly ClaimEntry[],
+  { account, isRemoved, names }: Leaver,
+) {
+  const files = names.flatMap(({ label: site, owner, zonehash }): NamedFile[] => {
+    const root = cidOf(zonehash)
+    return owner === account && root !== undefined ? [{ site, root }] : []
+  })
+  const edges = claims.length + files.length === 0 ? [] : await edgesInRegistry(chain)
   const dnsKeys: InheritancePlan['dnsKeys'][number][] = []
-  const [signedDomains, unreadDomains]: [string[], string[]] = [[], []]
+  const [signedDomains, unreadDomains, servedByLog]: [string[], string[], string[]] = [[], [], []]
   for (const claim of claims) {
     const domain = claim.name
     const log = (await openZone(chain, claim, edges).catch(withoutFault))?.log
     if (log === undefined) unreadDomains.push(domain)
-    const { signing, primary, secondaries = [] } = log?.settings ?? {}
+    const { signing, published } = log?.settings ?? {}
     if (signing) signedDomains.push(domain)
+    if (log?.hasZone || published) servedByLog.push(domain)
+    if (!log?.hasZone && published) files.push({ domain, root: published })
     for (const { id, name } of log !== undefined && isRemoved ? log.keys : []) {
-      const servers = [primary, ...secondaries].flatMap(server => (server?.key === id ? server.address : []))
+      const servers = serversWith(log!, id)
       if (log!.makersOf(id, signerOfText).at(-1) === account) dnsKeys.push({ domain, name, servers })
     }
   }
-  return { dnsKeys, signedDomains, unreadDomains }
+  const expiring = await expiringZones(files, servedByLog, root => readPublishedFile(edges, root))
+  return { dnsKeys, signedDomains, unreadDomains, expiringZones: expiring }
 }

@@ -4,10 +4,9 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { linkParameter } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { encodeLinkToken, linkGenerationKey, linkText } from '../../registry-contract/signed/preview-link.ts'
-import { readGeneration } from '../key-generation.ts'
+import { nextGeneration, readGeneration } from '../key-generation.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { readRights, requireRight } from '../rights.ts'
 import type { Signer } from '../signed-grant.ts'
@@ -79,8 +78,7 @@ export async function linkPreviews(
 export async function revokeLinksCall(chain: OpenChain, account: string, name: string) {
   await requireLinks(chain)
   await requireRight(chain, account, 'manage', name)
-  const generation = (await readGeneration(chain, name, linkGenerationKey)) + 1
-  return { generation, call: setTextCall(chain.addresses, name, linkGenerationKey, `${generation}`) }
+  return nextGeneration(chain, name, linkGenerationKey)
 }
 
 async function requireLinks(chain: Chain): Promise<void> {

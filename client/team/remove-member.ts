@@ -7,29 +7,38 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { hasValidMaker } from '../../registry-contract/names/domain-rights.ts'
-import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
-import type { Roster } from '../../registry-contract/names/roster.ts'
+import { may, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import type { Roster, TeamKey } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { serversWith } from '../domains/domain-keys.ts'
 import { adoptDnsKey, fromLogs } from '../domains/list-domains.ts'
-import { livePublications } from '../live-publisher.ts'
+import { expiringZones, type NamedFile, readPublishedFile } from '../domains/published-file.ts'
+import { formatKeyName } from '../keys/key-names.ts'
+import { livePublications, liveZoneFiles } from '../live-publisher.ts'
 import type { InheritancePlan } from '../plan-inheritance.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { ListedMember } from './members.ts'
 import { grantSites, requirePublisher } from './roles.ts'
 
-export interface RemovalPlan extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains'> {
+export interface RemovalPlan
+  extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains' | 'expiringZones'> {
   readonly member: ListedMember
   /** These keys of `inxt key new` end, unless they are kept. So do the deploy keys and the keys of domains. */
   readonly keys: readonly { readonly name: string; readonly account: string }[]
   readonly deployKeys: readonly { readonly site: string; readonly account: string }[]
+  /** The member's role limits these keys, so they would gain rights if they were kept. `revokeKey` takes the names. */
+  readonly limitedKeys: readonly string[]
   /** The member or one of its keys published these versions, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string; readonly by: string }[]
   /** The member or one of its keys made these sites follow a key, such as a pinning key. */
   readonly followedKeys: readonly string[]
   /** An heir gets these: the named sites of the member, or else those that it has registered. */
   readonly sites: readonly string[]
+  /** The member may change these sites now. */
+  readonly writableSites: readonly string[]
 }
 
 export interface RemovalChoices {
@@ -46,41 +55,74 @@ export async function planRemoval(chain: OpenChain, member: ListedMember): Promi
   const isOwn = ({ sponsor }: { readonly sponsor: string }): boolean => sponsor === account
   const authors = [member, ...roster.keys().filter(isOwn), ...roster.deployKeys().filter(isOwn)]
   const keys = roster.keys().filter(key => isOwn(key) && stateOf(key, Date.now()) === 'valid')
+  const senders = [...new Set(authors.map(one => one.account))]
   const [zones, deployKeys, published] = await Promise.all([
-    readDomains(chain, team, [account, ...keys.map(key => key.account)]),
+    readDomains(chain, team, [account, ...keys.map(key => key.account)], senders),
     presentDeployKeys(chain, roster, account),
-    publishedBy(chain, team, [...new Set(authors.map(one => one.account))]),
+    publishedBy(chain, team, senders),
   ])
   const sites =
     typeof member.sites === 'object'
       ? member.sites
       : team.labels().filter(label => team.ownersOf(label).at(-1) === account)
+  const mayPublish = (label: string): boolean =>
+    may(team, account, 'publish', { owner: account, label }, Date.now())
   return {
     member,
     keys: keys.map(({ name, account }) => ({ name, account })),
     deployKeys,
+    limitedKeys: [
+      ...keys.flatMap(key => (exceedsSponsor(team, key) ? key.name : [])),
+      ...deployKeys.flatMap(({ site }) => (mayPublish(site) ? [] : formatKeyName({ kind: 'deploy', site }))),
+    ],
     ...zones,
     ...published,
     sites: sites.toSorted(),
+    writableSites: team.labels().filter(mayPublish),
   }
 }
 
+/** A publisher can name any domain for a key, and a key keeps its sites when its maker loses them. */
+function exceedsSponsor(team: Team, { sponsor, sites, domains, scopes }: TeamKey): boolean {
+  const siteOf = (domain: string): string | undefined => {
+    const claim = team.claims().find(({ name }) => name === domain)
+    return claim && team.labelOf(claim.site)
+  }
+  const uses = [
+    ...(sites === 'all' ? [undefined] : sites).flatMap(label => scopes.map(scope => ({ scope, label }))),
+    ...domains.map(domain => ({ scope: 'dns' as const, domain, label: siteOf(domain) })),
+  ]
+  return uses.some(
+    ({ scope, ...target }) => !may(team, sponsor, scope, { owner: sponsor, ...target }, Date.now()),
+  )
+}
+
 /** A key of a domain ends unless another member has made or adopted it too. */
-async function readDomains(chain: OpenChain, team: Team, leavers: readonly string[]) {
-  const signedDomains: string[] = []
+async function readDomains(chain: OpenChain, team: Team, leavers: readonly string[], authors: string[]) {
+  const [signedDomains, servedByLog]: [string[], string[]] = [[], []]
+  const files: NamedFile[] = (await liveZoneFiles(chain, authors)).map(({ node, root }) => ({
+    site: team.labelOf(node) ?? node,
+    root,
+  }))
   const { found, unread } = await fromLogs(chain, team.claims(), async (log, claim) => {
-    const { signing, primary, secondaries = [] } = log.settings
+    const { signing, published } = log.settings
     if (signing) signedDomains.push(claim.name)
+    if (log.hasZone || published) servedByLog.push(claim.name)
+    if (!log.hasZone && published) {
+      const by = log.accountOf(log.changes.findLast(change => change.published === published)!, signerOfText)
+      if (by === undefined || authors.includes(by)) files.push({ domain: claim.name, root: published })
+    }
     const isValidBy = (makers: readonly string[]): boolean =>
       hasValidMaker(team, makers, { claim, label: team.labelOf(claim.site) }, Date.now())
     return log.keys.flatMap(({ id, name }) => {
       const makers = log.makersOf(id, signerOfText)
       if (!isValidBy(makers) || isValidBy(makers.filter(maker => !leavers.includes(maker)))) return []
-      const servers = [primary, ...secondaries].flatMap(server => (server?.key === id ? server.address : []))
-      return { domain: claim.name, name, servers }
+      return { domain: claim.name, name, servers: serversWith(log, id) }
     })
   })
-  return { dnsKeys: found, signedDomains, unreadDomains: unread }
+  const edges = files.length === 0 ? [] : await edgesInRegistry(chain)
+  const expiring = await expiringZones(files, servedByLog, root => readPublishedFile(edges, root))
+  return { dnsKeys: found, signedDomains, unreadDomains: unread, expiringZones: expiring }
 }
 
 async function presentDeployKeys({ reader, addresses }: OpenChain, roster: Roster, sponsor: string) {
@@ -107,13 +149,18 @@ async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
 /** Refuses the choices that `removeMember` would refuse. Faults: input/invalid, net/unreachable. */
 export function requirePossible(
   wallet: Wallet,
-  { member, unreadDomains }: RemovalPlan,
+  { member, unreadDomains, limitedKeys }: RemovalPlan,
   choices: RemovalChoices,
 ): void {
   if (choices.heir !== undefined) requirePublisher(choices.heir)
   if (choices.keepsKeys && unreadDomains.length > 0)
     throw new Fault('net/unreachable', `no edge answers with the keys of ${unreadDomains.join(', ')}`, {
       meaning: 'They would end, although you want to keep them. Nothing was changed.',
+    })
+  if (choices.keepsKeys && limitedKeys.length > 0)
+    throw new Fault('input/invalid', `these keys would gain rights as yours: ${limitedKeys.join(', ')}`, {
+      meaning: `They name more than ${member.name} may change, who may have copies of them. Nothing was changed.`,
+      hint: 'End each with `inxt key revoke NAME`, and make a new one if it is needed.',
     })
   if (choices.keepsKeys && member.account === wallet.address.toLowerCase())
     throw new Fault('input/invalid', 'you cannot keep your keys when you remove yourself', {

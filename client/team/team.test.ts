@@ -13,6 +13,7 @@ import { teamEdgeMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { liveZoneFiles } from '../live-publisher.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { planConversion } from './convert.ts'
@@ -205,6 +206,33 @@ describe('the administration of a private network', () => {
     const gus = await member('gus')
     assert.deepEqual([gus.sites, gus.domains], [['blog', ...sites], ['corp.example']])
     assert.equal(await grantSites(ada, gus, { sites, domains: [] }), undefined)
+  })
+
+  test('a key that would gain rights is not kept', async () => {
+    const hugo = await admit(ada, 'hugo', { role: 'publisher', sites: ['shop', 'docs'] })
+    await newKey(hugo, 'of-shop', 'shop')
+    await newKey(hugo, 'of-docs', 'docs')
+    await names(hugo).setDelegate('docs', (await edge.wallet(newPrivateKey())).address)
+    const account = (await edge.wallet(newPrivateKey())).address
+    await hugo.send(
+      teamCall({ kind: 'key', account, name: 'mail', sites: [], domains: ['corp.example'], scopes: ['dns'] }),
+    )
+    await setRole(chain, ada, { member: 'hugo', role: 'publisher', sites: ['shop'] })
+    const plan = await planRemoval(chain, await member('hugo'))
+    assert.deepEqual(plan.writableSites, ['shop'])
+    await assert.rejects(
+      removeMember(chain, ada, plan, { keepsKeys: true }),
+      /would gain rights as yours: of-docs, mail, deploy:docs$/,
+    )
+  })
+
+  test('a zone file counts for the member who published it last', async () => {
+    const ida = await admit(ada, 'ida', { role: 'publisher' })
+    await names(ida).setZonehash('shop', content('1'))
+    await names(ida).setZonehash('docs', content('2'))
+    await names(ada).setZonehash('docs', content('3'))
+    const roots = (await liveZoneFiles(chain, [ida.address])).map(({ root }) => root)
+    assert.deepEqual(roots, [cidOf(content('1'))])
   })
 
   test('a name that is the key of another member does not hide that member', async () => {

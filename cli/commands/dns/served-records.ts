@@ -1,12 +1,12 @@
 // Finds the records that a domain has now, wherever they are: in its log, in a published zone file, or at its
 // previous provider. Commands compare with them before they change anything.
 
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
+import { type PublishedFile, readPublishedFile } from '../../../client/domains/published-file.ts'
 import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { askServers } from '../../../client/domains/scan-zone.ts'
-import { readZoneFiles } from '../../../client/edges-of-site.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -15,35 +15,14 @@ import type { Author } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
 import type { Draft } from '../../../resolver/changes/draft.ts'
 import { type RecordSet, setsOfRecords } from '../../../resolver/changes/record-sets.ts'
-import { publishedApex } from '../../../resolver/dnssec/validate-publication.ts'
 import { types } from '../../../resolver/wire/codes.ts'
-import { nameText, parseName } from '../../../resolver/wire/name.ts'
-import { readZone } from '../../../resolver/zone/parse-zone-file.ts'
+import { parseName } from '../../../resolver/wire/name.ts'
 import type { Session } from './session.ts'
-
-export interface PublishedFile {
-  readonly root: string
-  /** It is the name of the zone without a final dot, or undefined if the file cannot be read. */
-  readonly zone: string | undefined
-  readonly sets: readonly RecordSet[]
-}
 
 export interface ServedRecords {
   readonly sets: readonly RecordSet[]
   /** The edges serve this file, and not the record sets of the log. */
   readonly file: PublishedFile | undefined
-}
-
-async function readPublishedFile(edges: readonly EdgeEndpoint[], root: string): Promise<PublishedFile> {
-  try {
-    const { zone: octets } = await readZoneFiles(edges, root)
-    const apex = publishedApex(octets)
-    const { records } = readZone(Buffer.from(octets).toString('latin1'), apex)
-    return { root, zone: nameText(apex).slice(0, -1), sets: setsOfRecords(records, apex) }
-  } catch (error) {
-    if (!isFault(error)) throw error
-    return { root, zone: undefined, sets: [] }
-  }
 }
 
 /** Returns the zone file that the chain names for a site. Faults: chain/*. */

@@ -9,10 +9,8 @@ import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.
 import { nameOf } from '../../../registry-contract/names/rights.ts'
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import { keyRecords } from '../../../resolver/changes/build-served-zone.ts'
-import { recordsOfSet } from '../../../resolver/changes/record-sets.ts'
 import { isPresigned } from '../../../resolver/changes/zone-records.ts'
 import { lifetimeOf, spansOf } from '../../../resolver/dnssec/validate-zone.ts'
-import type { ResourceRecord } from '../../../resolver/wire/record.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { fileOnChain, servedRecords } from '../dns/served-records.ts'
 import { nowInS, timeText } from '../zone/open-keyring.ts'
@@ -27,8 +25,6 @@ export interface Signer {
   readonly lines: readonly string[]
 }
 
-const endOf = (records: readonly ResourceRecord[]): number => lifetimeOf(spansOf(records), nowInS()).endsAtS
-
 /** Returns undefined for an unsigned domain, one that its primary signs, and if the edges do not answer. */
 export function signerOf(
   claimed: { readonly claim: ClaimEntry; readonly label: string | undefined },
@@ -41,18 +37,15 @@ export function signerOf(
     const { log, answering } = zone
     const { domain, owner } = log.id
     if (!log.hasZone) {
-      const { sets } = await servedRecords(domain, log, answering, () =>
+      const { file } = await servedRecords(domain, log, answering, () =>
         fileOnChain(chain, answering, claimed.label),
       )
-      const endsAtS = endOf(
-        sets.filter(({ type }) => type === 'RRSIG').flatMap(set => recordsOfSet(set, log.apex)),
-      )
-      return Number.isFinite(endsAtS) ? ofFile(domain, endsAtS) : undefined
+      return file?.endsAtS === undefined ? undefined : ofFile(domain, file.endsAtS)
     }
     if (!log.settings.signing || isPresigned(log)) return undefined
     const account = log.accountOf(log.changes.findLast(({ signing }) => signing)!, signerOfText)!
     const team = await teamOf(chain, owner)
-    const endsAtS = endOf(keyRecords(log))
+    const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
       `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,

@@ -4,7 +4,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { listed } from '../publication-options.ts'
+import { listed, timeText } from '../publication-options.ts'
 
 export interface Parties {
   readonly leaver: string
@@ -51,6 +51,20 @@ export function requireTransfersKept(
   })
 }
 
+export function expiryLines(
+  { expiringZones }: Pick<InheritancePlan, 'expiringZones'>,
+  leaver: string,
+): string[] {
+  if (expiringZones.length === 0) return []
+  return [
+    ...expiringZones.map(({ name, endsAtS }) => {
+      const when = endsAtS === null ? 'when its signatures expire' : `at ${timeText(1000 * endsAtS)}`
+      return `${leaver} signed the zone file of ${name}. It stops resolving ${when}, unless it is renewed.`
+    }),
+    `Get the key folder that \`inxt zone keys\` shows to ${leaver}, and run \`inxt zone keep\` with it.`,
+  ]
+}
+
 function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Parties): string[] {
   const lineIf = (items: readonly string[], text: (list: string) => string): string[] =>
     items.length === 0 ? [] : [text(listed(items))]
@@ -84,6 +98,7 @@ function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Partie
       list =>
         `${list} stays signed. To replace its keys, get the folder that \`inxt zone keys\` shows to ${leaver}.`,
     ),
+    ...expiryLines(plan, leaver),
     ...lineIf(
       plan.unreadDomains,
       list => `No edge answers with the records of ${list}, so its keys are not listed.`,

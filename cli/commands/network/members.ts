@@ -65,6 +65,7 @@ export async function networkRole(
     if (!isChanged) return line(`\n  ${after.name} is ${roleText(after)} already. Nothing was changed.\n`)
     line(`\n  ${after.name} is ${roleText(after)} now, and was ${roleText(before)}.`)
     line(`  The keys that ${after.name} made have at most these rights. \`inxt key list\` shows them.`)
+    line('  The same holds for passwords, service registrations, and the keys of domains and zone transfers.')
     if (endedInvitations.length > 0) line(`  These invitations have ended: ${endedInvitations.join(', ')}.`)
     line()
   })

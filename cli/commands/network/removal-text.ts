@@ -5,16 +5,27 @@ import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-me
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
 import { listed } from '../publication-options.ts'
+import type { EndingServices } from './ending-services.ts'
+import { expiryLines } from './inheritance-text.ts'
 
-/** Asks if a key ends. Standard error has the question, so that it also appears with --json. Faults: input/*. */
+type Removal = RemovalPlan & EndingServices
+
+/** Standard error has the question, so that it also appears with --json. Faults: input/*. */
 export async function confirmRemoval(
-  plan: RemovalPlan,
+  plan: Removal,
   choices: RemovalChoices,
   { yes, stopTransfers }: { readonly yes: boolean; readonly stopTransfers?: boolean },
 ): Promise<void> {
   if (!choices.keepsKeys && !stopTransfers) requireNoTransfers(plan)
   createTerminal(process.stderr).line(`\n  ${removalLines(plan, choices).join('\n  ')}\n`)
-  if (keyTexts(plan).length > 0 && !choices.keepsKeys) await requireConsent(yes)
+  if (needsConsent(plan, choices)) await requireConsent(yes)
+}
+
+/** An edge is often removed because edges do not answer, so that alone is no reason to ask. */
+export function needsConsent(plan: Removal, { keepsKeys }: RemovalChoices): boolean {
+  const unread = plan.member.role === 'edge' ? [] : [...plan.unreadDomains, ...plan.unreadSites]
+  const keys = keepsKeys ? [] : keyTexts(plan)
+  return [keys, plan.services, plan.expiringZones, unread].some(list => list.length > 0)
 }
 
 function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
@@ -34,7 +45,7 @@ const keyTexts = ({ keys, deployKeys, dnsKeys }: RemovalPlan): string[] => [
   ...dnsKeys.map(({ domain, name }) => `the key ${name} of ${domain}`),
 ]
 
-function removalLines(plan: RemovalPlan, { heir, keepsKeys }: RemovalChoices): string[] {
+export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices): string[] {
   const { name } = plan.member
   const lineIf = (items: readonly string[], text: (list: string) => string): string[] =>
     items.length === 0 ? [] : [text(listed(items))]
@@ -48,6 +59,12 @@ function removalLines(plan: RemovalPlan, { heir, keepsKeys }: RemovalChoices): s
     ...lineIf(keys, () => heading),
     ...keys.map(text => `  ${text}`),
     `Invitations, Redis passwords, purge keys, pinning keys and service registrations that ${name} made end.`,
+    ...lineIf(plan.services, list => `These services end, until another member registers them: ${list}.`),
+    ...lineIf(
+      plan.unreadSites,
+      list => `No edge answers with the services of ${list}, so they are not listed.`,
+    ),
+    ...expiryLines(plan, name),
     ...lineIf(plan.followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
     ...lineIf(
       plan.unreadDomains,

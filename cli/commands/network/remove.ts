@@ -21,6 +21,7 @@ import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed } from '../publication-options.ts'
 import { type Administration, type AdministrationOptions, administer } from './administration.ts'
 import { checkDelegation, printDelegation } from './delegation.ts'
+import { endingServices } from './ending-services.ts'
 import { confirmInheritance, requireTransfersKept } from './inheritance-text.ts'
 import { confirmRemoval } from './removal-text.ts'
 
@@ -64,16 +65,29 @@ async function removeFromTeam(
   const plan = await planRemoval(chain, gone)
   const choices = { heir, keepsKeys: options.keepKeys }
   requirePossible(wallet, plan, choices)
-  await confirmRemoval(plan, choices, options)
+  const ending = await endingServices(chain, plan, choices)
+  await confirmRemoval({ ...plan, ...ending }, choices, options)
   const terminal = resultTerminal(options)
   terminal.line()
   if (gone.address !== undefined) await requireOtherCopies(chain, gone, options)
   const block = await terminal.step(`${gone.name} is removed`, () =>
     removeMember(chain, wallet, plan, choices),
   )
-  const { keys, deployKeys, dnsKeys, liveVersions } = plan
+  const { keys, deployKeys, dnsKeys, liveVersions, expiringZones } = plan
+  const { services } = ending
   const [names, areKeysKept] = [heir === undefined ? [] : plan.sites, options.keepKeys === true]
-  return { block, names, domains: [], keys, deployKeys, dnsKeys, areKeysKept, liveVersions }
+  return {
+    block,
+    names,
+    domains: [],
+    keys,
+    deployKeys,
+    dnsKeys,
+    areKeysKept,
+    liveVersions,
+    expiringZones,
+    services,
+  }
 }
 
 /** Before a conversion, names belong to members, and need an heir (docs/decisions/0048). */
@@ -102,8 +116,8 @@ async function removeOwner(
     receipt = await terminal.step(`${name} belongs to ${heir!.name}`, () =>
       members.assign(wallet, name, heir!.account),
     )
-  const { domains, dnsKeys, liveVersions } = plan
-  return { block: receipt.blockNumber, names: left, domains, dnsKeys, liveVersions }
+  const { domains, dnsKeys, liveVersions, expiringZones } = plan
+  return { block: receipt.blockNumber, names: left, domains, dnsKeys, liveVersions, expiringZones }
 }
 
 export async function leaveNetwork(edge: Administration, options: RemoveOptions): Promise<void> {
@@ -113,7 +127,8 @@ export async function leaveNetwork(edge: Administration, options: RemoveOptions)
   const names = isTeam ? [] : await ownedNames(chain, own.account)
   if (names.length > 0)
     throw ownsNames('this server', names, 'Transfer them first, with `inxt name transfer`.')
-  if (isTeam) await confirmRemoval(await planRemoval(chain, own), {}, options)
+  if (isTeam)
+    await confirmRemoval({ ...(await planRemoval(chain, own)), services: [], unreadSites: [] }, {}, options)
   await new Members(chain.reader, chain.addresses).remove(wallet, own.account)
   if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
   await reportRemoval(edge, own, { names: [] }, options)

@@ -8,6 +8,7 @@ import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
 import { keysIn, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { authorOf, openZone, teamOf } from '../../../client/domains/open-zone.ts'
+import type { PublishedFile } from '../../../client/domains/published-file.ts'
 import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
@@ -39,7 +40,6 @@ import {
   fileOnChain,
   keepFileInLog,
   mailElsewhere,
-  type PublishedFile,
   type ServedRecords,
   servedRecords,
 } from '../dns/served-records.ts'

@@ -1,0 +1,52 @@
+// Finds the services that end with a member. Edges do not show those with an access list.
+
+import { withoutFault } from '../../../base/fault.ts'
+import { inBatches } from '../../../client/payments/paid-edges.ts'
+import { edgesInRegistry } from '../../../client/registry-from-edges.ts'
+import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { registrationEntry } from '../../../services/discovery/read-registration.ts'
+import { parseRecordText } from '../../../services/discovery/record-text.ts'
+import { nearestEdge, readServices } from '../service/edge-requests.ts'
+
+export interface EndingServices {
+  readonly services: readonly string[]
+  /** No edge answered with the services of these sites. */
+  readonly unreadSites: readonly string[]
+}
+
+const query = { state: 'any', records: 'all' }
+
+/** Faults of the chain. */
+export async function endingServices(
+  chain: OpenChain,
+  { member, keys, deployKeys, writableSites }: RemovalPlan,
+  { keepsKeys }: RemovalChoices,
+): Promise<EndingServices> {
+  const [first] = writableSites
+  // No command registers a service with the key of an edge.
+  if (first === undefined || member.role === 'edge') return { services: [], unreadSites: [] }
+  const nearest = await nearestEdge(await edgesInRegistry(chain), first).catch(withoutFault)
+  if (nearest === undefined) return { services: [], unreadSites: writableSites }
+  const signers = [member, ...(keepsKeys ? [] : [...keys, ...deployKeys])].map(({ account }) => account)
+  const found = await inBatches(writableSites, site =>
+    readServices(nearest.edge, site, query)
+      .then(({ records = [] }) => servicesBy(signers, records))
+      .catch(withoutFault),
+  )
+  return {
+    services: found.flatMap(names => names ?? []),
+    unreadSites: writableSites.filter((_, i) => found[i] === undefined),
+  }
+}
+
+/** Returns the services of which one of the signers has admitted a machine. Fault bytes/malformed. */
+export function servicesBy(signers: readonly string[], records: readonly string[]): string[] {
+  const names = records.flatMap(text => {
+    const entry = registrationEntry(parseRecordText(text))
+    return entry !== undefined && 'signer' in entry && signers.includes(entry.signer)
+      ? `${JSON.stringify(entry.name)} of ${entry.domain}`
+      : []
+  })
+  return [...new Set(names)]
+}

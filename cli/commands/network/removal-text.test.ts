@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { RemovalPlan } from '../../../client/team/remove-member.ts'
+import { recordText } from '../../../services/discovery/record-text.ts'
+import { owner, signedRegistration, stranger } from '../../../services/discovery/testing-registrations.ts'
+import { servicesBy } from './ending-services.ts'
+import { needsConsent, removalLines } from './removal-text.ts'
+
+const plan: RemovalPlan = {
+  member: { name: 'ben', role: 'publisher' } as RemovalPlan['member'],
+  keys: [],
+  deployKeys: [],
+  dnsKeys: [],
+  limitedKeys: [],
+  signedDomains: [],
+  unreadDomains: [],
+  expiringZones: [],
+  liveVersions: [],
+  followedKeys: [],
+  sites: [],
+  writableSites: [],
+}
+const removal = { ...plan, services: [], unreadSites: [] }
+
+test('a removal names a zone file and a service that would end, and asks even if the keys are kept', () => {
+  assert.equal(needsConsent(removal, {}), false)
+  for (const [ending, line] of [
+    [{ expiringZones: [{ name: 'corp.example', endsAtS: 2e9 }] }, /ben signed .*corp\.example.* 2033-05-1/],
+    [{ services: ['"demo" of lab.mysite'] }, /services end.*"demo" of lab\.mysite/],
+    [{ unreadDomains: ['corp.example'] }, /records of corp\.example/],
+    [{ unreadSites: ['shop'] }, /services of shop/],
+  ] as const) {
+    assert.match(removalLines({ ...removal, ...ending }, {}).join('\n'), line)
+    assert.equal(needsConsent({ ...removal, ...ending }, { keepsKeys: true }), true)
+  }
+})
+
+test('only the services that the leaver has admitted end', async () => {
+  const records = [await signedRegistration(), await signedRegistration({ name: 'other' }, { by: stranger })]
+  assert.deepEqual(servicesBy([owner.address], records.map(recordText)), ['"demo" of lab.mysite'])
+})

@@ -1,0 +1,65 @@
+// Reads the zone files of `inxt zone publish`. Only the machine with its keys can renew the signatures of such a file.
+
+import { isFault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
+import { publishedApex } from '../../resolver/dnssec/validate-publication.ts'
+import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import { readZoneFiles } from '../edges-of-site.ts'
+
+export interface PublishedFile {
+  readonly root: string
+  /** It is the name of the zone without a final dot, or undefined if the file cannot be read. */
+  readonly zone: string | undefined
+  readonly sets: readonly RecordSet[]
+  /** The first signature expires at this time. It is undefined if none is known. */
+  readonly endsAtS?: number
+}
+
+/** Faults of the parser. */
+export function parsePublishedFile(root: string, octets: Uint8Array): PublishedFile {
+  const apex = publishedApex(octets)
+  const { records } = readZone(Buffer.from(octets).toString('latin1'), apex)
+  const { endsAtS } = lifetimeOf(spansOf(records), Math.floor(Date.now() / 1000))
+  const zone = nameText(apex).slice(0, -1)
+  return { root, zone, sets: setsOfRecords(records, apex), ...(Number.isFinite(endsAtS) && { endsAtS }) }
+}
+
+export async function readPublishedFile(
+  edges: readonly EdgeEndpoint[],
+  root: string,
+): Promise<PublishedFile> {
+  try {
+    return parsePublishedFile(root, (await readZoneFiles(edges, root)).zone)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { root, zone: undefined, sets: [] }
+  }
+}
+
+/** The chain names a file for a site, or the log of a domain names it. */
+export type NamedFile = { readonly root: string } & ({ readonly site: string } | { readonly domain: string })
+
+export interface ExpiringZone {
+  /** If the file cannot be read, this is its site or domain, and the time is null. */
+  readonly name: string
+  readonly endsAtS: number | null
+}
+
+/** Leaves out unsigned files, and a site's file for one of the domains in `servedByLog`. */
+export async function expiringZones(
+  files: readonly NamedFile[],
+  servedByLog: readonly string[],
+  read: (root: string) => Promise<PublishedFile>,
+): Promise<ExpiringZone[]> {
+  const found: ExpiringZone[] = []
+  for (const file of files) {
+    const { zone, endsAtS } = await read(file.root)
+    if (zone === undefined) found.push({ name: 'site' in file ? file.site : file.domain, endsAtS: null })
+    else if (endsAtS !== undefined && !('site' in file && servedByLog.includes(zone)))
+      found.push({ name: zone, endsAtS })
+  }
+  return found
+}
