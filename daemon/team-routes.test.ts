@@ -325,14 +325,14 @@ test('applications of one team reach each other, and without a team only those o
 
 test('an edge that is cut off starts no command, and one that learns of a removal just then refuses it', async () => {
   const { access, state, remove } = createEdge()
-  const require = (action: 'command' | 'logs', wallet = publisher) =>
+  const ask = (action: 'command' | 'logs', wallet = publisher) =>
     access.require(accountOf(wallet), action, 'shop')
-  await require('command')
+  await ask('command')
   state.isCutOff = true
-  await require('logs')
-  await assert.rejects(require('command'), { code: 'net/unreachable' })
-  await assert.rejects(require('command', stranger), { code: 'access/denied' })
+  await ask('logs')
+  await assert.rejects(ask('command'), { code: 'net/unreachable' })
+  await assert.rejects(ask('command', stranger), { code: 'access/denied' })
   state.isCutOff = false
   state.onConfirm = () => remove(publisher)
-  await assert.rejects(require('command'), /was removed from the team/)
+  await assert.rejects(ask('command'), /was removed from the team/)
 })

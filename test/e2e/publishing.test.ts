@@ -98,7 +98,16 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     await succeed('inxt publish mysite mysite')
     for (const command of await manual('Earlier versions')) await succeed(command)
     const versions = await json<SiteVersion[]>('inxt history mysite')
-    assert.deepEqual(Object.keys(versions[0]!), ['cid', 'at', 'block', 'by', 'isRollback', 'url', 'bytes'])
+    assert.deepEqual(Object.keys(versions[0]!), [
+      'cid',
+      'at',
+      'block',
+      'by',
+      'byName',
+      'isRollback',
+      'url',
+      'bytes',
+    ])
     assert.ok(
       versions.every(
         ({ at, block }, i) => i === 0 || (at <= versions[i - 1]!.at && block < versions[i - 1]!.block),
