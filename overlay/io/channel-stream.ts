@@ -54,11 +54,12 @@ export class ChannelStream extends Duplex {
     this.on('error', () => {})
   }
 
-  /** Emits `timeout` after `ms` without traffic, as a socket does. 0 turns that off. */
+  /** Emits `timeout` after `ms` without traffic, as a socket does. 0 turns that off, and removes `onTimeout`. */
   setTimeout(ms: number, onTimeout?: () => void): this {
     clearTimeout(this.#idleTimer)
     this.#idleTimer = ms > 0 ? setTimeout(() => this.emit('timeout'), ms).unref() : undefined
-    return onTimeout === undefined ? this : this.once('timeout', onTimeout)
+    if (onTimeout === undefined) return this
+    return ms > 0 ? this.once('timeout', onTimeout) : this.off('timeout', onTimeout)
   }
 
   override _read(): void {

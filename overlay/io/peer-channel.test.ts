@@ -44,6 +44,17 @@ test('a service learns the key of the caller, and can refuse a subject', async (
   await assert.rejects(a.channel.connect(b.peer, 'other'), /has no service "other"/)
 })
 
+test('a stream that is used again keeps no callback of an earlier timeout', async () => {
+  await using edges = new TestEdges()
+  const [a, b] = [await edges.add(), await edges.add()]
+  greet(b)
+  const stream = await a.channel.connect(b.peer, 'greeting')
+  const before = stream.listenerCount('timeout')
+  // An agent of node:http does this for each request.
+  stream.setTimeout(60_000, assert.fail).setTimeout(0, assert.fail)
+  assert.equal(stream.listenerCount('timeout'), before)
+})
+
 test('an edge that claims the address of another one gets nothing, whichever side connects', async () => {
   await using edges = new TestEdges()
   const [holder, admitted, impostor] = [await edges.add(), await edges.add(), await edges.add()]
