@@ -18,7 +18,7 @@ import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
-import { readRights } from '../rights.ts'
+import { deniedByTeam, readRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { hasSiteKey, siteKeyFile } from './io/stored-site-key.ts'
@@ -43,7 +43,7 @@ const entries = new Set([...markers, 'inxt-files', 'index.html', '_redirects', '
 /** `unpublish` adds an empty version. Several in a row are rare. */
 const versionsRead = 8
 
-/** Call this before any block leaves the machine. Faults: publish/discloses, publish/locks-out, chain/*. */
+/** Call this before any block is sent. Faults: publish/discloses, publish/locks-out, access/denied, chain/*. */
 export async function keepEncrypted(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
@@ -69,6 +69,9 @@ export async function keepEncrypted(
   const host = `${name}.${chain.addresses.suffix}`
   // Without any version, an encrypted preview from this machine counts.
   const wasEncrypted = last ? await isEncrypted(parseCid(last), stored.get) : await hasSiteKey(host)
+  // The edges of a team hide protected versions from a removed member or a revoked key.
+  const refusal = rights.roster && publisher !== undefined ? rights.refusal(publisher, 'publish') : undefined
+  if (wasEncrypted === undefined && refusal !== undefined) throw deniedByTeam(refusal)
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
   if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return

@@ -306,6 +306,7 @@ describe('a stranger at a private network', () => {
     assert.match((await network.run('bob', `diff open ${roots['closed']}`)).stderr, /only to their team/)
     await network.change({ kind: 'role', account, role: 'viewer', sites: ['closed'] })
     await until('its end', 10_000, async () => (await visit(ofBob!.url!)).status === 403 || undefined)
+    assert.match((await network.run('bob', 'publish open readable')).stderr, /^error: bob (is a|has no)/m)
     assert.equal((await visit(ofAda!.url!)).status, 200)
     assert.equal((await network.json<Publication>('ada', `promote ${ofAda!.url}`)).root, preview.cid)
     assert.equal((await visit(`${new URL(preview.url).origin}/`)).status, 200)
