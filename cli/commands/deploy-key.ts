@@ -143,7 +143,7 @@ async function warnOfLiveVersion(chain: OpenChain, name: string, key: string): P
   if (last?.by !== key || last.root === undefined) return undefined
   printWarning(
     `This key published the live version, ${last.root}, which goes on reading the secrets. ` +
-      'If you distrust the key, publish or roll back before you replace them.',
+      'If you distrust the key, publish a version that you trust before you replace them.',
   )
   return last.root
 }

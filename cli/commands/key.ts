@@ -178,7 +178,7 @@ export async function keyRevoke(name: string, options: SendingOptions): Promise<
       cid === null
         ? `${site} still ${follows}, and this key may have chosen its version. To end this: inxt follow ${site} --stop`
         : `This key published the live version of ${site}, ${cid}, which goes on reading the secrets. ` +
-            'If you distrust the key, publish or roll back before you replace them.',
+            'If you distrust the key, publish a version that you trust before you replace them.',
     )
   for (const site of revoked.unreadSites)
     printWarning(`It is unknown who published the live version of ${site}. Check \`inxt history ${site}\`.`)

@@ -27,6 +27,7 @@ import {
 } from '../../client/publish/version-history.ts'
 import type { VersionSource } from '../../client/publish/version-notes.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
+import { readRights } from '../../client/rights.ts'
 import { liveEdges } from '../../client/status.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
@@ -130,6 +131,12 @@ export async function rollback(
   const first = versions.findLast(({ cid }) => cid === root)!
   const about = [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
   await change({ ...request, root, about })
+  const rights = await readRights(chain, name)
+  if (rights.roster !== undefined && rights.refusal(first.by, 'publish') !== undefined)
+    printWarning(
+      `This version is by ${first.byName}, who may no longer publish ${name}. Its code reads the secrets. ` +
+        `If you distrust it, choose another from \`inxt history ${name}\`.`,
+    )
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
