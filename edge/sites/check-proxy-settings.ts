@@ -33,7 +33,7 @@ export function checkProxySettings(
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')
   const secrets = secretNamesOf(proxy)
   if (secrets.length > 0)
-    notes.push(`requests fail while a secret is missing: ${secrets.join(', ')} (inxt secret set)`)
+    notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')} (inxt secret list)`)
   for (const { place, path } of foldersLeftOpen(proxy)) {
     const folder = path.replace(/\/+$/, '')
     const what = `${place}: "${path}" does not protect the paths below it: write "${folder}/*" for those`

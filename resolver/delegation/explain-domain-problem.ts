@@ -56,7 +56,7 @@ export function securityText(security: Security): string | undefined {
     return `${what}: remove the DS record, or publish the signed zone`
   }
   if (security === 'island')
-    return 'is signed, but its parent has no DS record: add the one that `inxt zone keys` prints'
+    return 'is signed, but its parent has no DS record: add the one that `inxt domain show` or `inxt zone keys` prints'
   return undefined
 }
 

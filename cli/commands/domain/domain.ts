@@ -236,7 +236,11 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   const terminal = createTerminal()
   terminal.line(`\n  ${domain} ${resultText(evaluated)}\n`)
   if (isConfirmedByText)
-    terminal.line('  The edges answer for it nevertheless, because a TXT record confirms the claim.\n')
+    terminal.line(
+      evaluated.kind === 'unclear'
+        ? '  The edges answer for it nevertheless.\n'
+        : '  The edges answer for it nevertheless, because a TXT record confirms the claim.\n',
+    )
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
     const table = rows.map(({ owner, isOfTeam, site, token }) => [

@@ -15,7 +15,7 @@ import { settingsFrom } from '../../../config/merge-settings.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { namesHeldBy } from '../../../registry-contract/io/wallet/held-names.ts'
-import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed } from '../publication-options.ts'
@@ -53,6 +53,11 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
     const remove = list.isTeam ? removeFromTeam : removeOwner
     const { block, ...outcome } = await remove(administration, { gone, heir }, options)
     const unconfirmedEdges = await confirmAccessChange(chain, block, options)
+    if (gone.role === 'administrator' && !others.some(({ role }) => role === 'administrator'))
+      printWarning(
+        `${gone.name} was the last administrator. ` +
+          'To get a new one, run `sudo inxt network invite administrator` on a server.',
+      )
     await reportRemoval(administration, gone, { ...outcome, unconfirmedEdges }, options)
   })
 }
