@@ -113,7 +113,10 @@ test('a grant works only for its holder and in its network', async t => {
   await askLogs(command.encrypted(edge), holder)
   await assert.rejects(askLogs(thief.encrypted(edge), holder), denied)
   await assert.rejects(askLogs(edge, holder), denied)
-  await assert.rejects(askLogs(thief.encrypted(edge), holder, owner, thief.holder), /shop belongs to 0x\w+, and not to/)
+  await assert.rejects(
+    askLogs(thief.encrypted(edge), holder, owner, thief.holder),
+    /shop belongs to 0x\w+, and not to/,
+  )
   await assert.rejects(askLogs(command.encrypted(edge), { ...holder, network: '5:0xaa' }), denied)
 })
 
