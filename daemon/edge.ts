@@ -24,6 +24,7 @@ import { openTenures } from '../services/io/tenure-file.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { type CertificatePart, openCertificates } from './certificates/certificates.ts'
+import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
 import { registerEdge } from './chain/edge-registration.ts'
 import { createProofs, publishNames } from './chain/name-proofs.ts'
@@ -148,6 +149,7 @@ async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Ove
   const reports = reportStatus(context, core, naming)
   lifecycle.status = reports.status
   const sites = await openSites(context, core, naming)
+  if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
   await openListeners(context, { ...core, ...naming, ...reports, ...sites })
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
@@ -157,6 +159,18 @@ async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Ove
 type Core = Awaited<ReturnType<typeof joinNetwork>>
 type Naming = Awaited<ReturnType<typeof openNaming>>
 type Parts = Core & Naming & ReturnType<typeof reportStatus> & Awaited<ReturnType<typeof openSites>>
+
+/** Secrets and files come from live edges, and a domain is refused until its parent zone was asked. */
+async function hasCaughtUp({ chain, network, access }: Core, { domains }: Naming): Promise<boolean> {
+  const height = await chain.builtIn?.heightOfNetwork()
+  if (height === undefined || Math.min(chain.teamHeight(), access.height) < height) return false
+  const isDecided = ({ name }: { readonly name: string }): boolean => {
+    const status = domains.statusOf(name)
+    return status === undefined || (status.confirmed ?? status.resultKind) !== undefined
+  }
+  const hasOthers = network.liveEdges().some(({ peer }) => peer !== network.overlay.peer)
+  return hasOthers && chain.follower.registry.claims().every(isDecided)
+}
 
 /** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
 async function joinNetwork(context: ServiceContext) {

@@ -193,6 +193,12 @@ export class BuiltIn implements Rpc {
     return this.#parts.replica.outdated() !== undefined
   }
 
+  /** Returns the height of the chain if another edge answers, and none that answers has more. */
+  async heightOfNetwork(): Promise<number | undefined> {
+    const { isBehind, height } = await this.compare(usualTimes.retryMs)
+    return !isBehind && this.#parts.replica.hasCompany() ? height : undefined
+  }
+
   /** As `Replica.compare`. Readers see the chain up to `height` afterwards. */
   async compare(patienceMs: number): Promise<Comparison & { readonly height: number }> {
     const { replica, copy } = this.#parts

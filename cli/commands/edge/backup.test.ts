@@ -54,10 +54,10 @@ describe('the backup of an edge', () => {
     assert.equal(await fs.readFile(settings['chain.wallet'], 'utf8'), 'the wallet')
     assert.match(await fs.readFile(config, 'utf8'), /^\/\/ Our edge/)
     assert.equal((await fs.stat(at('new/identity.pem'))).mode & 0o777, 0o600)
-    const paths = ['chain/blocks', 'blocks/shards/ab/c', 'lock', 'chain/state.sqlite']
+    const paths = ['chain/from-backup', 'chain/blocks', 'blocks/shards/ab/c', 'lock', 'chain/state.sqlite']
     assert.deepEqual(
       paths.map(path => existsSync(at(`new/${path}`))),
-      [true, true, false, false],
+      [true, true, true, false, false],
     )
     using database = new DatabaseSync(at('new/usage.sqlite'))
     assert.equal(database.prepare('SELECT site FROM uses').get()?.['site'], 'only in the log')

@@ -14,6 +14,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
+import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
 import { identityIn } from './leave.ts'
@@ -121,6 +122,7 @@ async function unpack(
   }
   const text = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
+  if (existsSync(join(stage, 'data', 'chain'))) await fs.writeFile(restoreMarkIn(join(stage, 'data')), '')
   await flushTree(stage)
   await writeSettings(config, text)
   for (const name of await fs.readdir(join(stage, 'data'))) {

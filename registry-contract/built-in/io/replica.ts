@@ -125,6 +125,11 @@ export class Replica {
     return this.#winners().some(({ peerKey }) => this.#exchange.isAnswering(peerKey))
   }
 
+  /** Returns whether another edge of this chain answers. */
+  hasCompany(): boolean {
+    return this.#copy.peers().some(({ peerKey }) => this.#exchange.isAnswering(peerKey))
+  }
+
   /** Returns why clients should ask another edge, which has the present chain. */
   outdated(): string | undefined {
     if (this.hasLostSplit()) return 'its chain has split from that of the network'

@@ -1,0 +1,32 @@
+// Delays the first start after `inxt edge restore` in a private network. The backup may be older than all other edges,
+// and its state would deny newer sites and domains.
+
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { delay, realClock } from '../../base/io/clock.ts'
+import type { Log } from '../../base/io/log.ts'
+import { restoreMarkIn } from '../io/folder-format.ts'
+
+/** The only edge of a network waits for all of this time, since it cannot know that there are no others. */
+const usualWaitMs = 30_000
+const pollMs = 200
+
+/** Resolves at once unless the folder was just restored. A start that is interrupted waits again. */
+export async function awaitNetworkAfterRestore(
+  { folder, log }: { readonly folder: string; readonly log: Pick<Log, 'info' | 'warn'> },
+  hasCaughtUp: () => Promise<boolean>,
+  waitMs = usualWaitMs,
+): Promise<void> {
+  const mark = restoreMarkIn(folder)
+  if (!existsSync(mark)) return
+  log.info({ waitMs }, 'restored from a backup: looking for the other edges before serving')
+  const endsAt = realClock.now() + waitMs
+  while (!(await hasCaughtUp())) {
+    if (realClock.now() >= endsAt) {
+      log.warn('not caught up with another edge: serving what this edge has')
+      break
+    }
+    await delay(pollMs)
+  }
+  await rm(mark, { force: true }).catch(err => log.warn({ err }, 'the next start will wait again'))
+}
