@@ -23,6 +23,8 @@ export interface ListedMember {
   /** Both are undefined until the member has registered an edge. */
   readonly peerKey: string | undefined
   readonly address: string | undefined
+  /** It is in ms since the epoch, and undefined for the founder or unless the network is a team. */
+  readonly joinedAt: number | undefined
 }
 
 export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
@@ -55,10 +57,14 @@ export async function listMembers({ rpc, reader, addresses }: TeamChain): Promis
     readTeam(rpc, addresses),
   ])
   const roster = team?.rosterOf()
+  const joins = new Map(
+    roster?.history.flatMap(one => (one.kind === 'joined' ? [[one.account, one.at]] : [])),
+  )
   const members = list.map(member => {
     const { role = member.role, sites, domains } = roster?.member(member.account) ?? {}
     const address = edges.find(edge => edge.peerKey === member.peerKey)?.addresses[0]
-    return { ...member, role: member.role === 'edge' ? member.role : role, sites, domains, address }
+    const joinedAt = joins.get(member.account)
+    return { ...member, role: member.role === 'edge' ? member.role : role, sites, domains, address, joinedAt }
   })
   const invitations = open.flatMap((one): ListedInvitation[] => {
     const { role = one.role, sites, by, isEnded } = roster?.invitation(one.key) ?? {}
@@ -82,8 +88,13 @@ export function findMember(members: readonly ListedMember[], typed: string): Lis
   }
   throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
     meaning: 'Names and addresses need not be unique.',
-    hint: `Name one of their keys instead: ${found.map(({ account }) => account).join(', ')}`,
+    hint: `Name one of their keys instead: ${found.map(keyAndTime).join(', ')}`,
   })
+}
+
+function keyAndTime({ account, joinedAt }: ListedMember): string {
+  if (joinedAt === undefined) return account
+  return `${account} (joined ${new Date(joinedAt).toISOString().slice(0, 19).replace('T', ' ')} UTC)`
 }
 
 /** Returns the members if the account may change them. Without a team, only the sequencer may. Fault access/denied. */

@@ -235,6 +235,14 @@ describe('the administration of a private network', () => {
     assert.deepEqual(roots, [cidOf(content('1'))])
   })
 
+  test('two members with one name differ by the time at which they joined', async () => {
+    const { address } = await admit(ada, 'bea', { role: 'viewer' })
+    await admit(ada, 'bea', { role: 'viewer' })
+    assert.ok(Math.abs((await member(address)).joinedAt! - Date.now()) < 600_000)
+    const hint = new RegExp(`${address} \\(joined [-\\d]{10} [:\\d]{8} UTC\\), 0x\\w+ \\(joined `)
+    await assert.rejects(member('bea'), { message: 'bea names 2 members', hint })
+  })
+
   test('a name that is the key of another member does not hide that member', async () => {
     await admit(ada, ada.address, { role: 'viewer' })
     assert.equal((await member(ada.address)).name, 'ada')

@@ -26,13 +26,13 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
   const inTeam = (...cells: string[]): string[] => (isTeam ? cells : [])
   terminal.line()
   terminal.table(
-    ['member', 'role', 'address', 'key', ...inTeam('sites')],
+    ['member', 'role', 'address', 'key', ...inTeam('joined', 'sites')],
     members.map(member => [
       member.name,
       member.account === sequencer ? 'edge, sequencer' : member.role,
       member.address ?? (member.role === 'edge' ? 'not started' : ''),
       member.account,
-      ...inTeam(sitesText(member)),
+      ...inTeam(member.joinedAt === undefined ? '' : timeText(member.joinedAt), sitesText(member)),
     ]),
   )
   terminal.line()
