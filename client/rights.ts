@@ -4,7 +4,7 @@ import { Fault } from '../base/fault.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { textRecordsAt } from '../registry-contract/io/text-records.ts'
-import { type Action, nameOf, refusalOf } from '../registry-contract/names/rights.ts'
+import { type Action, hintForEnded, nameOf, refusalOf } from '../registry-contract/names/rights.ts'
 import type { Roster } from '../registry-contract/names/roster.ts'
 import { Team } from '../registry-contract/names/team.ts'
 import type { NameRecord } from '../registry-contract/proofs/storage-layout.ts'
@@ -87,8 +87,9 @@ export function deniedByTeam(refusal: string): Fault {
   return new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
     hint:
+      hintForEnded(refusal) ??
       'An administrator gives rights to a site with `inxt network role` (on an open network: `inxt team role`), ' +
-      'and `inxt key new` makes keys.',
+        'and `inxt key new` makes keys.',
   })
 }
 

@@ -6,7 +6,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { changeRefusal } from '../names/change-refusal.ts'
-import { type Action, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
+import { type Action, hintForEnded, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
@@ -38,7 +38,10 @@ const roleHint =
   'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.'
 
 function denied(what: string, { hint = roleHint } = {}): Fault {
-  return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
+  return new Fault('access/denied', what, {
+    meaning: 'Nothing was changed.',
+    hint: hintForEnded(what) ?? hint,
+  })
 }
 
 function admitChange({ team, sequencer, now }: Admission, { from, data }: MessageCall): string {

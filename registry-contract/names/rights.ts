@@ -76,6 +76,15 @@ export function refusalOf(
   return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
 }
 
+/** Returns what to do if a result of `refusalOf` says that the member or the key has ended. No role helps then. */
+export function hintForEnded(refusal: string): string | undefined {
+  if (/^the (deploy )?key .* (was revoked|was removed|expired on [-\d]+)$/.test(refusal))
+    return 'A member makes a new key with `inxt key new`.'
+  return refusal.endsWith(' was removed from the team')
+    ? 'Ask an administrator for a new invitation.'
+    : undefined
+}
+
 /**
  * Whether a key has had rights at some time. It decides only about statements that another edge has stored, and
  * therefore checked when they were made: nobody takes a secret or a record along by leaving.
