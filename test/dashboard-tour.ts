@@ -169,8 +169,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('sets a secret and a value, which the operator can read too', async () => {
     await visit(owner, 'sites/shop/secrets')
     await confirm(owner, 'Add a secret', { Name: 'API_KEY', Value: 'hush' }, 'Save')
-    await owner.getByText('all their operators can read').waitFor()
-    await owner.getByRole('button', { name: 'Yes' }).click()
     await owner.getByRole('cell', { name: 'API_KEY' }).waitFor()
     await confirm(owner, 'New deploy key', {}, 'Make the key')
     const [download] = await Promise.all([

@@ -8,7 +8,7 @@ import { readTextFile } from '../../base/io/file.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
 import { askInTurn } from '../../client/ask-in-turn.ts'
-import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
+import { admittedEdges } from '../../client/edges-of-site.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { copiesNeeded } from '../../client/publish/store-copies.ts'
@@ -16,6 +16,7 @@ import { requireRight } from '../../client/rights.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
@@ -52,8 +53,8 @@ export async function secretSet(
 ): Promise<void> {
   requireKey(key)
   const name = await siteLabel(typed)
-  await change(name, options, async ({ isOpen }) => {
-    if (isOpen) await warnOfReaders(name, options)
+  await change(name, options, async hasStrangers => {
+    if (hasStrangers) await warnOfReaders(name, options)
     const value =
       process.stdin.isTTY && currentCaller() === undefined
         ? await promptSecret(`Value of ${key}: `)
@@ -81,8 +82,8 @@ export async function secretImport(
     requireValue(key, values[key]!)
   }
   const name = await siteLabel(typed)
-  await change(name, options, async ({ isOpen }) => {
-    if (isOpen) await warnOfReaders(name, options)
+  await change(name, options, async hasStrangers => {
+    if (hasStrangers) await warnOfReaders(name, options)
     return values
   })
   if (options.json) return printJson({ name, keys })
@@ -156,7 +157,7 @@ function requireKey(key: string): void {
 async function change(
   name: string,
   options: SecretOptions,
-  valuesFor: (readers: AdmittedEdges) => Promise<Readonly<Record<string, string | null>>>,
+  valuesFor: (hasStrangers: boolean) => Promise<Readonly<Record<string, string | null>>>,
 ): Promise<void> {
   const { edges: live } = await findEdges(options)
   await using chain = await openChainFor(options)
@@ -184,7 +185,8 @@ async function change(
       return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })
   }
-  for (const [key, value] of Object.entries(await valuesFor(admitted)))
+  const hasStrangers = admitted.isOpen && !isPrivateNetwork(chain.addresses)
+  for (const [key, value] of Object.entries(await valuesFor(hasStrangers)))
     for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
       at = await send(options.preview ? previewMark + key : key, value, at).then(
         () => undefined,
