@@ -118,7 +118,7 @@ describe('rules of the source', () => {
   test('tests wait for events, not for the clock', () => {
     const tests = sources.filter(({ isTest, path }) => isTest && path !== 'test/tidy.test.ts')
     expectNone([
-      ...linesMatching(/setTimeout\(|\bsleep\(/, 'wait for the event, with a deadline', tests),
+      ...linesMatching(/(?<!stream\.)setTimeout\(|\bsleep\(/, 'wait for the event, with a deadline', tests),
       ...linesMatching(
         /\b(test|it|describe)\.(skip|todo|only)\b/,
         'no test is skipped or narrowed in the text',

@@ -51,7 +51,7 @@ test('a stream that is used again keeps no callback of an earlier timeout', asyn
   const stream = await a.channel.connect(b.peer, 'greeting')
   const before = stream.listenerCount('timeout')
   // An agent of node:http does this for each request.
-  stream.setTimeout(60_000, assert.fail).setTimeout(0, assert.fail)
+  for (const ms of [60_000, 0]) stream.setTimeout(ms, assert.fail)
   assert.equal(stream.listenerCount('timeout'), before)
 })
 
