@@ -6,11 +6,13 @@
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, readJson, readTextFile, syncFolder, unwritten } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
 import { type Infer, parse } from '../../../base/schema.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { currentNetwork, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
+import { readNetwork } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
@@ -49,6 +51,7 @@ export async function edgeRestore(
   if (isService) {
     await prepareService(restored)
     giveToService(restored)
+    await rememberNetwork(data)
   }
   const isStarted = isService && options.start && (await startService(restored, true))
   if (options.json) return printJson({ ...restored, isStarted })
@@ -61,6 +64,15 @@ export async function edgeRestore(
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   line(`  Check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
+}
+
+/** `sudo inxt status` and the like then need no option, as after the set-up. */
+async function rememberNetwork(data: string): Promise<void> {
+  const network = await readNetwork(data).catch(withoutFault)
+  const addresses = network?.addresses
+  if (addresses?.builtIn === undefined) return
+  await saveNetwork(addresses.suffix, { ...network!, addresses })
+  if ((await currentNetwork()) === undefined) await useNetwork(addresses.suffix)
 }
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
