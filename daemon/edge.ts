@@ -162,6 +162,7 @@ type Parts = Core & Naming & ReturnType<typeof reportStatus> & Awaited<ReturnTyp
 
 /** Secrets and files come from live edges, and a domain is refused until its parent zone was asked. */
 async function hasCaughtUp({ chain, network, access }: Core, { domains }: Naming): Promise<boolean> {
+  if (await chain.builtIn?.isOnlyEdge()) return true
   const height = await chain.builtIn?.heightOfNetwork()
   if (height === undefined || Math.min(chain.teamHeight(), access.height) < height) return false
   const isDecided = ({ name }: { readonly name: string }): boolean => {

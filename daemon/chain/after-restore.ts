@@ -7,7 +7,6 @@ import { delay, realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import { restoreMarkIn } from '../io/folder-format.ts'
 
-/** The only edge of a network waits for all of this time, since it cannot know that there are no others. */
 const usualWaitMs = 30_000
 const pollMs = 200
 

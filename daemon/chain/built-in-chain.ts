@@ -193,6 +193,12 @@ export class BuiltIn implements Rpc {
     return this.#parts.replica.outdated() !== undefined
   }
 
+  /** Returns whether neither the chain nor the parent zone knows of another edge. */
+  async isOnlyEdge(): Promise<boolean> {
+    const { copy, possibleEdges } = this.#parts
+    return copy.peers().length === 0 && possibleEdges.isOnlyNameServer(new AbortController().signal)
+  }
+
   /** Returns the height of the chain if another edge answers, and none that answers has more. */
   async heightOfNetwork(): Promise<number | undefined> {
     const { isBehind, height } = await this.compare(usualTimes.retryMs)

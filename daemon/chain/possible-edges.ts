@@ -50,6 +50,12 @@ export class PossibleEdges {
     return [...addresses].map(address => ({ address, httpPort: settings['http.port'] }))
   }
 
+  /** Returns whether the parent zone names this edge, and no other. */
+  async isOnlyNameServer(stopped: AbortSignal): Promise<boolean> {
+    const named = await this.#nameServers(stopped)
+    return named.length > 0 && named.every(address => address === this.#context.settings['edge.address'])
+  }
+
   async #nameServers(stopped: AbortSignal): Promise<readonly string[]> {
     const { settings } = this.#context
     const suffix = settings['edge.suffix']
