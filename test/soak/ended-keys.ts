@@ -40,8 +40,8 @@ export function probe(edge: Host, { privateKey, site }: Credential): Promise<str
 
 interface Ended extends Credential {
   readonly at: number
-  /** These edges have named the end as the cause of a refusal. */
-  readonly knownTo: Set<Host>
+  /** These edges have named the end in a refusal, last at this time. A later rollback may undo that. */
+  readonly knownTo: Map<Host, number>
 }
 
 export class EndedKeys {
@@ -59,7 +59,7 @@ export class EndedKeys {
 
   /** Call it when the command has confirmed the end. */
   add(credential: Credential): void {
-    const ended = { ...credential, at: performance.now(), knownTo: new Set<Host>() }
+    const ended = { ...credential, at: performance.now(), knownTo: new Map<Host, number>() }
     this.#ended = [ended, ...this.#ended].slice(0, watchedMax)
   }
 
@@ -82,14 +82,16 @@ export class EndedKeys {
     const [startedAt, troubles] = [performance.now(), this.#troubles]
     const answer = await probe(edge, ended)
     if (/revoked|removed/.test(answer) && !/cannot tell/.test(answer)) {
-      ended.knownTo.add(edge)
+      ended.knownTo.set(edge, startedAt)
       this.counts.refused++
     }
     if (answer !== 'accepted' || startedAt < ended.at + revocationMs) return
     ended.knownTo.delete(edge)
     const others = this.#network.edges.filter(other => other !== edge)
     const spared = others.filter(other => troubles.hasSpared(other, startedAt - reunionMs))
-    const isUntold = spared.length < others.length && !spared.some(other => ended.knownTo.has(other))
+    const knows = (other: Host): boolean =>
+      ended.knownTo.has(other) && troubles.hasSpared(other, ended.knownTo.get(other)!)
+    const isUntold = spared.length < others.length && !spared.some(knows)
     if (isUntold || troubles.wasCutOff(edge, startedAt - reunionMs)) this.counts.excused++
     else {
       const seconds = Math.round((startedAt - ended.at) / 1000)
