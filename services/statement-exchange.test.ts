@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
 import { Fault } from '../base/fault.ts'
+import { eventually } from '../base/io/eventually.ts'
 import type { SharedKind } from './statement-exchange.ts'
 import { TestNetwork } from './testing-host.ts'
 
@@ -33,9 +34,12 @@ test('a new edge gets 1,000 names, and comparing them then takes one small messa
   for (let i = 0; i < 1000; i++) first.add(`site${i}`, i)
   const second = await startEdge(network, 2)
   await passUntil(network, () => second.labels().length === 1000)
-  await network.pass(10_000)
-  network.messages.length = 0
-  await network.pass(5000)
+  // The first round pauses for other work in real time, so the virtual clock does not say when it ends.
+  await eventually('both edges compare again', async () => {
+    network.messages.length = 0
+    await network.pass(5000)
+    return network.messages.length === 4
+  })
   assert.deepEqual(
     network.messages.map(({ length }) => length < 60),
     [true, true, true, true],
