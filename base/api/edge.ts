@@ -51,15 +51,38 @@ const overlayStatus = v.object({
   }),
 })
 
-export const problemKinds = ['clock', 'disk', 'twin', 'changes', 'split', 'stale'] as const
+export const problemKinds = [
+  'clock',
+  'disk',
+  'twin',
+  'changes',
+  'split',
+  'stale',
+  'edge',
+  'space',
+  'certificate',
+  'signature',
+  'delegation',
+  'backup',
+  'sandbox',
+  'errors',
+  'webhook',
+] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
 const problem = v.object({
-  kind: about(v.string(), 'It is `clock`, `disk`, `twin`, `changes`, `split` or `stale`.'),
+  kind: about(v.string(), 'The page on monitoring lists the kinds, such as `clock` or `disk`.'),
   what: v.string(),
   hint: v.string(),
+  isFailing: about(
+    v.optional(v.boolean()),
+    'Readers or changes fail now. Otherwise, the problem will need a person.',
+  ),
 })
 export type EdgeProblem = Infer<typeof problem>
+
+/** Edges of release 0.3.0 do not say whether a problem makes readers or changes fail. */
+export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
 
 /** An edge announces at most this many sites, and as many roots. */
 export const withdrawnMax = 5000

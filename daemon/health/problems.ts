@@ -1,10 +1,18 @@
-// The present problems of this edge. The log names each one when it begins and ends; status, metrics and `inxt doctor`
-// show the list.
+// The present problems of this edge. The log names each one when it begins and ends; status, metrics, `inxt doctor`
+// and notifications show the list.
 
 import type { EdgeProblem, ProblemKind } from '../../base/api/edge.ts'
 import type { Log } from '../../base/io/log.ts'
 
-const texts: Record<ProblemKind, { readonly effect: string; readonly hint: string; readonly end: string }> = {
+interface Kind {
+  readonly effect: string
+  readonly hint: string
+  readonly end: string
+  /** Readers and changes still work, unless `set` says otherwise. */
+  readonly isWarning?: true
+}
+
+const texts: Record<ProblemKind, Kind> = {
   clock: {
     effect: 'DNS does not name this edge, and it refuses to read and write values',
     hint: 'Start a time service. The edge returns by itself when its clock is right.',
@@ -34,6 +42,61 @@ const texts: Record<ProblemKind, { readonly effect: string; readonly hint: strin
     effect: 'this edge serves an earlier version, or DNS does not name it for the site',
     hint: 'Check that this machine can open connections to other edges.',
     end: 'the present versions of all sites can be fetched again',
+    isWarning: true,
+  },
+  edge: {
+    effect: 'the other edges serve the readers',
+    hint: 'Check that the server runs and can be reached. `inxt network members` shows all edges.',
+    end: 'all edges answer again',
+    isWarning: true,
+  },
+  space: {
+    effect: 'a full disk stores no new sites and values',
+    hint: 'Free some space, or enlarge the disk.',
+    end: 'the disk has enough free space again',
+    isWarning: true,
+  },
+  certificate: {
+    effect: 'browsers refuse an expired certificate',
+    hint: '`inxt status` shows why orders fail. Replace a certificate that you installed yourself.',
+    end: 'no certificate is near its end',
+    isWarning: true,
+  },
+  signature: {
+    effect: 'validating resolvers refuse a zone with expired signatures',
+    hint: 'Sign the zone again, and publish it.',
+    end: 'no DNSSEC signature is near its end',
+    isWarning: true,
+  },
+  delegation: {
+    effect: 'resolvers may not reach the edges',
+    hint: '`inxt doctor` shows the records that must change.',
+    end: 'the delegations are right again',
+    isWarning: true,
+  },
+  backup: {
+    effect: 'a restore would lack the latest changes',
+    hint: 'Read the log of the scheduled backup on this server.',
+    end: 'the last backup succeeded',
+    isWarning: true,
+  },
+  sandbox: {
+    effect: 'this edge cannot run functions',
+    hint: '`sudo inxt doctor` on this server shows what the sandbox lacks.',
+    end: 'the sandbox works again',
+    isWarning: true,
+  },
+  errors: {
+    effect: 'readers get error pages',
+    hint: 'Read the logs of the site, and check its origin or application.',
+    end: 'the sites answer without errors again',
+    isWarning: true,
+  },
+  webhook: {
+    effect: 'notifications wait',
+    hint: 'Check the receiver, or set another URL.',
+    end: 'the webhook takes messages again',
+    isWarning: true,
   },
 }
 
@@ -46,17 +109,20 @@ export class Problems {
   }
 
   /** Undefined ends the problem. */
-  set(kind: ProblemKind, cause: string | undefined, hint = texts[kind].hint): void {
+  set(
+    kind: ProblemKind,
+    cause: string | undefined,
+    hint = texts[kind].hint,
+    isFailing = !texts[kind].isWarning,
+  ): void {
     const { effect, end } = texts[kind]
     if (cause === undefined) {
       if (this.#present.delete(kind)) this.#log.info({ problem: kind }, end)
       return
     }
     const what = `${cause}: ${effect}`
-    // The owner of a site can cause a stale one, by naming content that nobody has.
-    if (!this.#present.has(kind))
-      this.#log[kind === 'stale' ? 'warn' : 'error']({ problem: kind, hint }, what)
-    this.#present.set(kind, { kind, what, hint })
+    if (!this.#present.has(kind)) this.#log[isFailing ? 'error' : 'warn']({ problem: kind, hint }, what)
+    this.#present.set(kind, { kind, what, hint, isFailing })
   }
 
   has(kind: ProblemKind): boolean {
