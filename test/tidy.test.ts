@@ -40,7 +40,7 @@ const mayImport: Record<string, readonly string[]> = {
   'registry-contract': ['base'],
   services: parts,
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
-  daemon: parts,
+  daemon: [...parts, 'client/checks'],
   client: ['base', 'config', 'content', 'edge/sites', 'overlay', 'registry-contract', 'resolver'],
   cli: [...parts, 'daemon', 'client'],
   dashboard: ['base', 'client'],

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { delegationResult } from './check-delegation.ts'
 import { checkStake } from './check-machine.ts'
 
 test('an edge that left or lost its stake is not reported as registered', () => {
@@ -17,15 +16,4 @@ test('an edge that left or lost its stake is not reported as registered', () => 
     assert.equal(result.state, state)
     assert.match(result.what, says)
   }
-})
-
-test('outdated glue is a failure, and a missing name server a warning', () => {
-  const [old, now] = ['192.0.2.1', '192.0.2.2'].map(address => `a.ns.cdn.example. 86400 IN A ${address}`)
-  const rows = [
-    [[], [], 'ok', ''],
-    [[now!], [], 'warning', `add ${now}`],
-    [[now!], [old!], 'failed', `add ${now}\nremove ${old}`],
-  ] as const
-  for (const [missing, outdated, state, hint] of rows)
-    assert.partialDeepStrictEqual(delegationResult('cdn.example', { missing, outdated }), { state, hint })
 })

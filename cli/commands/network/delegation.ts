@@ -1,77 +1,7 @@
-// The records that delegate the suffix to its edges, and how the parent zone differs from them.
+// Prints the records that the zone above the suffix must gain and lose.
 
-import type { RegisteredEdge } from '../../../base/api/edge.ts'
-import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
-import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
-import { nameText } from '../../../resolver/wire/name.ts'
-import { serverName } from '../../../resolver/zone/edge-name-servers.ts'
+import type { DelegationCheck } from '../../../client/checks/delegation.ts'
 import type { Terminal } from '../../terminal.ts'
-
-type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
-
-export interface DelegationCheck {
-  /** The parent zone lacks these records. They are lines of a zone file. */
-  readonly missing: readonly string[]
-  /** The parent zone has these records, which name no edge. */
-  readonly outdated: readonly string[]
-  /** It says why the parent zone could not be read. All records count as missing then. */
-  readonly unclear?: string
-}
-
-/** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
-const serversMax = 6
-
-/**
- * Chooses among the edges at port 53, because resolvers look for name servers nowhere else. The hosts that are
- * `delegated` already come first.
- */
-export function nameServersOf(
-  suffix: string,
-  edges: readonly Edge[],
-  delegated: readonly string[] = [],
-): NameServer[] {
-  const isDelegated = ({ host }: NameServer): number => Number(delegated.includes(host))
-  return edges
-    .filter(({ dnsPort }) => dnsPort === 53)
-    .map(({ peerKey, addresses }) => ({ host: `${serverName(peerKey)}.ns.${suffix}`, addresses }))
-    .sort((a, b) => isDelegated(b) - isDelegated(a))
-    .slice(0, Math.max(serversMax, delegated.length))
-}
-
-export function delegationRecords(suffix: string, servers: readonly NameServer[]): string[] {
-  const glue = servers.flatMap(({ host, addresses }) =>
-    addresses.map(address => `${host}. 86400 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`),
-  )
-  return [...servers.map(({ host }) => `${suffix}. 86400 IN NS ${host}.`), ...glue]
-}
-
-/** Asks the servers of the parent zone, which it finds from the `roots`. So no cache delays the result. */
-export async function checkDelegation(
-  suffix: string,
-  edges: readonly Edge[],
-  roots: readonly string[],
-): Promise<DelegationCheck> {
-  const finding = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
-  const servers = (finding.kind === 'delegated' ? finding.hosts : []).map(({ name, addresses }) => {
-    const host = nameText(name).replace(/\.$/, '').toLowerCase()
-    // The addresses of other hosts belong to other zones.
-    return { host, addresses: host.endsWith(`.${suffix}`) ? addresses : [] }
-  })
-  const present = delegationRecords(suffix, servers)
-  const wanted = delegationRecords(
-    suffix,
-    nameServersOf(
-      suffix,
-      edges,
-      servers.map(({ host }) => host),
-    ),
-  )
-  return {
-    missing: wanted.filter(record => !present.includes(record)),
-    outdated: present.filter(record => !wanted.includes(record)),
-    ...(finding.kind === 'unclear' && { unclear: finding.why }),
-  }
-}
 
 export function printDelegation({ line, paint }: Terminal, suffix: string, check: DelegationCheck): void {
   const { missing, outdated, unclear } = check

@@ -2,6 +2,7 @@
 
 import { isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
+import { delegationRecords, nameServersOf } from '../../../client/checks/delegation.ts'
 import {
   addNetwork,
   currentNetwork,
@@ -16,7 +17,6 @@ import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { endpointsForOthers } from '../../endpoints-for-others.ts'
 import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { delegationRecords, nameServersOf } from './delegation.ts'
 
 export async function networkAdd(
   source: string,

@@ -1,6 +1,7 @@
 // `inxt network remove`, and `inxt edge leave` on a private network.
 
 import { Fault } from '../../../base/fault.ts'
+import { checkDelegation } from '../../../client/checks/delegation.ts'
 import { planInheritance } from '../../../client/plan-inheritance.ts'
 import {
   findMember,
@@ -20,7 +21,7 @@ import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed } from '../publication-options.ts'
 import { type Administration, type AdministrationOptions, administer } from './administration.ts'
-import { checkDelegation, printDelegation } from './delegation.ts'
+import { printDelegation } from './delegation.ts'
 import { endingServices } from './ending-services.ts'
 import { confirmInheritance, requireTransfersKept } from './inheritance-text.ts'
 import { confirmRemoval } from './removal-text.ts'

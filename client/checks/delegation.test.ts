@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseName } from '../../resolver/wire/name.ts'
+import { compareDelegation, delegationResult, nameServersOf } from './delegation.ts'
+
+test('a delegation fails if it leads to no edge, and is a warning if it only differs', () => {
+  const suffix = 'cdn.example'
+  const edges = [1, 2].map(n => ({
+    peerKey: `0x${`${n}`.repeat(64)}`,
+    addresses: [`192.0.2.${n}`],
+    dnsPort: 53,
+  }))
+  const [a, b] = nameServersOf(suffix, edges).map(({ host }) => host) as [string, string]
+  const rows = [
+    [{ [a]: '192.0.2.1', [b]: '192.0.2.2' }, 'ok', /^$/],
+    [{ [a]: '192.0.2.1' }, 'warning', /^add .* NS .*\nadd .* A 192.0.2.2$/],
+    [{ [a]: '192.0.2.1', [b]: '192.0.2.9' }, 'warning', /^add .* A 192.0.2.2\nremove .* A 192.0.2.9$/],
+    [{ [a]: '192.0.2.8', [b]: '192.0.2.9' }, 'failed', /^add .* A 192.0.2.1\n/],
+    [{}, 'failed', /^add /],
+  ] as const
+  for (const [glue, state, hint] of rows) {
+    const hosts = Object.entries(glue).map(([host, address]) => ({
+      name: parseName(host),
+      addresses: [address],
+    }))
+    const check = compareDelegation(suffix, edges, { kind: 'delegated', hosts, ttlS: 60, ds: [] })
+    const result = delegationResult(suffix, check)
+    assert.equal(result.state, state)
+    assert.match(result.hint, hint)
+  }
+})

@@ -1,0 +1,110 @@
+// The records that delegate the suffix to its edges, and how the parent zone differs from them.
+
+import type { RegisteredEdge } from '../../base/api/edge.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import { serverName } from '../../resolver/zone/edge-name-servers.ts'
+import { type CheckResult, failed, ok, warning } from '../check-result.ts'
+
+type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
+
+export interface DelegationCheck {
+  /** The parent zone lacks these records. They are lines of a zone file. */
+  readonly missing: readonly string[]
+  /** The parent zone has these records, which name no edge. */
+  readonly outdated: readonly string[]
+  /** It says why the parent zone could not be read. All records count as missing then. */
+  readonly unclear?: string
+  /** No name server in the parent zone can be an edge, so resolvers find none. */
+  readonly isCutOff?: boolean
+}
+
+/** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
+const serversMax = 6
+
+/**
+ * Chooses among the edges at port 53, because resolvers look for name servers nowhere else. The hosts that are
+ * `delegated` already come first.
+ */
+export function nameServersOf(
+  suffix: string,
+  edges: readonly Edge[],
+  delegated: readonly string[] = [],
+): NameServer[] {
+  const isDelegated = ({ host }: NameServer): number => Number(delegated.includes(host))
+  return edges
+    .filter(({ dnsPort }) => dnsPort === 53)
+    .map(({ peerKey, addresses }) => ({ host: `${serverName(peerKey)}.ns.${suffix}`, addresses }))
+    .sort((a, b) => isDelegated(b) - isDelegated(a))
+    .slice(0, Math.max(serversMax, delegated.length))
+}
+
+export function delegationRecords(suffix: string, servers: readonly NameServer[]): string[] {
+  const glue = servers.flatMap(({ host, addresses }) =>
+    addresses.map(address => `${host}. 86400 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`),
+  )
+  return [...servers.map(({ host }) => `${suffix}. 86400 IN NS ${host}.`), ...glue]
+}
+
+/** Asks the servers of the parent zone, which it finds from the `roots`. So no cache delays the result. */
+export async function checkDelegation(
+  suffix: string,
+  edges: readonly Edge[],
+  roots: readonly string[],
+): Promise<DelegationCheck> {
+  const finding = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
+  return compareDelegation(suffix, edges, finding)
+}
+
+export function compareDelegation(
+  suffix: string,
+  edges: readonly Edge[],
+  finding: LookupResult,
+): DelegationCheck {
+  const servers = (finding.kind === 'delegated' ? finding.hosts : []).map(({ name, addresses }) => {
+    const host = nameText(name).replace(/\.$/, '').toLowerCase()
+    // The addresses of other hosts belong to other zones.
+    return { host, addresses: host.endsWith(`.${suffix}`) ? addresses : [] }
+  })
+  const present = delegationRecords(suffix, servers)
+  const wanted = delegationRecords(
+    suffix,
+    nameServersOf(
+      suffix,
+      edges,
+      servers.map(({ host }) => host),
+    ),
+  )
+  const mayBeEdge = ({ host, addresses }: NameServer): boolean =>
+    !host.endsWith(`.${suffix}`) || edges.some(edge => edge.addresses.some(one => addresses.includes(one)))
+  return {
+    missing: wanted.filter(record => !present.includes(record)),
+    outdated: present.filter(record => !wanted.includes(record)),
+    ...(finding.kind === 'unclear' ? { unclear: finding.why } : { isCutOff: !servers.some(mayBeEdge) }),
+  }
+}
+
+/** A suffix of one label has no parent zone, and resolvers ask no other port than 53. */
+export function isDelegable(suffix: string, edges: readonly Pick<Edge, 'dnsPort'>[]): boolean {
+  return suffix.includes('.') && edges.some(({ dnsPort }) => dnsPort === 53)
+}
+
+export function delegationResult(
+  suffix: string,
+  { missing, outdated, unclear, isCutOff }: DelegationCheck,
+): CheckResult {
+  const name = 'delegation'
+  if (unclear !== undefined) {
+    const what = `the zone above ${suffix} could not be read: ${unclear}`
+    return warning(name, what, 'Check that this machine can reach other name servers at port 53.')
+  }
+  if (missing.length + outdated.length === 0) return ok(name, `the zone above ${suffix} names the edges`)
+  const changes = missing.map(record => `add ${record}`).concat(outdated.map(record => `remove ${record}`))
+  if (isCutOff) return failed(name, `the zone above ${suffix} names no edge`, changes.join('\n'))
+  // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
+  const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))
+  const what = hasWrongGlue ? 'has an outdated address' : 'differs from the edges'
+  return warning(name, `the zone above ${suffix} ${what}`, changes.join('\n'))
+}
