@@ -81,7 +81,7 @@ export const edgeSettings = {
     unit: 'ms',
     min: 0,
     max: 600_000,
-    description: 'How long an edge keeps serving after it has left DNS, before it stops.',
+    description: 'How long an edge keeps serving after it has left DNS. The last serving edge stops at once.',
     advice: 'Use at least dns.addressTtlS, because resolvers send clients here for that long.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -7,7 +7,6 @@
 // registered on chain when its listeners are open.
 
 import { toHex } from '../base/bytes.ts'
-import { delay } from '../base/io/clock.ts'
 import { makeFolder } from '../base/io/file.ts'
 import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
@@ -53,6 +52,7 @@ import { selectionRoutes } from './http/selection-routes.ts'
 import { markFolder } from './io/folder-format.ts'
 import { createLoadMeter } from './io/measure-load.ts'
 import { openPortMapping } from './io/port-mapping.ts'
+import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { createNetwork } from './live-network.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
@@ -80,7 +80,7 @@ export interface Edge {
   readonly settings: Settings
   /**
    * Hands the data of services over, leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`,
-   * finishes running requests, and writes its state.
+   * finishes running requests, and writes its state. The last serving edge skips the delay.
    */
   stop(hurry?: AbortSignal): Promise<void>
   /** Applies the reloadable settings. Returns the names of all that changed. */
@@ -113,7 +113,7 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
     const context = { ...options, settings, onReload, beforeLeaving, meter, usage, trafficDetails, stack }
     await openAdmin(context, lifecycle, dashboard)
-    const { peer, leave } = await start(context, lifecycle)
+    const { peer, ...leaving } = await start(context, lifecycle)
     lifecycle.phase = 'serving'
     return {
       peer,
@@ -122,8 +122,7 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
         lifecycle.phase = 'stopping'
         const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
         await Promise.allSettled(handovers.map(action => action(signal)))
-        leave()
-        await delay(settings['edge.shutdownDelayMs'], hurry)
+        await leaveDns(leaving, settings['edge.shutdownDelayMs'], hurry)
         await stack.disposeAsync()
       },
       reload(given) {
@@ -143,7 +142,7 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
   }
 }
 
-async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Overlay> {
+async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<LeavingEdge & { peer: string }> {
   const core = await joinNetwork(context)
   const naming = await openNaming(context, core)
   const reports = reportStatus(context, core, naming)
@@ -153,7 +152,9 @@ async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Ove
   await openListeners(context, { ...core, ...naming, ...reports, ...sites })
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
-  return core.overlay
+  const { peer, leave } = core.overlay
+  const { liveEdges, onChange } = core.network
+  return { peer, leave, onChange, hasOthers: () => liveEdges().some(edge => edge.peer !== peer) }
 }
 
 type Core = Awaited<ReturnType<typeof joinNetwork>>

@@ -127,8 +127,9 @@ export function createNetwork(
     members() {
       if (alive !== undefined) return alive
       const own = overlay.self()
-      const live = own.status === 'left' ? overlay.routable() : [own, ...overlay.routable()]
-      return (alive = liveEdges(registry.edges(), live))
+      // An edge that has left is all that its readers have when the others go too.
+      const others = own.status === 'left' ? liveEdges(registry.edges(), overlay.routable()) : []
+      return (alive = others.length > 0 ? others : liveEdges(registry.edges(), [own, ...overlay.routable()]))
     },
     registered: () => (registered ??= registry.edges().map(withPeer)),
     exclude(reason, peers) {
