@@ -26,7 +26,7 @@ import { AcmeOrders, type OrdersOptions } from './acme-order-journal.ts'
 
 export type CertificateContext = Omit<EdgeContext, 'onReload'>
 
-interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types'> {
+interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'> {
   readonly seal: Seal | undefined
 }
 
@@ -69,6 +69,7 @@ export class AcmeAccount {
       now: realClock.now,
       calendarNow: Date.now,
       after: realClock.after,
+      isCauseGone: host => this.#orders!.isCauseGone(host),
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {
         onStored?.(certificate)
@@ -108,6 +109,11 @@ export class AcmeAccount {
     return certificate
   }
 
+  /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */
+  adoptPause(host: string, reason: string): Promise<void> {
+    return this.#orders!.adoptPause(host, reason)
+  }
+
   /** Loads the account, which the first start creates, and returns certificates and orders of earlier runs. */
   async #open(): Promise<{ certificates: readonly StoredCertificate[]; attempts: readonly EarlierOrder[] }> {
     const { settings, log, stack } = this.#context
@@ -139,6 +145,7 @@ export class AcmeAccount {
       totalMs: orderMs,
       prepare: this.#options.prepare,
       types: this.#options.types,
+      dns: this.#options.dns,
     })
     const found: StoredCertificate[] = []
     for (const [host, value] of stored) {

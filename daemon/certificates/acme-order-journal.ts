@@ -6,19 +6,25 @@
 // edge that restarts often must neither forget nor repeat its orders: a placed order is continued with the same key,
 // and one that was only started counts as a failure. A certificate that is expired by the clock of this machine counts
 // as an unfinished order, and is there once the clock is right.
+//
+// The journal also has the pauses that authorities asked for, and the circumstances of the last failure. When these
+// improve, the wait for the next order ends.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import type { Session } from '../../edge/acme/acme-session.ts'
+import { PauseFault, pauseMsMax, type Session } from '../../edge/acme/acme-session.ts'
 import type { EarlierOrder } from '../../edge/acme/certificate-manager.ts'
 import {
   type Challenge,
   ChallengeFault,
   type ChallengeType,
+  isRejection,
   orderCertificate,
 } from '../../edge/acme/order-certificate.ts'
 import { createCsr } from '../../edge/acme/x509.ts'
 import type { EncryptedFiles } from '../io/encrypted-files.ts'
+import { type Pause, parsePause, pauseFault } from './authority-pause.ts'
+import { type HostInDns, hasImproved, type PublicDns } from './public-dns.ts'
 
 export interface OrdersOptions {
   /** The keys are the URLs of the directories, in the order of preference. */
@@ -31,6 +37,8 @@ export interface OrdersOptions {
   readonly types: readonly ChallengeType[]
   /** One order at one authority may take this long. */
   readonly totalMs: number
+  /** Only a server that knows its public addresses has it. */
+  readonly dns?: Pick<PublicDns, 'inspect' | 'obstacleTo'> | undefined
 }
 
 /** The chain and the key are in PEM. */
@@ -53,10 +61,21 @@ interface JournalEntry {
   readonly at: number
   readonly tries: number
   readonly placed?: PlacedOrder
+  readonly pauses?: readonly Pause[]
+  readonly failure?: Failure
+}
+
+interface Failure {
+  readonly reason: string
+  /** These authorities answered, and had asked for no pause. */
+  readonly available: readonly string[]
+  readonly dns: HostInDns | undefined
 }
 
 /** Authorities keep orders for days. Older ones are not continued. */
 const orderLifetimeMs = 24 * 3_600_000
+/** An authority that always asks for a second must not use up the hourly limit at once. */
+const pauseMsMin = 60_000
 
 export class AcmeOrders {
   readonly #options: OrdersOptions
@@ -73,8 +92,12 @@ export class AcmeOrders {
   async open(): Promise<readonly EarlierOrder[]> {
     const { journal } = this.#options
     for (const [host, value] of await journal.read()) {
-      const entry = value as JournalEntry
-      if (entry.tries > 0 || entry.at > Date.now() - orderLifetimeMs) this.#entries.set(host, entry)
+      const stored = value as JournalEntry
+      // The clock may have been set back.
+      const entry = { ...stored, pauses: (stored.pauses ?? []).map(bounded) }
+      const isPaused = entry.pauses.some(({ endsAt }) => endsAt > Date.now())
+      if (entry.tries > 0 || isPaused || entry.at > Date.now() - orderLifetimeMs)
+        this.#entries.set(host, entry)
       else await journal.remove(host)
     }
     return [...this.#entries].map(([host, entry]) => ({
@@ -82,30 +105,67 @@ export class AcmeOrders {
       at: entry.at,
       tries: entry.tries,
       isPlaced: this.#placedOf(entry) !== undefined,
+      reason: entry.failure?.reason,
     }))
   }
 
   /**
-   * Continues the order of an earlier run, or calls `begin` and tries one authority after the other.
+   * Continues the order of an earlier run, or calls `begin` and tries one authority after the other. A renewal does not
+   * depend on `obstacleTo`, because the earlier certificate shows that the authority reaches the host in some way.
    * Faults: `certificate/refused`, `net/unreachable`, `config/unreadable`.
    */
   async obtain(host: string, replaces: string | undefined, begin: () => void): Promise<IssuedCertificate> {
+    const { dns } = this.#options
+    const authorities = this.#unpaused(host)
+    if (authorities.length === 0) throw pauseFault(this.#pausesOf(host)[0]!)
     const earlier = this.#placedOf(this.#entries.get(host))
-    if (earlier !== undefined)
-      return this.#finish(host, replaces, earlier.authority, earlier.types ?? this.#types, earlier)
-    begin()
-    const tries = (this.#entries.get(host)?.tries ?? 0) + 1
-    await this.#write(host, { at: Date.now(), tries })
-    let failure: unknown
-    for (const authority of this.#options.sessions.keys()) {
+    const inspecting = dns?.inspect(host)
+    if (earlier === undefined) {
+      const obstacle = replaces === undefined && (await dns?.obstacleTo(host, inspecting!, authorities))
+      if (obstacle) throw new Fault('certificate/refused', obstacle)
+      begin()
+      const { tries = 0, pauses = [] } = this.#entries.get(host) ?? {}
+      await this.#write(host, { at: Date.now(), tries: tries + 1, pauses })
+    }
+    let failure!: Fault
+    for (const authority of earlier ? [earlier.authority] : authorities) {
       try {
-        return await this.#tryEachType(host, replaces, authority)
+        return await (earlier
+          ? this.#finish(host, replaces, authority, earlier.types ?? this.#types, earlier)
+          : this.#tryEachType(host, replaces, authority))
       } catch (error) {
         if (!isFault(error)) throw error
         failure = error
+        if (!(error instanceof PauseFault)) continue
+        const endsAt = Math.max(error.endsAt, Date.now() + pauseMsMin)
+        const pause = { authority, endsAt, reason: error.message }
+        await this.#addPause(host, pause)
+        failure = pauseFault(pause)
       }
     }
+    const [available, seen] = await Promise.all([this.#answering(this.#unpaused(host)), inspecting])
+    const noted = { reason: failure.message, available, dns: seen }
+    await this.#write(host, { ...this.#entries.get(host)!, failure: noted })
     throw failure
+  }
+
+  /** Whether another authority is available than at the last failure, or DNS says something better about the host. */
+  async isCauseGone(host: string): Promise<boolean> {
+    const failure = this.#entries.get(host)?.failure
+    const authorities = this.#unpaused(host)
+    if (failure === undefined || authorities.length === 0) return false
+    const [returned, seen] = await Promise.all([
+      this.#answering(authorities.filter(authority => !failure.available.includes(authority))),
+      this.#options.dns?.inspect(host),
+    ])
+    return returned.length > 0 || hasImproved(failure.dns, seen)
+  }
+
+  /** Keeps a pause that another edge names as its reason, for the case that this edge has to order in its place. */
+  async adoptPause(host: string, reason: string): Promise<void> {
+    const pause = parsePause(reason)
+    if (pause !== undefined && pause.endsAt > Date.now() && this.#unpaused(host).includes(pause.authority))
+      await this.#addPause(host, bounded(pause))
   }
 
   /** Marks an order as finished. It still counts for the hourly limit. */
@@ -117,6 +177,37 @@ export class AcmeOrders {
   async remove(host: string): Promise<void> {
     this.#entries.delete(host)
     await this.#options.journal.remove(host)
+  }
+
+  /** Returns the running pauses of the present authorities, the shortest first. */
+  #pausesOf(host: string): Pause[] {
+    const { sessions } = this.#options
+    const forAll = [...sessions].map(([authority, session]) => ({
+      authority,
+      endsAt: session.pauseEndsAt(),
+      reason: 'it answered with 503',
+    }))
+    return [...(this.#entries.get(host)?.pauses ?? []), ...forAll]
+      .filter(({ authority, endsAt }) => sessions.has(authority) && endsAt > Date.now())
+      .sort((a, b) => a.endsAt - b.endsAt)
+  }
+
+  #unpaused(host: string): string[] {
+    const paused = this.#pausesOf(host).map(({ authority }) => authority)
+    return [...this.#options.sessions.keys()].filter(authority => !paused.includes(authority))
+  }
+
+  async #addPause(host: string, pause: Pause): Promise<void> {
+    // An adopted pause is no order of the last hour.
+    const entry = this.#entries.get(host) ?? { at: 0, tries: 0 }
+    const others = (entry.pauses ?? []).filter(({ authority }) => authority !== pause.authority)
+    await this.#write(host, { ...entry, pauses: [...others, pause] })
+  }
+
+  async #answering(authorities: readonly string[]): Promise<string[]> {
+    const { sessions } = this.#options
+    const answers = await Promise.all(authorities.map(url => sessions.get(url)!.get(url).catch(withoutFault)))
+    return authorities.filter((_, index) => answers[index] !== undefined)
   }
 
   #placedOf(entry: JournalEntry | undefined): PlacedOrder | undefined {
@@ -142,7 +233,7 @@ export class AcmeOrders {
         return await this.#finish(host, replaces, authority, types)
       } catch (error) {
         if (!(error instanceof ChallengeFault)) {
-          if (failures.length === 0 || !isFault(error, 'certificate/refused')) throw error
+          if (failures.length === 0 || !isRejection(error)) throw error
           failures.push(error.message)
           break
         }
@@ -187,10 +278,13 @@ export class AcmeOrders {
       return { chain, key }
     } catch (error) {
       // A rejected order is over. After a network error it may continue.
-      const entry = this.#entries.get(host)
-      if (isFault(error, 'certificate/refused') && entry?.placed)
-        await this.#write(host, { at: entry.at, tries: entry.tries })
+      const { placed: ended, ...entry } = this.#entries.get(host)!
+      if (isFault(error, 'certificate/refused') && ended) await this.#write(host, entry)
       throw error
     }
   }
+}
+
+function bounded(pause: Pause): Pause {
+  return { ...pause, endsAt: Math.min(pause.endsAt, Date.now() + pauseMsMax) }
 }

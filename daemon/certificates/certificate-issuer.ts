@@ -13,12 +13,14 @@ import type { StoredCertificate } from '../../edge/acme/certificate-manager.ts'
 import type { Challenge } from '../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
 import { decodeCertificate, encodeCertificate } from '../../overlay/records/value-formats.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Seal } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { AcmeAccount, currentCertificate, orderMs } from './acme-account.ts'
 import type { DnsChallenges } from './dns-challenges.ts'
+import { PublicDns } from './public-dns.ts'
 
 /** This many edges are tried. The first reachable one orders. */
 const orderersMax = 3
@@ -48,10 +50,19 @@ export class CertificateIssuer {
 
   constructor(options: IssuerOptions) {
     this.#options = options
+    const { settings } = options.context
+    const { registry } = options.network.follower
+    const roots = settings['domains.roots'].split(',')
+    const dns = new PublicDns({
+      openLookup: () => createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 4000 }),
+      isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
+      isAuthorityPrivate: settings['certificates.trustFile'] !== '',
+    })
     this.account = new AcmeAccount(options.context, {
       seal: options.seal,
       prepare: challenge => this.#publishChallenge(challenge),
       types: ['tls-alpn-01', 'http-01'],
+      dns,
     })
   }
 
@@ -70,6 +81,8 @@ export class CertificateIssuer {
         const certificate = await this.#fetchFrom(edges.get(peer)!, host)
         return old === undefined || certificate.notAfter > old.notAfter ? certificate : undefined
       } catch (error) {
+        if (peer !== network.overlay.peer && isFault(error))
+          await this.account.adoptPause(host, error.message)
         // Only unreachable edges are skipped. A rejection is valid for all.
         if (!isFault(error, 'net/unreachable')) throw error
         failure = error

@@ -153,6 +153,8 @@ async function openAuthority(
     mayHave: createKeyAuthorization(edgesOf, isPending),
     async find(host) {
       const found = await manager.findExact(host, shareWaitMs)
+      const reason = found ? undefined : manager.failureOf(host)
+      if (reason !== undefined) throw new Fault('certificate/refused', reason)
       return found && utf8(JSON.stringify({ chain: found.chain, key: found.key }))
     },
     get perHourMax() {

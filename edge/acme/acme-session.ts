@@ -2,8 +2,8 @@
 //
 // An authority may reject a nonce at any time and name another one (§6.5), so a request is repeated for that reason and
 // no other. After a 503 with Retry-After, no signed request is sent until that time. A 429 is mostly the limit of one
-// name, so only its host waits (certificate-manager.ts). Responses are not trusted: URLs must be https or have the
-// scheme of the directory, JSON is read member by member, and errors become one Fault with the text of the authority.
+// name, so only its host waits (`PauseFault`). Responses are not trusted: URLs must be https or have the scheme of the
+// directory, JSON is read member by member, and errors become one Fault with the text of the authority.
 
 import type { KeyObject } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
@@ -52,12 +52,24 @@ export interface Session {
   resource(name: 'newOrder' | 'renewalInfo' | 'revokeCert'): Promise<string | undefined>
   /** Sends a request that is not signed. It throws the same Faults. */
   get(url: string): Promise<AcmeResponse>
+  /** No signed request is sent before this time. */
+  pauseEndsAt(): number
+}
+
+/** The authority answered with 429 or 503, and named a time in Retry-After (RFC 8555 §6.6). */
+export class PauseFault extends Fault {
+  readonly endsAt: number
+
+  constructor(what: string, endsAt: number) {
+    super('certificate/refused', what)
+    this.endsAt = endsAt
+  }
 }
 
 /** With one rejected nonce in five, as pebble is configured, one request in 400,000 fails. */
 const triesMax = 8
 /** If the authority asks for a longer pause, it is queried again after a day. */
-const pauseMsMax = 24 * 3_600_000
+export const pauseMsMax = 24 * 3_600_000
 const badNonce = 'urn:ietf:params:acme:error:badNonce'
 
 type SignedPost = (url: string, payload: object | '', kid?: string, accept?: string) => Promise<AcmeResponse>
@@ -80,11 +92,18 @@ export function createSession(options: SessionOptions): Session {
     if (typeof nonce === 'string' && nonce.length <= 200 && nonces.length < 8) nonces.push(nonce)
     return { reply, json: parseObject(reply.body) }
   }
+  const rejection = (url: string, { reply, json }: AcmeResponse): Fault => {
+    const fault = authorityError(url, reply, json)
+    const ms = [429, 503].includes(reply.status) ? retryAfterMs(reply, now(), pauseMsMax) : undefined
+    if (ms === undefined) return fault
+    if (reply.status === 503) pauseEndsAt = now() + ms
+    return new PauseFault(fault.message, now() + ms)
+  }
   const getDirectory = async (): Promise<AcmeResponse['json']> => {
     if (directory !== undefined) return directory
     const { reply, json } = await exchange({ url: directoryUrl, method: 'GET' })
     if (reply.status !== 200 || typeof json['newOrder'] !== 'string')
-      throw authorityError(directoryUrl, reply, json)
+      throw rejection(directoryUrl, { reply, json })
     directory = json
     return json
   }
@@ -96,7 +115,8 @@ export function createSession(options: SessionOptions): Session {
     const ready = nonces.pop()
     if (ready !== undefined) return ready
     const url = (await addressIn('newNonce')) ?? directoryUrl
-    await exchange({ url, method: 'HEAD' })
+    const answer = await exchange({ url, method: 'HEAD' })
+    if ([429, 503].includes(answer.reply.status)) throw rejection(url, answer)
     const fresh = nonces.pop()
     if (fresh === undefined)
       throw new Fault('certificate/refused', `the authority returned no nonce at ${url}`)
@@ -105,15 +125,12 @@ export function createSession(options: SessionOptions): Session {
   const postSigned: SignedPost = async (url, payload, kid, accept) => {
     const pauseS = Math.ceil((pauseEndsAt - now()) / 1000)
     if (pauseS > 0)
-      throw new Fault('certificate/refused', `the authority accepts no requests for another ${pauseS} s`)
+      throw new PauseFault(`the authority accepts no requests for another ${pauseS} s`, pauseEndsAt)
     for (let tries = 1; ; tries++) {
       const body = signedBody(payload, accountKey, { nonce: await nonce(), url, kid })
       const answer = await exchange({ url, method: 'POST', body, ...(accept && { accept }) })
       if (answer.reply.status < 400) return answer
-      if (answer.reply.status === 503)
-        pauseEndsAt = now() + (retryAfterMs(answer.reply, now(), pauseMsMax) ?? 0)
-      if (answer.json['type'] !== badNonce || tries === triesMax)
-        throw authorityError(url, answer.reply, answer.json)
+      if (answer.json['type'] !== badNonce || tries === triesMax) throw rejection(url, answer)
     }
   }
   const register = async (): Promise<string> => {
@@ -132,6 +149,7 @@ export function createSession(options: SessionOptions): Session {
       return postSigned(requireUrl(url, protocol), payload, account, accept)
     },
     resource: addressIn,
+    pauseEndsAt: () => pauseEndsAt,
     async get(url) {
       const answer = await exchange({ url: requireUrl(url, protocol), method: 'GET' })
       if (answer.reply.status !== 200) throw authorityError(url, answer.reply, answer.json)

@@ -29,6 +29,7 @@ function world(changes: Partial<CertificateManagerOptions> = {}) {
       ordered.push(host)
       return certificateFor(host)
     },
+    isCauseGone: async () => false,
     proposalFor: async () => undefined,
     challenge: () => undefined,
     store: async () => {},
@@ -113,12 +114,12 @@ describe('the certificate manager', () => {
     assert.equal(meter.read()['certificates.unknown'], 10_000)
   })
 
-  const lasting: readonly [what: string, hasBegun: boolean, firstMs: number][] = [
-    ['whose order failed rests for a minute', true, 60_000],
-    ['that another edge would not give rests for five seconds', false, 5000],
+  const lasting: readonly [what: string, hasBegun: boolean, firstMs: number, msMax: number][] = [
+    ['whose order failed rests for a minute', true, 60_000, dayMs],
+    ['that another edge would not give rests for five seconds', false, 5000, 20_000],
   ]
-  for (const [what, hasBegun, firstMs] of lasting) {
-    test(`a name ${what}, twice as long each time, give or take a quarter`, async () => {
+  for (const [what, hasBegun, firstMs, msMax] of lasting) {
+    test(`a name ${what}, twice as long each time up to a limit, give or take a quarter`, async () => {
       let tries = 0
       const obtain: CertificateManagerOptions['obtain'] = async (_host, _old, begin) => {
         tries++
@@ -127,8 +128,8 @@ describe('the certificate manager', () => {
       }
       const { certificates, pass } = world({ obtain })
       await certificates.find('a.example')
-      for (let failures = 1; failures <= 6; failures++) {
-        const nominalMs = firstMs * 2 ** (failures - 1)
+      for (let failures = 1; failures <= 14; failures++) {
+        const nominalMs = Math.min(firstMs * 2 ** (failures - 1), msMax)
         pass(0.75 * nominalMs - 1)
         assert.equal(await certificates.find('a.example'), undefined)
         assert.equal(tries, failures, 'too early')
@@ -139,6 +140,70 @@ describe('the certificate manager', () => {
       assert.deepEqual(certificates.problems(9), [{ host: 'a.example', what: 'no' }])
     })
   }
+
+  test('a long wait ends when its cause is gone, also without a further handshake', async () => {
+    let [isBroken, orders, checks] = [true, 0, 0]
+    const { certificates, pass, certificateFor } = world({
+      async obtain(host, _old, begin) {
+        begin()
+        orders++
+        if (isBroken) throw new Fault('certificate/refused', 'no')
+        return certificateFor(host)
+      },
+      isCauseGone: async () => ++checks > 0 && !isBroken,
+    })
+    for (let day = 0; day < 10; day++) {
+      pass(dayMs)
+      await certificates.find('a.example')
+    }
+    pass(15_000)
+    for (let handshakes = 0; handshakes < 5; handshakes++) await certificates.find('a.example')
+    assert.deepEqual([orders, checks], [10, 1])
+    isBroken = false
+    pass(15_000)
+    certificates.reconcile()
+    await new Promise(resolve => setImmediate(resolve))
+    assert.deepEqual([orders, certificates.counts().certificates, certificates.problems(9)], [11, 1, []])
+  })
+
+  test('attempts without an order are logged once, and do not lengthen the wait after an order', async () => {
+    let [mayOrder, orders] = [false, 0]
+    const logged: string[] = []
+    const { certificates, pass } = world({
+      async obtain(_host, _old, begin) {
+        if (!mayOrder) throw new Fault('certificate/refused', 'not delegated')
+        begin()
+        orders++
+        throw new Fault('certificate/refused', 'no')
+      },
+      onFailed: (_host, { message }) => void logged.push(message),
+    })
+    for (let tries = 0; tries < 22; tries++) {
+      mayOrder = tries >= 20
+      await certificates.find('a.example')
+      pass(75_001)
+    }
+    assert.deepEqual([orders, logged], [2, ['not delegated', 'no', 'no']])
+  })
+
+  test('names that keep failing hold up no renewal', async () => {
+    const { certificates, served, pass, certificateFor } = world({
+      async obtain(host) {
+        if (host !== 'a.example') throw new Fault('certificate/refused', 'no')
+        return { ...certificateFor(host), chain: 'renewed' }
+      },
+    })
+    const failing = Array.from({ length: 20 }, (_, i) => `s${i}.example`)
+    for (const host of failing) served.add(host)
+    certificates.restore([...failing, 'a.example'].map(certificateFor))
+    pass(70 * dayMs)
+    for (let checks = 0; checks < 3; checks++) {
+      pass(60_000)
+      certificates.reconcile()
+      await new Promise(resolve => setImmediate(resolve))
+    }
+    assert.equal((certificates.find('a.example') as StoredCertificate).chain, 'renewed')
+  })
 
   test('orders are limited per hour, and attempts to eight at once', async () => {
     const { certificates, served, ordered, pass } = world({ ordersPerHourMax: 3 })
@@ -324,7 +389,7 @@ describe('the certificate manager', () => {
     for (const { host } of tries) served.add(host)
     certificates.restore([], tries)
     assert.equal(certificates.problems(9).length, 3)
-    for (const { host } of tries) assert.equal(certificates.find(host), undefined, `${host} rests`)
+    for (const { host } of tries) assert.equal(await certificates.find(host), undefined, `${host} rests`)
     await certificates.find('a.example')
     assert.deepEqual(ordered, ['a.example'])
     pass(600_000)
@@ -345,7 +410,7 @@ describe('the certificate manager', () => {
       ],
     )
     assert.notEqual(await certificates.find('a.example'), undefined)
-    assert.equal(certificates.find('b.example'), undefined)
+    assert.equal(await certificates.find('b.example'), undefined)
     pass(75_001)
     assert.notEqual(await certificates.find('b.example'), undefined)
     assert.deepEqual(ordered, ['a.example', 'b.example'])

@@ -2,9 +2,9 @@
 //
 // Clients choose the names in handshakes, so the first check is cheap: a name that is not served here causes no work.
 // Other names are ordered once, however many handshakes wait, and each waits for a limited time. Orders are limited in
-// parallel and per hour. After a failure, a name waits longer each time, but less if no order was started, because the
-// edge that was queried may have rejected this one only for a moment. One edge of the network orders a name and shares
-// the certificate (`obtain`), because authorities count certificates by name.
+// parallel and per hour. After a failed order, a name waits longer each time, until the cause is gone. An attempt that
+// started no order costs the authority nothing, and is repeated within seconds. One edge of the network orders a name
+// and shares the certificate (`obtain`), because authorities count certificates by name.
 //
 // A wildcard that is served is used for all names below it. Only while it cannot be had do they get their own.
 
@@ -32,6 +32,8 @@ export interface EarlierOrder {
   readonly tries: number
   /** The authority has the order, so it can be continued. */
   readonly isPlaced: boolean
+  /** It is undefined unless the order failed. */
+  readonly reason?: string | undefined
 }
 
 export interface CertificateManagerOptions {
@@ -47,6 +49,8 @@ export interface CertificateManagerOptions {
     old: StoredCertificate | undefined,
     startOrder: () => void,
   ) => Promise<StoredCertificate | undefined>
+  /** Whether something has changed since the last failed order of `host`, so that the next one need not wait. */
+  readonly isCauseGone: (host: string) => Promise<boolean>
   /** The renewal window that the authority proposes; undefined if it has none or does not answer. */
   readonly proposalFor: (certificate: StoredCertificate) => Promise<RenewalProposal | undefined>
   readonly challenge: NonNullable<Certificates['challenge']>
@@ -59,7 +63,7 @@ export interface CertificateManagerOptions {
   readonly after: (ms: number, action: () => void) => () => void
   readonly random: Random
   readonly meter: Meter
-  /** Called for each failed order. */
+  /** Called for each failed order, and when another attempt fails for a new reason. */
   readonly onFailed: (host: string, error: Error) => void
   readonly ordersPerHourMax: number
   /** How long a handshake waits for the first certificate of its name. */
@@ -74,9 +78,15 @@ interface ManagedHost {
   /** The window is requested again at this time. */
   checkAt: number
   failures: number
+  /** So many of the failures were orders. */
+  failedOrders: number
   /** Why the last attempt failed. */
   failureReason: string
   retryAt: number
+  /** `isCauseGone` is asked from this time on. It is infinite unless the last attempt was a failed order. */
+  causeCheckAt: number
+  /** A client or another edge last asked for a missing certificate at this time. */
+  wantedAt: number
   running: Promise<void> | undefined
 }
 
@@ -84,6 +94,9 @@ const runningMax = 8
 const waitersMax = 256
 const hostsMax = 100_000
 const hourMs = 3_600_000
+const causeCheckMs = 15_000
+/** A first certificate that failed is tried again without a further handshake for this long. */
+const wantedMs = 24 * hourMs
 
 export class CertificateManager implements Certificates {
   readonly #options: CertificateManagerOptions
@@ -147,15 +160,17 @@ export class CertificateManager implements Certificates {
       const managed = this.#hostFor(certificate.host)
       if (managed !== undefined) this.#use(managed, certificate)
     }
-    for (const { host, at, tries, isPlaced } of attempts) {
+    for (const { host, at, tries, isPlaced, reason } of attempts) {
       // A system clock that was set back must not delay the next order for ever.
       const beganAt = now() - Math.max(0, date() - at)
       if (beganAt > now() - hourMs) this.#orderedAt.push(beganAt)
       const managed = tries === 0 ? undefined : this.#hostFor(host)
       if (managed === undefined) continue
-      managed.failures = tries
-      managed.failureReason = 'the edge stopped before an order was finished'
-      if (!isPlaced) managed.retryAt = beganAt + backoffMs(tries, true, random)
+      managed.failures = managed.failedOrders = tries
+      managed.failureReason = reason ?? 'the edge stopped before an order was finished'
+      if (isPlaced) continue
+      managed.retryAt = beganAt + backoffMs(tries, true, random)
+      managed.causeCheckAt = now()
     }
     this.#orderedAt.sort((a, b) => a - b)
   }
@@ -163,6 +178,7 @@ export class CertificateManager implements Certificates {
   /** Renews certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
   reconcile(): void {
     const { isServed, calendarNow: date, now } = this.#options
+    const due: [string, ManagedHost][] = []
     for (const [host, managed] of this.#hosts) {
       if (managed.running !== undefined) continue
       const { certificate } = managed
@@ -170,14 +186,17 @@ export class CertificateManager implements Certificates {
       const wildcard = wildcardFor(host)
       const isCovered = wildcard !== host && isServed(wildcard) && this.#held(wildcard) !== undefined
       if (isServed(host) && !isCovered) {
-        if (certificate === undefined) continue
-        if (managed.renewAt <= date() && this.#canOrder(managed)) this.#start(host, managed)
-        else if (managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
+        const isDue = certificate ? managed.renewAt <= date() : managed.wantedAt > now() - wantedMs
+        if (isDue && nextAttemptAt(managed) <= now()) due.push([host, managed])
+        else if (certificate && managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
       } else if (!isHeld) {
         this.#hosts.delete(host)
         if (certificate !== undefined) void this.#options.remove(host)
       }
     }
+    // Names that keep failing must not take all places.
+    due.sort(([, a], [, b]) => nextAttemptAt(a) - nextAttemptAt(b))
+    for (const [host, managed] of due) if (this.#canOrder(managed)) this.#start(host, managed)
   }
 
   /** `busy`: running orders and requests to the authority. */
@@ -198,6 +217,12 @@ export class CertificateManager implements Certificates {
     return failing.slice(0, countMax).map(([host, { failureReason }]) => ({ host, what: failureReason }))
   }
 
+  /** Returns why the last attempt for `host` failed, if it did. */
+  failureOf(host: string): string | undefined {
+    const managed = this.#hosts.get(host)
+    return managed?.failures ? managed.failureReason : undefined
+  }
+
   #held(host: string): StoredCertificate | undefined {
     const certificate = this.#hosts.get(host)?.certificate
     return certificate !== undefined && this.#isCurrent(certificate) ? certificate : undefined
@@ -206,8 +231,9 @@ export class CertificateManager implements Certificates {
   /** Starts an order unless one is running or has to wait. */
   #order(host: string): ManagedHost | undefined {
     const managed = this.#hostFor(host)
-    if (managed !== undefined && managed.running === undefined && this.#canOrder(managed))
-      this.#start(host, managed)
+    if (managed === undefined) return undefined
+    managed.wantedAt = this.#options.now()
+    if (managed.running === undefined && this.#canOrder(managed)) this.#start(host, managed)
     return managed
   }
 
@@ -220,8 +246,11 @@ export class CertificateManager implements Certificates {
       renewalPosition: 0,
       checkAt: 0,
       failures: 0,
+      failedOrders: 0,
       failureReason: '',
       retryAt: 0,
+      causeCheckAt: Number.POSITIVE_INFINITY,
+      wantedAt: Number.NEGATIVE_INFINITY,
       running: undefined,
     }
     this.#hosts.set(host, managed)
@@ -239,8 +268,8 @@ export class CertificateManager implements Certificates {
     return this.#options.calendarNow() < notAfter
   }
 
-  #canOrder({ retryAt }: ManagedHost): boolean {
-    if (retryAt > this.#options.now()) return false
+  #canOrder(managed: ManagedHost): boolean {
+    if (nextAttemptAt(managed) > this.#options.now()) return false
     if (this.#running < runningMax) return true
     this.#options.meter.count('certificates.queued')
     return false
@@ -254,29 +283,38 @@ export class CertificateManager implements Certificates {
     })
   }
 
-  /** Counts a new order. Throws Fault `certificate/refused` if the hourly limit is reached. */
-  #countOrder(): void {
+  /** Counts a new order. Returns a Fault instead if the hourly limit is reached. */
+  #countOrder(): Fault | undefined {
     const { now, meter, ordersPerHourMax } = this.#options
     const at = now()
     while (this.#orderedAt.length > 0 && this.#orderedAt[0]! <= at - hourMs) this.#orderedAt.shift()
     if (this.#orderedAt.length >= ordersPerHourMax)
-      throw new Fault(
+      return new Fault(
         'certificate/refused',
         `the limit of ${ordersPerHourMax} certificate orders an hour is reached`,
       )
     this.#orderedAt.push(at)
     meter.count('certificates.ordered')
+    return undefined
   }
 
   /** Never rejects. */
   async #obtain(host: string, managed: ManagedHost): Promise<void> {
-    const { obtain, store, now, random, meter, onFailed } = this.#options
+    const { obtain, isCauseGone, store, now, random, meter, onFailed } = this.#options
     let hasBegun = false
+    let limitFault: Fault | undefined
     const begin = (): void => {
-      this.#countOrder()
       hasBegun = true
+      limitFault = this.#countOrder()
+      if (limitFault !== undefined) throw limitFault
     }
     try {
+      if (managed.retryAt > now()) {
+        managed.causeCheckAt = now() + causeCheckMs
+        if (!(await isCauseGone(host))) return
+        managed.retryAt = managed.failedOrders = 0
+      }
+      managed.causeCheckAt = Number.POSITIVE_INFINITY
       const certificate = await obtain(host, managed.certificate, begin)
       if (certificate === undefined) {
         managed.retryAt = now() + noNewerRetryMs(managed.certificate)
@@ -287,18 +325,23 @@ export class CertificateManager implements Certificates {
       meter.count('certificates.obtained')
     } catch (error) {
       assert(error instanceof Error, 'only errors are thrown')
+      // `obtain` may catch that Fault and order beyond the limit.
+      if (error === limitFault) hasBegun = false
+      const isRepeated = !hasBegun && this.failureOf(host) === error.message
       managed.failures++
       managed.failureReason = error.message
-      managed.retryAt = now() + backoffMs(managed.failures, hasBegun, random)
+      managed.retryAt =
+        now() + backoffMs(hasBegun ? ++managed.failedOrders : managed.failures, hasBegun, random)
+      if (hasBegun) managed.causeCheckAt = now() + causeCheckMs
       meter.count(isFault(error) ? 'certificates.failed' : 'certificates.bug')
-      onFailed(host, error)
+      if (!isRepeated) onFailed(host, error)
     }
   }
 
   #use(managed: ManagedHost, certificate: StoredCertificate): void {
     managed.renewalPosition = this.#options.random.next()
     managed.certificate = certificate
-    managed.failures = 0
+    managed.failures = managed.failedOrders = 0
     managed.renewAt = renewAt(certificate, undefined, managed.renewalPosition)
     void this.#checkWindow(managed, certificate)
   }
@@ -325,6 +368,10 @@ export class CertificateManager implements Certificates {
     cancel()
     return managed.certificate
   }
+}
+
+function nextAttemptAt({ retryAt, causeCheckAt }: ManagedHost): number {
+  return Math.min(retryAt, causeCheckAt)
 }
 
 /** Delay before the other edges are queried again for a newer certificate: a hundredth of its validity. */

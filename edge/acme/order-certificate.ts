@@ -7,7 +7,7 @@
 // run continues where it stopped.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { type AcmeResponse, authorityError, retryAfterMs, type Session } from './acme-session.ts'
+import { type AcmeResponse, authorityError, PauseFault, retryAfterMs, type Session } from './acme-session.ts'
 
 export type ChallengeType = 'tls-alpn-01' | 'http-01' | 'dns-01'
 
@@ -85,6 +85,11 @@ export async function orderCertificate(session: Session, options: OrderOptions):
   return chain.reply.body
 }
 
+/** After a rejection, another kind of request may succeed. During a pause, none may be sent. */
+export function isRejection(error: unknown): error is Fault {
+  return isFault(error, 'certificate/refused') && !(error instanceof PauseFault)
+}
+
 async function placeOrder(
   session: Session,
   { names, replaces, onPlaced }: OrderOptions,
@@ -99,7 +104,7 @@ async function placeOrder(
     replaces === undefined
       ? await plain()
       : await session.post(url, { identifiers, replaces }).catch(error => {
-          if (isFault(error, 'certificate/refused')) return plain()
+          if (isRejection(error)) return plain()
           throw error
         })
   const orderUrl = answer.reply.headers['location']
@@ -125,7 +130,7 @@ async function authorize(
   try {
     await session.post(challengeUrl, {})
     await poll(session, url, ['valid'], options, deadline).catch(error => {
-      throw isFault(error, 'certificate/refused') ? new ChallengeFault(challenge.type, error) : error
+      throw isRejection(error) ? new ChallengeFault(challenge.type, error) : error
     })
   } finally {
     withdraw()

@@ -82,12 +82,14 @@ export function checkDelayMs(wantedMs: number | undefined): number {
 
 /** Without an order, the authority had no work, and the cause may be gone within seconds. */
 const unstartedBackoffMs = 5000
+const unstartedBackoffMsMax = 20_000
 
 /**
- * Delay after a number of consecutive failures: a minute if the last one started an order, otherwise 5 s; doubled each
- * time up to a day, with 25 % of random variation.
+ * Delay after a number of consecutive failures. It doubles each time, with 25 % of random variation: from a minute to a
+ * day for orders, and from 5 s to 20 s for attempts that started none.
  */
 export function backoffMs(failures: number, hasBegun: boolean, random: Random): number {
-  const ms = Math.min((hasBegun ? minuteMs : unstartedBackoffMs) * 2 ** Math.min(failures - 1, 15), dayMs)
+  const [firstMs, msMax] = hasBegun ? [minuteMs, dayMs] : [unstartedBackoffMs, unstartedBackoffMsMax]
+  const ms = Math.min(firstMs * 2 ** Math.min(failures - 1, 15), msMax)
   return ms * (0.75 + random.next() / 2)
 }

@@ -87,6 +87,7 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
     const failures: Error[] = []
     const certificates = new CertificateManager({
       isServed: name => name === host,
+      isCauseGone: async () => false,
       now: () => Date.now() + aheadMs,
       calendarNow: () => Date.now() + aheadMs,
       async obtain(_host, old, begin): Promise<StoredCertificate> {

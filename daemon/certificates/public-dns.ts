@@ -1,0 +1,101 @@
+// What a public authority finds in DNS about a host: whether it leads to the edges, and its CAA records.
+//
+// Authorities limit failed validations, so a host that leads elsewhere is not ordered. A private authority may use
+// other name servers than those below the root, so it is always asked.
+
+import { hash } from 'node:crypto'
+import { isIP } from 'node:net'
+import { withoutFault } from '../../base/fault.ts'
+import { addressText } from '../../base/ip-address.ts'
+import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import { RecordResolver, type Resolved } from '../../resolver/changes/io/resolve-records.ts'
+import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
+import type { DelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { challengeLabel } from '../../resolver/zone/acme-challenges.ts'
+
+/** A member is undefined if no server gave a usable answer. */
+export interface HostInDns {
+  readonly leadsHere: boolean | undefined
+  /** This is a hash of the records that govern the host (RFC 8659 §3). */
+  readonly caa: string | undefined
+}
+
+export interface PublicDnsOptions {
+  /** Each look-up begins at the root, because a cache would keep the earlier name servers for days. */
+  readonly openLookup: () => Pick<DelegationLookup, 'findRecords' | 'close'>
+  readonly isEdge: (address: string) => boolean
+  /** The settings say so. Otherwise the address of the authority decides. */
+  readonly isAuthorityPrivate: boolean
+}
+
+type Resolve = (name: string, type: number) => Promise<Resolved | undefined>
+
+const isOnInternet = allowedServers([])
+
+export class PublicDns {
+  readonly #options: PublicDnsOptions
+
+  constructor(options: PublicDnsOptions) {
+    this.#options = options
+  }
+
+  /** `host` may be a wildcard. */
+  inspect(host: string): Promise<HostInDns> {
+    const { isEdge } = this.#options
+    const isWildcard = host.startsWith('*.')
+    const base = isWildcard ? parentHost(host) : host
+    return this.#withResolver(async resolve => {
+      const found = await resolve(isWildcard ? `${challengeLabel}.${base}` : host, types.A)
+      const leadsHere = found && [found.server, ...addressesIn(found)].some(isEdge)
+      return { leadsHere, caa: found && (await findCaa(resolve, base)) }
+    })
+  }
+
+  /** Returns why none of the authorities can validate `host`, if that is certain. */
+  async obstacleTo(
+    host: string,
+    inspecting: Promise<HostInDns>,
+    authorities: readonly string[],
+  ): Promise<string | undefined> {
+    if (this.#options.isAuthorityPrivate || (await inspecting).leadsHere !== false) return undefined
+    const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
+    if (arePublic.includes(false)) return undefined
+    return `DNS does not lead to the edges for ${host} yet, so no certificate is ordered`
+  }
+
+  async #isPublic(url: string): Promise<boolean> {
+    const host = new URL(url).hostname.replace(/^\[|\]$/g, '')
+    if (isIP(host) !== 0) return isOnInternet(host)
+    const found = await this.#withResolver(resolve => resolve(host, types.A))
+    return found !== undefined && addressesIn(found).some(isOnInternet)
+  }
+
+  async #withResolver<T>(use: (resolve: Resolve) => Promise<T>): Promise<T> {
+    const lookup = this.#options.openLookup()
+    const resolver = new RecordResolver(lookup)
+    // A name may be too long for the label of the challenge.
+    const resolve: Resolve = async (name, type) => resolver.resolve(parseName(name), type)
+    return use((name, type) => resolve(name, type).catch(withoutFault)).finally(() => lookup.close())
+  }
+}
+
+export function hasImproved(before: HostInDns | undefined, now: HostInDns | undefined): boolean {
+  if (before === undefined || now === undefined) return false
+  if (now.leadsHere && !before.leadsHere) return true
+  return before.caa !== undefined && now.caa !== undefined && before.caa !== now.caa
+}
+
+function addressesIn({ records }: Resolved): string[] {
+  return records.map(({ data }) => addressText(dataOctets(data)))
+}
+
+async function findCaa(resolve: Resolve, name: string): Promise<string | undefined> {
+  const found = await resolve(name, types.CAA)
+  if (found === undefined) return undefined
+  if (found.records.length === 0 && name.includes('.')) return findCaa(resolve, parentHost(name))
+  const octets = found.records.map(({ data }) => dataOctets(data)).sort(Buffer.compare)
+  return hash('sha256', Buffer.concat(octets))
+}
