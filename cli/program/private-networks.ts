@@ -8,7 +8,7 @@ import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } fro
 function settingUp(command: Command): Command {
   return withJson(command)
     .option('--address <ip>', 'public IPv4 address of the machine (default: found automatically)')
-    .option('--ipv6 <ip>', 'public IPv6 address of the machine')
+    .option('--ipv6 <ip>', 'public IPv6 address of the machine, or none (default: found automatically)')
     .option('--listen <ips>', 'addresses where the edge listens (default: found automatically)')
     .option('--as <name>', 'name of this server in the list of members (default: its host name)')
     .option('--data <folder>', 'folder for the identity, content and state of the edge', '/var/lib/inxt')
@@ -46,8 +46,10 @@ const yes = ['--yes', 'go on without a prompt', false] as const
 
 export function addEdgeJoin(edge: Command): void {
   example(settingUp(edge.command('join')), 'sudo inxt edge join inxt1_AgAE…')
-    .description('make this server an edge of a private network, and start it as a service')
-    .argument(...invitation)
+    .description(
+      'make this server an edge of a private network, and start it as a service; a second run follows new addresses',
+    )
+    .argument('[invitation]', `${invitation[1]}; a server that has joined needs none`)
     .action(async (typed, options) => (await import('../commands/edge/join.ts')).edgeJoin(typed, options))
 }
 
@@ -71,6 +73,7 @@ export function addPrivateNetworks(network: Command): void {
     .requiredOption('--domain <domain>', 'domain below which all sites are, such as cdn.example.org')
     .option('--email <address>', 'contact for the certificate authority')
     .option('--authority <url>', "ACME directory, local or none (default: Let's Encrypt)")
+    .option('--found-anew', 'found an empty network, even if the parent zone names the edges of another')
   example(
     onOpenChain(settingUp(create)),
     'sudo inxt network create --domain cdn.example.org --email ops@example.org',

@@ -26,6 +26,11 @@ export function serverHost(peerKey: string, suffix: string): string {
   return `${serverName(peerKey)}.ns.${suffix}`
 }
 
+/** Whether `host` is what `serverHost` returns for any key. */
+export function isServerHost(host: string, suffix: string): boolean {
+  return /^e-[\da-f]{8}\.ns\.(.+)$/.exec(host)?.[1] === suffix
+}
+
 export interface Servers {
   /**
    * Returns live edges that answer DNS; the first is the primary of the zone. Never waits. The array is the same until

@@ -1,4 +1,5 @@
-// `inxt edge join`: makes this machine an edge of a private network, with an invitation.
+// `inxt edge join`: makes this machine an edge of a private network, with an invitation. Without one, it brings a
+// server that has joined up to date.
 
 import { hostname } from 'node:os'
 import { Fault, isFault } from '../../../base/fault.ts'
@@ -7,7 +8,11 @@ import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { readInvitation } from '../network/read-invitation.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 
-export async function edgeJoin(typed: string, options: SetupOptions & { as?: string }): Promise<void> {
+export async function edgeJoin(
+  typed: string | undefined,
+  options: SetupOptions & { as?: string },
+): Promise<void> {
+  if (typed === undefined) return setUpAgain(options)
   const invitation = await readInvitation(typed)
   if (invitation.role !== 'edge') {
     throw new Fault('access/denied', 'the invitation is for a publisher, not for an edge', {
@@ -26,11 +31,28 @@ export async function edgeJoin(typed: string, options: SetupOptions & { as?: str
   const addresses = joined ?? network!.addresses
   const { authority, contact } = invitation
   const edges = network === undefined ? [] : parseEdgeUrls(network.urls)
-  const { settings } = await server.prepare({ suffix: addresses.suffix, edges, authority, contact })
+  const derived = await server.derive({ suffix: addresses.suffix, edges, authority, contact })
+  const prepared = await server.prepare(derived, edges)
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
       network.join(server.keyFile, 'edge', options.as ?? hostname().slice(0, 64)),
     ))
-  await server.finish(addresses, settings, member?.isNew ?? false)
+  await server.finish(addresses, prepared, member?.isNew ?? false)
+}
+
+async function setUpAgain(options: SetupOptions): Promise<void> {
+  const server = await ServerSetup.open(options)
+  const { joined } = server
+  if (joined?.builtIn === undefined) {
+    throw new Fault(
+      'input/invalid',
+      `${server.data} has no edge of a private network, so an invitation is needed`,
+      {
+        hint: 'Run `sudo inxt network invite edge` on a server of the network, and `sudo inxt edge join INVITATION` here.',
+      },
+    )
+  }
+  const derived = await server.derive({ suffix: joined.suffix, edges: [] })
+  await server.finish(joined, await server.prepare(derived, []), false)
 }

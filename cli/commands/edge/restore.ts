@@ -11,15 +11,16 @@ import { makeFolder, readJson, readTextFile, syncFolder, unwritten } from '../..
 import { flushTree } from '../../../base/io/flush-files.ts'
 import { type Infer, parse } from '../../../base/schema.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { currentNetwork, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
+import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
 import { identityIn } from './leave.ts'
+import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { service, writeSettings } from './settings-file.ts'
 import { giveToService, prepareService, startService } from './systemd-service.ts'
 
@@ -51,7 +52,9 @@ export async function edgeRestore(
   if (isService) {
     await prepareService(restored)
     giveToService(restored)
-    await rememberNetwork(data)
+    const network = await readNetwork(data).catch(withoutFault)
+    if (network?.addresses?.builtIn !== undefined)
+      await rememberNetwork({ ...network, addresses: network.addresses })
   }
   const isStarted = isService && options.start && (await startService(restored, true))
   if (options.json) return printJson({ ...restored, isStarted })
@@ -64,15 +67,6 @@ export async function edgeRestore(
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   line(`  Check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
-}
-
-/** `sudo inxt status` and the like then need no option, as after the set-up. */
-async function rememberNetwork(data: string): Promise<void> {
-  const network = await readNetwork(data).catch(withoutFault)
-  const addresses = network?.addresses
-  if (addresses?.builtIn === undefined) return
-  await saveNetwork(addresses.suffix, { ...network!, addresses })
-  if ((await currentNetwork()) === undefined) await useNetwork(addresses.suffix)
 }
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
@@ -113,8 +107,9 @@ async function requireNoEdge(data: string, config: string): Promise<void> {
 async function unpack(
   file: string,
   stage: string,
-  { data, config, address, listen, ipv6 }: RestoreOptions & { config: string },
+  options: RestoreOptions & { config: string },
 ): Promise<Restored> {
+  const { data, config } = options
   const notBackup = `${file} is not a complete backup of an edge`
   const hint = 'Name a file that `inxt edge backup` wrote. Nothing was changed.'
   await tar(['--force-local', '--no-same-owner', '-xzf', file, '-C', stage], notBackup, hint)
@@ -125,14 +120,11 @@ async function unpack(
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
   const changes: Record<string, string> = await placeNamedFiles(settings, manifest, stage, data)
-  const given = { 'edge.address': address, 'edge.listen': listen, 'edge.ipv6': ipv6 }
-  for (const [name, value] of Object.entries(given)) if (value !== undefined) changes[name] = value
-  // The old server's own addresses would keep the edge from listening.
-  for (const name of ['edge.listen', 'edge.ipv6'] as const) {
-    const isOld = address !== undefined && address !== settings['edge.address'] && !(name in changes)
-    if (isOld && !/^(0\.0\.0\.0|::|,)*$/.test(settings[name])) changes[name] = ''
-  }
-  const text = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
+  const placed = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
+  const server = await deriveForMember(join(stage, 'data'), { data, config, text: placed }, options)
+  const addresses = server?.derived.changes ?? givenAddresses(settings, options)
+  Object.assign(changes, addresses)
+  const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
   if (existsSync(join(stage, 'data', 'chain'))) await fs.writeFile(restoreMarkIn(join(stage, 'data')), '')
   await flushTree(stage)
@@ -141,7 +133,37 @@ async function unpack(
     if (join(data, name) !== config) await fs.rename(join(stage, 'data', name), join(data, name))
   }
   await syncFolder(data)
+  if (server !== undefined) await writeServerFiles({ data, config }, server.derived, server.addresses)
   return { data, config, createdAt: manifest.createdAt, changes }
+}
+
+/** Derives the settings as the set-up does. Returns undefined for an edge of an open network. */
+async function deriveForMember(
+  unpacked: string,
+  state: Omit<ServerState, 'member'>,
+  options: RestoreOptions,
+) {
+  const addresses = (await readNetwork(unpacked).catch(withoutFault))?.addresses
+  if (addresses?.builtIn === undefined) return undefined
+  const member = await memberIn(unpacked)
+  const derived = await deriveSettings({ ...state, member }, options, { suffix: addresses.suffix, edges: [] })
+  for (const warning of derived.warnings) printWarning(warning)
+  return { derived, addresses }
+}
+
+function givenAddresses(
+  settings: Settings,
+  { address, listen, ipv6 }: RestoreOptions,
+): Record<string, string> {
+  const changes: Record<string, string> = {}
+  const given = { 'edge.address': address, 'edge.listen': listen, 'edge.ipv6': ipv6 }
+  for (const [name, value] of Object.entries(given)) if (value !== undefined) changes[name] = value
+  // The old server's own addresses would keep the edge from listening.
+  for (const name of ['edge.listen', 'edge.ipv6'] as const) {
+    const isOld = address !== undefined && address !== settings['edge.address'] && !(name in changes)
+    if (isOld && !/^(0\.0\.0\.0|::|,)*$/.test(settings[name])) changes[name] = ''
+  }
+  return changes
 }
 
 /** Moves the files from outside the data folder into it, and returns the settings that change. */

@@ -20,10 +20,12 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { TeamChange } from '../../../registry-contract/names/team-change.ts'
 import { ServerSetup, type SetupOptions } from '../edge/server-setup.ts'
+import { requireNoNetwork } from './existing-network.ts'
 
 export interface CreateOptions extends SetupOptions {
   domain: string
   as?: string
+  foundAnew?: boolean
 }
 
 export async function networkCreate(options: CreateOptions): Promise<void> {
@@ -40,9 +42,12 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
       hint: `Restore that file from a backup or from another edge. To found a new network, move ${folder} away.`,
     })
   }
-  const { settings, key } = await server.prepare({ suffix, edges: [] })
+  const derived = await server.derive({ suffix, edges: [] })
+  if (joined === undefined && !options.foundAnew) await requireNoNetwork(suffix, derived.settings)
+  const prepared = await server.prepare(derived, [])
+  const { settings, key } = prepared
   if (joined !== undefined) {
-    return server.finish(joined, settings, false, {
+    return server.finish(joined, prepared, false, {
       print: ({ line }) => line('\n  `inxt network invite` makes invitations for servers and people.'),
     })
   }
@@ -78,7 +83,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     const defaults = one.role === 'edge' ? edgeDefaultsOf(settings) : noEdgeDefaults
     return formatInvitation({ ...one, ...defaults, chainId: addresses.chainId, edges: [place] })
   })
-  await server.finish(addresses, settings, true, {
+  await server.finish(addresses, prepared, true, {
     fields: { invitations: { edge, publisher, administrator } },
     print({ line, paint }) {
       for (const [where, command] of [

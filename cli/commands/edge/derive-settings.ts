@@ -1,0 +1,177 @@
+// Derives the settings of a server in a private network from its settings file, the options and the machine. The set-up
+// and the restore of a backup both use it. Nothing is written here.
+
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { readJson } from '../../../base/io/file.ts'
+import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import type { SettingName, Settings } from '../../../config/all-settings.ts'
+import { usualAuthority } from '../../../config/certificate-settings.ts'
+import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
+import { assignmentLayer } from '../../../config/io/read-settings.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
+import { renamedSettings } from '../../../config/renamed-settings.ts'
+import { overlayListenAddress } from '../../../daemon/edge-context.ts'
+import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
+import {
+  distinctPeers,
+  edgeUrls,
+  isEdgeUrls,
+  parseEdgeUrls,
+} from '../../../registry-contract/built-in/edge-urls.ts'
+import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
+import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
+import { identityIn } from './leave.ts'
+import { inspectMachine } from './own-addresses.ts'
+
+export interface SettingOptions {
+  address?: string | undefined
+  listen?: string | undefined
+  ipv6?: string | undefined
+  email?: string
+  authority?: string
+  set?: string[]
+}
+
+/** What the network tells an edge. */
+export interface Surroundings {
+  readonly suffix: string
+  /** The list is empty for the first edge, and without an invitation. */
+  readonly edges: readonly ChainPeer[]
+  readonly authority?: string | undefined
+  readonly contact?: string | undefined
+}
+
+export interface ServerState {
+  readonly data: string
+  /** It names the settings file in errors. */
+  readonly config: string
+  /** This is the content of the settings file. */
+  readonly text: string
+  /** It is undefined until the server has joined. */
+  readonly member: { readonly peerKey: string; readonly last: LastChoice } | undefined
+}
+
+export interface DerivedSettings {
+  readonly text: string
+  readonly settings: Settings
+  /** These addresses differ from those that a member had before. */
+  readonly changes: Readonly<Record<string, string>>
+  readonly last: LastChoice
+  readonly warnings: readonly string[]
+}
+
+export const lastChoiceName = 'chosen-addresses.json'
+const twinMs = 2000
+
+/** Reads the folder of a server that has joined. Fault config/unreadable if it has lost its identity. */
+export async function memberIn(data: string): Promise<ServerState['member']> {
+  const peerKey = peerKeyOf((await identityIn(data)).key)
+  const record = await readJson(join(data, lastChoiceName)).catch(withoutFault)
+  return { peerKey, last: v.is(lastChoice, record) ? record : {} }
+}
+
+/** Commands on a server call its edge here, because address translation may have no way back in. */
+export function ownEndpoint(settings: Settings): EdgeEndpoint {
+  return { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+}
+
+export function knownEdges(settings: Settings): ChainPeer[] {
+  return isEdgeUrls(settings['chain.rpc']) ? parseEdgeUrls(settings['chain.rpc']) : []
+}
+
+/** An option replaces a setting. A default applies only to a setting that the file lacks. Faults: config/*, input/invalid. */
+export async function deriveSettings(
+  { data, config, text, member }: ServerState,
+  options: SettingOptions,
+  network: Surroundings,
+): Promise<DerivedSettings> {
+  const file = { source: config, values: parseJsonText(text) }
+  const before = settingsFrom([file])
+  const layer = optionLayer(options)
+  const typed = settingsFrom([file, layer])
+  const names = Object.keys(layer.values as object).map(
+    name => ((renamedSettings as Record<string, string>)[name] ?? name) as SettingName,
+  )
+  const given: Partial<Settings> = Object.fromEntries(names.map(name => [name, typed[name]]))
+  const spans = valueSpans(text)
+  const written = Object.fromEntries(
+    addressSettings.flatMap(name => (spans.has(name) ? [[name, before[name]]] : [])),
+  )
+  const others = distinctPeers([...network.edges, ...knownEdges(before)]).filter(
+    ({ peerKey }) => peerKey !== member?.peerKey,
+  )
+  const machine = await inspectMachine(others)
+  const { values, last, warnings } = await chooseAddresses({ given, written, last: member?.last }, machine)
+  const defaults = Object.entries(usualSettings(data, given, network)).filter(
+    ([name, value]) => value !== '' && !spans.has(name),
+  )
+  const derived = withSettings(text, { ...Object.fromEntries(defaults), ...given, ...values })
+  const settings = settingsFrom([{ source: config, values: parseJsonText(derived) }])
+  if (member === undefined) return { text: derived, settings, changes: {}, last, warnings }
+  const changed = addressSettings.filter(name => settings[name] !== before[name])
+  if (
+    changed.includes('edge.address') &&
+    !('edge.address' in given) &&
+    !machine.addresses.includes(ownEndpoint(before).address)
+  )
+    await requireGone(
+      { address: before['edge.address'], httpPort: before['http.port'], peerKey: member.peerKey },
+      settings,
+    )
+  const changes = Object.fromEntries(changed.map(name => [name, settings[name]]))
+  const own = { text: derived, settings, changes, last, warnings }
+  return withOwnEdge(own, member.peerKey, knownEdges(settings))
+}
+
+/** Commands ask the first entry of chain.rpc first, so that is the edge of this server. */
+export function withOwnEdge(
+  derived: DerivedSettings,
+  peerKey: string,
+  others: readonly ChainPeer[],
+): DerivedSettings {
+  const own = { peerKey, ...ownEndpoint(derived.settings) }
+  const rpc = { 'chain.rpc': edgeUrls(distinctPeers([own, ...others])) }
+  return { ...derived, text: withSettings(derived.text, rpc), settings: { ...derived.settings, ...rpc } }
+}
+
+function optionLayer({ address, listen, ipv6, email, authority, set = [] }: SettingOptions) {
+  const named = {
+    'edge.address': address,
+    'edge.listen': listen,
+    'edge.ipv6': ipv6 === 'none' ? '' : ipv6,
+    'certificates.authority': authority,
+    'certificates.contact': email && `mailto:${email}`,
+  }
+  return assignmentLayer([
+    ...set,
+    ...Object.entries(named).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`)),
+  ])
+}
+
+function usualSettings(data: string, given: Partial<Settings>, network: Surroundings): Partial<Settings> {
+  const authority = given['certificates.authority'] ?? (network.authority || usualAuthority)
+  const hasTls = authority !== 'none' && given['http.tlsPort'] !== 0
+  return {
+    'edge.suffix': network.suffix,
+    'dns.port': 53,
+    'http.port': 80,
+    'http.tlsPort': hasTls ? 443 : 0,
+    'certificates.authority': hasTls ? authority : 'none',
+    'certificates.contact': network.contact ?? '',
+    'chain.addresses': join(data, 'contracts.json'),
+  }
+}
+
+/** The copy of a disk, or a backup that is tried out, must not take the place of the edge that still runs. */
+async function requireGone(old: ChainPeer, settings: Settings): Promise<void> {
+  const limits = { timeoutMs: twinMs, signal: AbortSignal.timeout(twinMs) }
+  if ((await askEdge(old, 'eth_chainId', [], limits).catch(withoutFault)) === undefined) return
+  throw new Fault('input/invalid', `this edge still runs at ${old.address}`, {
+    meaning: 'Two machines with one key would take the place of each other. Nothing was changed.',
+    hint: `To move the edge to this machine, stop it there, and add --address ${settings['edge.address']} here.`,
+  })
+}

@@ -1,0 +1,69 @@
+// Writes the files that make a machine a server of a private network.
+//
+//   <data>/contracts.json         addresses of the contracts; with it, the folder belongs to a network
+//   <data>/operator.json          key of this server as a member
+//   <data>/network.json           profile with that key, so that every command accepts --data
+//   <data>/chosen-addresses.json  tells the addresses that the set-up found from those of the operator
+//   <data>/chain/                 the copy of the built-in chain
+
+import { existsSync } from 'node:fs'
+import { chmod, chown, lchown, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { currentNetwork, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
+import { type OwnNetwork, ownProfileText, profileName } from '../../../client/network-profile.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { type DerivedSettings, lastChoiceName } from './derive-settings.ts'
+import { writeSettings } from './settings-file.ts'
+import type { ServicePaths } from './systemd-service.ts'
+
+export const keyFileIn = (data: string): string => join(data, 'operator.json')
+
+export function profileIn(data: string, settings: Settings, addresses: Addresses): OwnNetwork {
+  return { rpc: settings['chain.rpc'], addresses, edges: [], walletFile: keyFileIn(data) }
+}
+
+/** Writes the files that differ. Returns whether the edge must start again to read them. */
+export async function writeServerFiles(
+  { data, config }: ServicePaths,
+  { text, settings, last }: DerivedSettings,
+  addresses: Addresses,
+): Promise<boolean> {
+  const before = await readOptionalText(config)
+  if (text !== before) await writeSettings(config, text)
+  await update(join(data, lastChoiceName), jsonText(last))
+  const hasNewProfile = await update(
+    join(data, profileName),
+    ownProfileText(profileIn(data, settings, addresses)),
+  )
+  const hasNewContracts = await update(settings['chain.addresses'], jsonText(addresses))
+  if (process.getuid?.() === 0) await giveToOwner({ data, config }, before === undefined)
+  return text !== before || hasNewProfile || hasNewContracts
+}
+
+/** `sudo inxt status` and the like then need no option. */
+export async function rememberNetwork(profile: OwnNetwork): Promise<void> {
+  await saveNetwork(profile.addresses.suffix, profile)
+  if ((await currentNetwork()) === undefined) await useNetwork(profile.addresses.suffix)
+}
+
+const jsonText = (value: object): string => `${JSON.stringify(value, null, 2)}\n`
+
+async function update(file: string, text: string): Promise<boolean> {
+  if (text === (await readOptionalText(file))) return false
+  await writeWhole(file, text)
+  return true
+}
+
+/** The edge runs as the owner of the data folder. */
+async function giveToOwner({ data, config }: ServicePaths, isNewConfig: boolean): Promise<void> {
+  const { uid, gid } = await stat(data)
+  const copy = (await readdir(join(data, 'chain')).catch(() => [])).map(name => join('chain', name))
+  const files = ['identity.pem', 'operator.json', 'contracts.json', profileName, lastChoiceName, 'chain']
+  for (const file of [...files, ...copy].map(name => join(data, name)).filter(existsSync))
+    await lchown(file, uid, gid)
+  if (!isNewConfig) return
+  await chown(config, config.startsWith(`${data}/`) ? uid : 0, gid)
+  await chmod(config, 0o640)
+}

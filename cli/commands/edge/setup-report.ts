@@ -1,0 +1,92 @@
+// The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
+
+import { type EdgeStatus, edgeApi } from '../../../base/api/edge.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { delay, realClock } from '../../../base/io/clock.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { parseIpv6 } from '../../../base/ip-address.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
+import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
+import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
+import { type DerivedSettings, ownEndpoint } from './derive-settings.ts'
+import { logHint, type ServicePaths } from './systemd-service.ts'
+
+/** What a command adds to the report of the setup. */
+export interface Additions {
+  readonly fields?: object
+  print?(terminal: Terminal): void
+}
+
+interface Outcome extends DerivedSettings {
+  readonly paths: ServicePaths
+  readonly addresses: Addresses
+  readonly isChanged: boolean
+  readonly isRunning: boolean
+}
+
+/** Other edges notice a new one within seconds, and check its ports within a minute. */
+const servingMs = 180_000
+
+/** Resolves when DNS names the edge, and the registry has its present addresses. Fault net/unreachable. */
+export async function awaitServing(settings: Settings, peerKey: string, isService: boolean): Promise<void> {
+  const own = ownEndpoint(settings)
+  const isRegistered = async (): Promise<boolean> => {
+    const { edges = [] } = (await callEdge(own, edgeApi.edges).catch(withoutFault)) ?? {}
+    const [address, ipv6 = ''] = edges.find(edge => edge.peerKey === peerKey)?.addresses ?? []
+    return address === settings['edge.address'] && isSameIpv6(ipv6, settings['edge.ipv6'])
+  }
+  let status: EdgeStatus | undefined
+  for (const endsAt = realClock.now() + servingMs; realClock.now() < endsAt; await delay(500)) {
+    status = await callEdge(own, edgeApi.status).catch(withoutFault)
+    if (status?.serving.includes(settings['edge.address']) && (await isRegistered())) return
+  }
+  const [problem] = status?.problems ?? []
+  throw new Fault(
+    'net/unreachable',
+    problem?.what ??
+      (status ? 'DNS does not name this edge at all its addresses' : 'the edge does not answer'),
+    {
+      meaning: 'The edge is set up, but does not serve yet.',
+      hint: `\`inxt doctor\` looks for the cause. ${isService ? logHint : ''}`.trim(),
+    },
+  )
+}
+
+const isSameIpv6 = (one: string, other: string): boolean => `${parseIpv6(one)}` === `${parseIpv6(other)}`
+
+export async function reportSetup(
+  { paths, addresses, settings, changes, last, isChanged, isRunning }: Outcome,
+  additions: Additions,
+  { json }: { readonly json: boolean },
+): Promise<void> {
+  const { suffix } = addresses
+  const own = ownEndpoint(settings)
+  const records = isRunning ? await recordChangesAt(settings, addresses) : undefined
+  if (json) {
+    const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
+    const [address, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
+    const fields = { suffix, address, ipv6, statusUrl, ...paths, isChanged, changes }
+    return printJson({ ...fields, ...records, ...additions.fields })
+  }
+  const terminal = createTerminal()
+  const { line } = terminal
+  if (!isChanged) line(`\n  This server is an edge of ${suffix} already. Nothing was changed.`)
+  if (Object.keys(changes).length > 0) line()
+  for (const [name, value] of Object.entries(changes)) line(`  ${name} is now ${value || 'empty'}`)
+  if (isChanged && last['edge.ipv6']?.isFound && settings['edge.ipv6'] !== '')
+    line(
+      `\n  The firewall must open the same ports for ${settings['edge.ipv6']}. --ipv6 none turns IPv6 off.`,
+    )
+  if (records !== undefined) printRecordChanges(terminal, suffix, records)
+  else line(`\n  Start the edge: inxt edge --data ${paths.data} --config ${paths.config}`)
+  additions.print?.(terminal)
+  line()
+}
+
+async function recordChangesAt(settings: Settings, addresses: Addresses) {
+  const { edges } = await callEdge(ownEndpoint(settings), edgeApi.edges)
+  const rpc = new EdgeRpc(settings['chain.rpc'])
+  return findRecordChanges({ rpc, addresses }, edges, settings).finally(() => rpc.close())
+}

@@ -1,0 +1,48 @@
+// Looks in the parent zone for a network that has the suffix already, before another one is founded.
+
+import { edgeApi } from '../../../base/api/edge.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
+import { nameText } from '../../../resolver/wire/name.ts'
+import { isServerHost } from '../../../resolver/zone/edge-name-servers.ts'
+import { printWarning } from '../../terminal.ts'
+
+const askedMax = 13
+const answerMs = 3000
+
+/** Fault input/invalid if the parent zone names edges, whether or not they run. */
+export async function requireNoNetwork(suffix: string, settings: Settings): Promise<void> {
+  const roots = settings['domains.roots'].split(',')
+  const found = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
+  if (found.kind === 'unclear')
+    printWarning(
+      `the zone above ${suffix} could not be read, so it may name an existing network: ${found.why}`,
+    )
+  if (found.kind !== 'delegated') return
+  const hosts = found.hosts.filter(({ name }) => isServerHost(nameText(name).replace(/\.$/, ''), suffix))
+  if (hosts.length === 0) return
+  const named = hosts.flatMap(({ addresses }) => addresses.filter(address => !address.includes(':')))
+  const answers = named.slice(0, askedMax).map(async address => {
+    const edge = { address, httpPort: settings['http.port'] }
+    return (await callEdge(edge, edgeApi.edges, { timeoutMs: answerMs }).catch(withoutFault)) ? address : []
+  })
+  throw rivalFault(suffix, named, (await Promise.all(answers)).flat())
+}
+
+function rivalFault(suffix: string, named: readonly string[], running: readonly string[]): Fault {
+  const [other] = running
+  const way =
+    other === undefined
+      ? 'If one of its servers is left, start it. Otherwise restore a backup here with `sudo inxt edge restore FILE`.'
+      : `Run \`sudo inxt network invite edge\` on ${other}, and \`sudo inxt edge join INVITATION\` here. ` +
+        `If the sequencer is gone, first run \`sudo inxt network take-over\` on ${other}.`
+  const state = other === undefined ? 'none answers' : `${running.join(', ')} answered`
+  return new Fault('input/invalid', `the network ${suffix} exists already`, {
+    meaning:
+      `Its parent zone names edges at ${named.join(', ') || 'no address'}, and ${state}. ` +
+      'A second network would deny all its sites. Nothing was changed.',
+    hint: `${way} To give that network up and start with an empty one, add --found-anew.`,
+  })
+}

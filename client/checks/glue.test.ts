@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { glueChanges } from './glue.ts'
+
+const claim = { name: 'example.com', token: 'abc' }
+
+/** Returns the changes for name servers and edges with these addresses. */
+function changes(glue: string[][], edges: string[][], label = claim.token): string[] {
+  return glueChanges(
+    claim,
+    glue.map((addresses, i) => ({ host: `ns${i + 1}.${label}.example.com`, addresses })),
+    edges.map((addresses, i) => ({ peerKey: `0x0${i}`, dnsPort: 53, addresses })),
+  ).map(({ host, wanted }) => `${host.slice(0, 3)} ${wanted}`)
+}
+
+test('only the glue of an edge whose addresses have changed must change', () => {
+  const [a, b, c, six] = ['192.0.2.1', '192.0.2.2', '192.0.2.3', '2001:db8::1']
+  assert.deepEqual(changes([[a], [b]], [[b], [a], [c]]), [])
+  assert.deepEqual(changes([[a], [b]], [[c], [a]]), [`ns2 ${c}`])
+  assert.deepEqual(changes([[a], [b]], [[a, six], [b]]), [`ns1 ${a},${six}`])
+  assert.deepEqual(changes([[six, a], [b]], [[a], [b]]), [`ns1 ${a}`])
+  assert.deepEqual(changes([[a], [a]], [[c]]), [`ns1 ${c}`, `ns2 ${c}`])
+  assert.deepEqual(changes([[a], [b]], [[c]], 'provider'), [])
+})

@@ -1,0 +1,82 @@
+// Compares the addresses of name servers that the registrars of connected domains have (glue) with those of the edges.
+
+import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { realClock } from '../../base/io/clock.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+
+type Claim = Pick<ClaimEntry, 'name' | 'token'>
+type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
+
+export interface GlueChange {
+  readonly domain: string
+  readonly host: string
+  readonly present: readonly string[]
+  readonly wanted: readonly string[]
+}
+
+export interface GlueCheck {
+  readonly glue: readonly GlueChange[]
+  /** The parents of these domains did not answer in time. */
+  readonly uncheckedDomains: readonly string[]
+}
+
+const lookupsMax = 16
+const checkMs = 30_000
+
+/** Asks the parent of each domain, which it finds from the `roots`. */
+export async function checkGlue(
+  claims: readonly Claim[],
+  edges: readonly Edge[],
+  roots: readonly string[],
+): Promise<GlueCheck> {
+  const lookup = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 })
+  const endsAt = realClock.now() + checkMs
+  const waiting = Map.groupBy(claims, ({ name }) => name).entries()
+  const glue: GlueChange[] = []
+  const uncheckedDomains: string[] = []
+  const work = async (): Promise<void> => {
+    for (const [domain, ofDomain] of waiting) {
+      const found = realClock.now() < endsAt ? await lookup.find(domain) : undefined
+      if (found === undefined || found.kind === 'unclear') uncheckedDomains.push(domain)
+      if (found?.kind !== 'delegated') continue
+      const servers = found.hosts.map(({ name, addresses }) => ({
+        host: nameText(name).replace(/\.$/, ''),
+        addresses,
+      }))
+      glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges)))
+    }
+  }
+  await Promise.all(Array.from({ length: lookupsMax }, work))
+  return {
+    glue: glue.sort((a, b) => a.host.localeCompare(b.host)),
+    uncheckedDomains: uncheckedDomains.sort(),
+  }
+}
+
+/**
+ * A host stays with the edge that has one of its addresses. Any other host gets an edge that the domain lacks, which is
+ * the moved one after a move. Hosts without the token of the claim may be another provider's.
+ */
+export function glueChanges(
+  claim: Claim,
+  servers: readonly NameServer[],
+  edges: readonly Edge[],
+): GlueChange[] {
+  const own = servers.filter(
+    ({ host }) => host.endsWith(`.${claim.name}`) && host.split('.').includes(claim.token),
+  )
+  const all = [...nameServersOf(claim, edges), ...edges.filter(({ dnsPort }) => dnsPort === 53)]
+  const places = [...new Map(all.map(({ addresses }) => [addresses[0], addresses])).values()]
+  const placeOf = ({ addresses }: NameServer) =>
+    places.find(place => place.some(one => addresses.includes(one)))
+  const unnamed = places.filter(place => !servers.some(server => placeOf(server) === place))
+  return own.flatMap((server, i) => {
+    const { host, addresses: present } = server
+    const wanted = placeOf(server) ?? unnamed.shift() ?? places[i % places.length]
+    if (wanted === undefined || `${wanted.toSorted()}` === `${present.toSorted()}`) return []
+    return { domain: claim.name, host, present, wanted }
+  })
+}
