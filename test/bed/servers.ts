@@ -1,7 +1,8 @@
 // Empty servers on a test bed, with the installed package. Each has its own /etc, /var and /run, so commands can create
 // users, folders and units as they do on a real one.
 //
-// systemd does not run there. A script in place of systemctl starts the unit's command as the unit's user.
+// systemd does not run there. A script in place of systemctl starts the unit's command as the unit's user. It
+// runs no other unit, and holds no sockets.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -15,11 +16,23 @@ import type { Testbed } from './testbed.ts'
 const systemctl = `#!/bin/sh
 unit=/etc/systemd/system/inxt-edge.service
 value() { sed -n "s/^$1=//p" $unit; }
+runs() { grep -qs '^State:.[^Z]' "/proc/$1/status"; }
+stop() {
+  pid=$(cat /run/edge.pid 2>/dev/null) || return 0
+  rm /run/edge.pid
+  kill "$pid" 2>/dev/null
+  for _ in $(seq 1500); do runs "$pid" || return 0; sleep 0.1; done
+  kill -9 "$pid"
+}
+case $* in *inxt-edge*) ;; is-*inxt-*) exit 1 ;; *inxt-*) exit 0 ;; esac
 case $1 in
+stop) stop ;;
+disable) rm -f $unit.enabled; test "$2" != --now || stop ;;
 enable) touch $unit.enabled; sync $unit.enabled ;;
 is-enabled) test -e $unit.enabled ;;
 is-active) kill -0 "$(cat /run/edge.pid)" ;;
 start | restart)
+  test "$1" = start || stop
   ! test -e /run/edge.pid || { echo 'the edge was started before' >&2; exit 1; }
   umask "$(value UMask)"
   setpriv --reuid "$(value User)" --regid "$(value Group)" --clear-groups --no-new-privs \\
