@@ -38,6 +38,17 @@ test('one network cannot hold the connections of all others', async () => {
   }
 })
 
+test('a host forgets a peer that has left', async t => {
+  const host = await openLimited(4)
+  t.after(() => host.close())
+  const other = await openLimited(4)
+  const isKnown = () => host.node.peerStore.has(other.node.peerId)
+  await other.node.dial(multiaddr(`/ip4/127.0.0.1/tcp/${host.address.port}/p2p/${host.node.peerId}`))
+  await eventually('the peer is known', isKnown)
+  await other.close()
+  await eventually('the peer is forgotten', async () => !(await isKnown()))
+})
+
 test('the Fault names the cause if a host cannot listen', async () => {
   const identity = await freshIdentity()
   const host = await openHost({ identity, host: '127.0.0.1', port: 0 })

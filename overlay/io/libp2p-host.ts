@@ -34,6 +34,9 @@ export type HostOptions = Address & {
 /** Limits what a paused stream buffers. libp2p resets a stream that buffers more than 4 MiB. */
 const streamWindowBytes = 2 * 1024 * 1024
 
+/** libp2p reads the record of a peer when it tells the protocols that the peer has left. */
+const forgetMs = 2000
+
 const transportOptions = (connectionsMax: number) =>
   ({
     transports: [tcp({ maxConnections: connectionsMax })],
@@ -73,6 +76,7 @@ export async function openHost(options: HostOptions): Promise<Host> {
     connectionMonitor: { pingInterval: 30_000 },
     services: { identify: identify(), ping: ping() },
   })
+  forgetLeavers(node)
   await options.prepare?.(node)
   try {
     await node.start()
@@ -93,6 +97,16 @@ export async function openHost(options: HostOptions): Promise<Host> {
       await node.stop()
     },
   }
+}
+
+/** libp2p keeps a record of every peer that has ever connected, and each command connects with a new key. */
+function forgetLeavers(node: Libp2p): void {
+  node.addEventListener('peer:disconnect', ({ detail: peer }) => {
+    const forget = (): void => {
+      if (node.getConnections(peer).length === 0) node.peerStore.delete(peer).catch(() => {})
+    }
+    setTimeout(forget, forgetMs).unref()
+  })
 }
 
 /** Refuses inbound connections from networks that have `countMax` already. */
