@@ -3,7 +3,7 @@
 // A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file. A
 // file that is not a valid database is moved aside and replaced by a new one.
 
-import { rename, rm } from 'node:fs/promises'
+import { rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../fault.ts'
@@ -31,6 +31,12 @@ const pageBytes = 4096
 const sharedWaitMs = 2000
 /** 1 MB. A checkpoint blocks the event loop for about 1 ms and runs every few hundred writes. */
 const checkpointPages = 256
+export const pauseCheckMs = 1000
+/** A pause ends after this many checks without a renewal, because its copier was killed. */
+const pauseChecksMax = 15
+
+/** Checkpoints wait while another process renews the time of this file (base/io/copy-database.ts). */
+export const pauseFileOf = (path: string): string => `${path}-pause`
 
 /**
  * SQLite result codes (sqlite.org/rescode.html, without extensions) that are caused by the environment and not
@@ -79,14 +85,31 @@ function openWhole({ path, bytesMax, schema, isShared, mayLoseLatest }: Database
       PRAGMA synchronous = ${mayLoseLatest ? 'NORMAL' : 'FULL'};
       PRAGMA wal_autocheckpoint = ${checkpointPages};
       PRAGMA max_page_count = ${Math.ceil(bytesMax / pageBytes)};
+      PRAGMA journal_size_limit = ${2 * checkpointPages * pageBytes};
       ${schema}`)
     const check = database.prepare('PRAGMA quick_check(1)').get()
     if (check?.['quick_check'] !== 'ok') throw new Damage(String(check?.['quick_check']))
+    if (path !== ':memory:') followPauses(database, path)
     return database
   } catch (error) {
     database.close()
     throw error
   }
+}
+
+function followPauses(database: DatabaseSync, path: string): void {
+  let [renewedAt, checksLeft, wasPaused] = [0, 0, false]
+  const check = async (): Promise<void> => {
+    const at = (await stat(pauseFileOf(path)).catch(() => undefined))?.mtimeMs ?? 0
+    if (!database.isOpen) return clearInterval(timer)
+    checksLeft = at === renewedAt ? checksLeft - 1 : pauseChecksMax
+    renewedAt = at
+    const isPaused = at !== 0 && checksLeft > 0
+    if (isPaused !== wasPaused) database.exec(`PRAGMA wal_autocheckpoint = ${isPaused ? 0 : checkpointPages}`)
+    wasPaused = isPaused
+  }
+  // The next check repeats a statement that has failed.
+  const timer = setInterval(() => check().catch(() => {}), pauseCheckMs).unref()
 }
 
 /** Runs `action` as one transaction. */

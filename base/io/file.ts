@@ -92,6 +92,15 @@ export async function syncFolder(folder: string): Promise<void> {
   await handle.sync()
 }
 
+export const isSystemError = (error: unknown): error is NodeJS.ErrnoException =>
+  error instanceof Error && 'syscall' in error
+
+/** For `catch`: a missing file gives undefined. */
+export function unlessMissing(error: unknown): undefined {
+  if (!isSystemError(error) || error.code !== 'ENOENT') throw error
+  return undefined
+}
+
 export function isDiskFull(cause: unknown): boolean {
   return ['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException).code ?? '')
 }
@@ -136,7 +145,7 @@ async function clean(folder: string): Promise<void> {
   }
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch (error) {
