@@ -15,9 +15,12 @@ export interface MountedDisk extends AsyncDisposable {
   run(...words: readonly string[]): Promise<string>
 }
 
-/** The edge holds the input of this shell open. So the disk is unmounted also if the edge is killed. */
+/**
+ * The edge holds the input of this shell open. So the disk is unmounted also if the edge is killed. `mount` reuses the
+ * loop device of a file, and the lock keeps the edge and a backup from making two at the same moment.
+ */
 const holder = `trap '' PIPE
-mount -t "$0" -o loop,noatime,nodev,nosuid,discard "$1" "$2" 2>&1 || exit
+flock -o "$1" mount -t "$0" -o loop,noatime,nodev,nosuid,discard "$1" "$2" 2>&1 || exit
 printf '\\0%s\\0' 0
 while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done
 umount -l "$2"`

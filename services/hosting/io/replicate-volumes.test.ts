@@ -21,6 +21,7 @@ import { diskProblem } from './loop-disk.ts'
 import { firstUser } from './podman.ts'
 import { Volumes } from './replicate-volumes.ts'
 import { decryptArchive, encryptArchive } from './volume-archive.ts'
+import { receiveVolumes, sendVolumes } from './volume-backup.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 const key = new Uint8Array(32).fill(7)
@@ -116,6 +117,19 @@ test('a volume has a quota, and moves with all that was written', { skip }, asyn
     second.volumes.of(second.deployment.tenure).disk.volume('link', assert.fail),
     /damaged/,
   )
+  assert.deepEqual(network.errors, [])
+})
+
+test('a machine that is restored from a backup runs its volumes alone', { skip }, async t => {
+  const old = (await openMachines(t, 1)).machines[0]!
+  await writeFile(join(await old.take(), 'rows'), 'in no copy')
+  const { machines, network } = await openMachines(t, 1, async folder => {
+    let bytes = Buffer.alloc(0)
+    const from = join(old.folder, 'volumes', old.deployment.tenure)
+    const copy = await sendVolumes(from, async parts => void (bytes = await buffer(parts)))
+    await receiveVolumes(join(folder, 'volumes', 'app'), copy!, Readable.from([bytes]), bytesMax)
+  })
+  assert.equal(await readFile(join(await machines[0]!.take(), 'rows'), 'utf8'), 'in no copy')
   assert.deepEqual(network.errors, [])
 })
 

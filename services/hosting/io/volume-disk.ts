@@ -3,6 +3,7 @@
 //   disk/live/<volume>   the files of the programs, limited by a quota group
 //   disk/copies/<id>     read-only snapshots of `live`
 //   disk/drafts/<id>     archives that are being unpacked, and snapshots that are being exported
+//   disk/backups/<id>    snapshots that `inxt edge backup` is reading
 //
 // A snapshot is atomic across all volumes, as a power failure is, and needs no pause of the programs. `btrfs send`
 // reads only the blocks that differ between two snapshots, so the time of a copy does not grow with the volume.
@@ -46,8 +47,9 @@ export interface DiskOptions {
 export type Draft = { readonly folder: string } & AsyncDisposable
 
 export const copiesFile = 'copies.json'
+export const diskFile = 'disk.img'
 /** Old copies and drafts share the disk with the volumes, and btrfs needs some room of its own. */
-const diskBytesOf = (bytesMax: number): number => 3 * bytesMax + 256 * 1024 ** 2
+export const diskBytesOf = (bytesMax: number): number => 3 * bytesMax + 256 * 1024 ** 2
 /** A machine has this long to report a copy that it has fetched. */
 const reportMs = 5000
 
@@ -64,13 +66,9 @@ export class VolumeDisk implements CopyStore {
 
   /** Fault state/broken. */
   static async open(options: DiskOptions): Promise<VolumeDisk> {
-    const read = async <S extends typeof state | typeof vote>(schema: S, name: string, empty: Infer<S>) =>
-      parse(schema, (await readJson(join(options.folder, name))) ?? empty, 'state/broken', name)
-    return new VolumeDisk(
-      options,
-      await read(state, copiesFile, { version: 2, copies: [] }),
-      await read(vote, 'vote.json', { version: 1, epoch: 0 }),
-    )
+    const stored = (await readJson(join(options.folder, 'vote.json'))) ?? { version: 1, epoch: 0 }
+    const lastVote = parse(vote, stored, 'state/broken', 'vote.json')
+    return new VolumeDisk(options, await readDiskState(options.folder), lastVote)
   }
 
   private constructor(options: DiskOptions, stored: Infer<typeof state>, vote: Vote) {
@@ -259,7 +257,7 @@ export class VolumeDisk implements CopyStore {
     let disk: MountedDisk | undefined
     try {
       await makeFolder(folder, 0o700)
-      disk = await mountDisk('btrfs', join(folder, 'disk.img'), diskBytesOf(bytesMax), this.#path())
+      disk = await mountDisk('btrfs', join(folder, diskFile), diskBytesOf(bytesMax), this.#path())
       await btrfs('filesystem', 'resize', 'max', this.#path())
       await btrfs('quota', 'enable', this.#path())
       for (const name of ['copies', 'drafts']) await mkdir(this.#path(name), { recursive: true })
@@ -307,6 +305,12 @@ export class VolumeDisk implements CopyStore {
   }
 }
 
+/** Fault state/broken. */
+export async function readDiskState(folder: string): Promise<Infer<typeof state>> {
+  const stored = (await readJson(join(folder, copiesFile))) ?? { version: 2, copies: [] }
+  return parse(state, stored, 'state/broken', copiesFile)
+}
+
 /** A link that another machine put in place of a folder would lead to the files of this machine. Fault app/failed. */
 export async function checked(folder: string): Promise<string> {
   if (await isFolder(folder)) return folder
@@ -321,7 +325,7 @@ function isFolder(path: string): Promise<boolean> {
 }
 
 /** Deletes subvolumes at once, and anything else file by file. */
-async function discard(...paths: readonly string[]): Promise<void> {
+export async function discard(...paths: readonly string[]): Promise<void> {
   if (paths.length === 0) return
   const folders: string[] = []
   for (const path of paths) if (await isFolder(path)) folders.push(path)
@@ -334,14 +338,14 @@ async function discard(...paths: readonly string[]): Promise<void> {
   await runTool('rm', '-rf', ...paths)
 }
 
-function btrfs(...words: readonly string[]): Promise<string> {
+export function btrfs(...words: readonly string[]): Promise<string> {
   return runTool('btrfs', '--quiet', ...words)
 }
 
-function btrfsFailure(text: string): string {
+export function btrfsFailure(text: string): string {
   return `btrfs: ${lastWords(text)}`
 }
 
-function newId(): string {
+export function newId(): string {
   return randomBytes(8).toString('hex')
 }

@@ -1,0 +1,128 @@
+// Takes the volumes of an application out of their disk for a backup, and makes a new disk from that.
+//
+// The backup is a process of its own, and works whether or not the edge runs. It mounts the disk a second time, which
+// shares the file system with the edge, and sends a snapshot from `backups/`, where the edge deletes nothing.
+
+import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, rename, rmdir } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { isAlive, writeWhole } from '../../../base/io/file.ts'
+import type { Copy } from '../volume-replica.ts'
+import { diskProblem, mountDisk } from './loop-disk.ts'
+import { endOf } from './run-tool.ts'
+import {
+  btrfs,
+  btrfsFailure,
+  checked,
+  copiesFile,
+  discard,
+  diskBytesOf,
+  diskFile,
+  newId,
+  readDiskState,
+} from './volume-disk.ts'
+
+const attemptsMax = 10
+
+/**
+ * Passes the output of `btrfs send` to `send`, and returns which copy that is. It returns undefined if the machine has
+ * no copy. `folder` is that of the application's volumes. Fault app/failed.
+ */
+export async function sendVolumes(
+  folder: string,
+  send: (parts: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<Copy | undefined> {
+  if ((await readDiskState(folder)).copies.length === 0) return undefined
+  if (!existsSync(join(folder, diskFile))) throw new Fault('app/failed', `${diskFile} is missing`)
+  await using stack = new AsyncDisposableStack()
+  const disk = await mount(stack, folder, 0)
+  const backups = join(disk, 'backups')
+  await mkdir(backups, { recursive: true })
+  // A backup that was killed has left its snapshot.
+  for (const name of await readdir(backups))
+    if (!isAlive(Number(name.split('-')[0]))) await discard(join(backups, name))
+  const name = `${process.pid}-${newId()}`
+  const snapshot = join(backups, name)
+  stack.defer(() => discard(snapshot))
+  const { epoch, index } = await takeSnapshot(folder, disk, snapshot)
+  const child = spawn('btrfs', ['--quiet', 'send', snapshot])
+  const ended = endOf(child, btrfsFailure)
+  stack.defer(async () => {
+    child.kill()
+    child.stdout.destroy()
+    await ended.catch(withoutFault)
+  })
+  // Without a listener, Node.js drops the unread output of a program that has ended.
+  await Promise.all([send(child.stdout.on('readable', () => {})), ended])
+  // With its members of today, an old copy could later be a majority by itself, and outrank newer ones. The id is new,
+  // because no other machine can send the difference to this snapshot.
+  return { id: newId(), epoch, index, members: [] }
+}
+
+/** The machine that runs the programs has more than its newest copy. Another one may replace that at any time. */
+async function takeSnapshot(folder: string, disk: string, snapshot: string): Promise<Copy> {
+  for (let attempt = 1; ; attempt++) {
+    const before = await readDiskState(folder)
+    const [head, isOwn] = [before.copies.at(-1)!, before.generation !== undefined]
+    try {
+      const source = await checked(isOwn ? join(disk, 'live') : join(disk, 'copies', head.id))
+      await btrfs('subvolume', 'snapshot', '-r', source, snapshot)
+      const { copies, generation } = await readDiskState(folder)
+      if (!isOwn || (generation !== undefined && copies.at(-1)!.epoch === head.epoch)) return head
+      await discard(snapshot)
+      throw new Fault('app/failed', 'the application keeps moving between machines')
+    } catch (error) {
+      if (attempt === attemptsMax) throw error
+    }
+  }
+}
+
+/** Makes the disk of an application from what `sendVolumes` gave. Faults: tool/missing, app/failed. */
+export async function receiveVolumes(
+  folder: string,
+  copy: Copy,
+  parts: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+): Promise<void> {
+  await using stack = new AsyncDisposableStack()
+  await mkdir(folder, { recursive: true, mode: 0o700 })
+  const copies = join(await mount(stack, folder, diskBytesOf(bytesMax)), 'copies')
+  // A quota counts only what was written after it was enabled.
+  await btrfs('quota', 'enable', join(copies, '..'))
+  await mkdir(copies)
+  // The archive chooses the paths in the stream, so the program sees the copies only.
+  const child = spawn('btrfs', ['--quiet', 'receive', '--chroot', copies])
+  const [sent, received] = await Promise.allSettled([
+    pipeline(parts, child.stdin),
+    endOf(child, btrfsFailure),
+  ])
+  if (received.status === 'rejected') throw received.reason
+  if (sent.status === 'rejected') throw sent.reason
+  const [name = ''] = await readdir(copies)
+  await rename(await checked(join(copies, name)), join(copies, copy.id))
+  await btrfs('filesystem', 'sync', copies)
+  await writeWhole(join(folder, copiesFile), JSON.stringify({ version: 2, copies: [copy] }))
+}
+
+/** Fault tool/missing. */
+export async function requireVolumeTools(): Promise<void> {
+  const problem = await diskProblem('btrfs')
+  if (problem === undefined) return
+  throw new Fault('tool/missing', `the volumes of applications cannot be copied: ${problem}`, {
+    hint: 'Install btrfs-progs, and run the command with sudo.',
+  })
+}
+
+async function mount(stack: AsyncDisposableStack, folder: string, sizeBytes: number): Promise<string> {
+  await requireVolumeTools()
+  const own = await mkdtemp(join(tmpdir(), 'inxt-volumes-'))
+  const disk = join(own, 'disk')
+  // Nothing is deleted recursively, because the disk is still mounted if its shell was killed.
+  for (const path of [own, disk]) stack.defer(() => rmdir(path).catch(() => {}))
+  stack.use(await mountDisk('btrfs', join(folder, diskFile), sizeBytes, disk))
+  return disk
+}
