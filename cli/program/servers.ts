@@ -220,9 +220,26 @@ export function addEdge(program: Command): void {
 }
 
 function addBackup(edge: Command): void {
-  example(withJson(onEdge(edge.command('backup'))), 'inxt edge backup inxt-backup.tar.gz')
+  example(
+    withJson(onEdge(edge.command('backup'))),
+    'inxt edge backup inxt-backup.tar.gz',
+    'inxt edge backup /var/backups/inxt --schedule daily --keep 7',
+  )
     .description('write the settings, keys and data of an edge to one archive, also while it runs')
-    .argument('<file>', 'archive to write')
+    .argument('[file]', 'archive to write, or a folder of archives')
+    .addOption(
+      new Option('--schedule <when>', 'repeat the backup into the folder with a timer of systemd').choices([
+        'hourly',
+        'daily',
+        'weekly',
+        'off',
+      ]),
+    )
+    .option(
+      '--keep <count>',
+      'keep only the newest archives in the folder (default with --schedule: 7)',
+      wholeNumber,
+    )
     .option('--no-content', 'leave out the files of sites, which other edges have too')
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 

@@ -93,7 +93,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
       if (eviction.has(key)) return
       verified.delete(key)
       // A file that cannot be deleted is no longer in the index. The next start finds it again.
-      await rm(pathOf(folder, key), { force: true, recursive: true }).catch(() =>
+      await rm(blockPathOf(folder, key), { force: true, recursive: true }).catch(() =>
         meter.count('store.deletions.failed'),
       )
     })
@@ -101,7 +101,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   const put = createPut(options, { ...parts, erase })
 
   const read = async (cid: CID, key: string): Promise<Uint8Array | undefined> => {
-    const bytes = await files.read(pathOf(folder, key), cid, eviction.sizeBytes(key) ?? blockBytesMax)
+    const bytes = await files.read(blockPathOf(folder, key), cid, eviction.sizeBytes(key) ?? blockBytesMax)
     if (typeof bytes !== 'string') return bytes
     // It was evicted while it was being read.
     if (!eviction.has(key)) return undefined
@@ -134,7 +134,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
       const version = verified.get(key)
       if (version === undefined || !eviction.has(key)) return undefined
       eviction.touch(key)
-      return { path: pathOf(folder, key), version }
+      return { path: blockPathOf(folder, key), version }
     },
     keys: () => eviction.keys(),
     put: (block, isCommon = false) => {
@@ -169,7 +169,7 @@ function createPut(
   const adjustLimit = createDiskLimit(options, eviction)
   const thread = createBlockWriter()
   const write = async (key: string, bytes: Uint8Array, victims: readonly string[]): Promise<void> => {
-    const file = { draft: `${options.folder}/half/${key}`, path: pathOf(options.folder, key), bytes }
+    const file = { draft: `${options.folder}/half/${key}`, path: blockPathOf(options.folder, key), bytes }
     try {
       await Promise.all(victims.map(erase))
       const isBusy = writes.size >= threadWritesMin || thread.isRunning()
@@ -260,7 +260,7 @@ async function restoreBlocks(
   }
   found.sort((a, b) => a.writtenAt - b.writtenAt || (a.key < b.key ? -1 : 1))
   for (const { key, sizeBytes, writtenAt } of found) {
-    const path = pathOf(options.folder, key)
+    const path = blockPathOf(options.folder, key)
     const isUnflushed = flusher.mayBeTorn(writtenAt)
     if ((isUnflushed || sizeBytes === 0) && verified.get(key) === undefined && isTorn(path, key, sizeBytes)) {
       options.meter.count('store.corrupt')
@@ -292,7 +292,7 @@ function isBlockName(file: Dirent, shard: string): boolean {
 }
 
 /** This runs for each block, so it avoids `join`, which would double its time. */
-function pathOf(folder: string, key: string): string {
+export function blockPathOf(folder: string, key: string): string {
   return `${folder}/shards/${shardOf(key)}/${key}`
 }
 

@@ -2,7 +2,9 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { fileLimits, readJson } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -20,6 +22,12 @@ const history = v.object({
 })
 const savedFile = v.object({ version: v.literal(1), sites: v.array(v.tuple([v.string(), history])) })
 const saveMs = 10_000
+
+/** Returns nothing for a missing or damaged file. */
+export async function readSavedVersions(folder: string): Promise<[string, VersionHistory][]> {
+  const json = await readJson(join(folder, 'versions.json'), fileLimits.large).catch(withoutFault)
+  return v.is(savedFile, json) ? json.sites : []
+}
 
 export async function followVersions(
   { folder, log, meter, stack }: EdgeContext,

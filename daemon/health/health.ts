@@ -15,6 +15,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { clockErrorText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { ReadSchedule } from '../../overlay/health/read-schedule.ts'
 import type { Withdrawal } from '../../overlay/health/withdrawals.ts'
+import { backupProblem } from '../backup/schedule.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -28,6 +29,7 @@ const turnMs = 1000
 const announceMs = 3000
 /** While the clock is wrong or in doubt, a vote is repeated after this time. */
 const voteMs = 2000
+const backupMs = 5000
 const timeoutMs = 3000
 const sitesNamedMax = 5
 
@@ -66,6 +68,7 @@ export class Health {
     const onError = (err: unknown): void => context.log.error({ err }, 'checking the health of edges failed')
     for (const task of [() => health.#checkSelf(), () => health.#checkClock(), () => health.#readOthers()])
       context.stack.defer(startInterval(turnMs, task, onError))
+    context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
     return health
   }
 
@@ -141,6 +144,11 @@ export class Health {
       labels.length > 0 ? `no edge delivers the present version of ${named}` : undefined,
     )
     this.#publish()
+  }
+
+  async #checkBackup(): Promise<void> {
+    const problem = await backupProblem(this.#folder, Date.now())
+    this.problems.set('backup', problem?.cause, problem?.hint)
   }
 
   #publish(): void {

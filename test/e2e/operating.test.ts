@@ -17,6 +17,7 @@ import { after, before, describe, test } from 'node:test'
 import { HDNodeWallet } from 'ethers/wallet'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { isBackedUp } from '../../daemon/backup/data-files.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
@@ -280,6 +281,9 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   test('an edge is restored on an empty disk and upgraded, another one leaves', async () => {
     await runAll(1, 'operating.md', 'Back up')
+    const files = (await run(1, "find /var/lib/inxt -type f -printf '%P\\n'")).stdout.trim().split('\n')
+    const unlisted = files.filter(path => isBackedUp(path) === undefined)
+    assert.deepEqual(unlisted, [], 'Add these files to a list in daemon/backup/data-files.ts.')
     const { peer, certificates } = await statusOf(1)
     await run(1, 'systemctl disable --now inxt-edge')
     await run(1, 'rm -r /etc/inxt /var/lib/inxt')

@@ -2,24 +2,32 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { generateKeyPairSync } from 'node:crypto'
+import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe, type TestContext, test } from 'node:test'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { openDatabase } from '../../../base/io/database.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
-import { writeBackup } from './backup.ts'
+import { backupProblem, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { openSqliteLogs } from '../../../services/cache/io/sqlite-logs.ts'
+import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
+import { VolumeDisk } from '../../../services/hosting/io/volume-disk.ts'
+import { backUp as backUpEdge } from './backup.ts'
+import { scheduleCommand, timerUnits } from './backup-timer.ts'
 import { restoreBackup } from './restore.ts'
+
+const skip = (await diskProblem('btrfs')) ?? false
 
 describe('the backup of an edge', () => {
   let folder: string
   const at = (path: string): string => join(folder, path)
   const backUp = (file: string, content = true) =>
-    writeBackup(at(file), { data: at('old'), config: at('edge.json'), preset: 'internet', set: [], content })
+    backUpEdge(at(file), { data: at('old'), config: at('edge.json'), preset: 'internet', set: [], content })
 
   before(async () => {
     folder = await fs.mkdtemp(join(tmpdir(), 'inxt-backup-'))
@@ -88,4 +96,172 @@ describe('the backup of an edge', () => {
     )
     assert.deepEqual(await fs.readdir(at('empty')), [])
   })
+})
+
+/** Makes the smallest data folder. */
+async function makeEdge(t: TestContext) {
+  const stack = new AsyncDisposableStack()
+  t.after(() => stack.disposeAsync())
+  const folder = await fs.mkdtemp(join(tmpdir(), 'inxt-backup-'))
+  stack.defer(() => fs.rm(folder, { recursive: true }))
+  const at = (path: string): string => join(folder, path)
+  const identity = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' })
+  await writeWhole(at('old/identity.pem'), identity)
+  await writeWhole(
+    at('edge.json'),
+    JSON.stringify({ 'hosting.volumeBytesMax': '32MiB', 'chain.addresses': at('old/contracts.json') }),
+  )
+  const options = { data: at('old'), config: at('edge.json'), preset: 'internet', set: [], content: true }
+  return { at, stack, backUp: (path: string, keep?: number) => backUpEdge(at(path), { ...options, keep }) }
+}
+
+test('an archive of release 0.3.0 is restored, with the log of its database', async t => {
+  const { at } = await makeEdge(t)
+  await fs.cp(at('old'), at('stage/data'), { recursive: true })
+  await fs.cp(at('edge.json'), at('stage/edge.json'))
+  const manifest = { version: 1, createdAt: new Date(), data: at('old'), workingFolder: '/' }
+  await writeWhole(at('stage/backup.json'), JSON.stringify(manifest))
+  const long = `blocks/shards/ab/${'b'.repeat(120)}`
+  for (const path of [long, 'values.sqlite-wal']) await writeWhole(at(`stage/data/${path}`), path)
+  execFileSync('tar', ['-czf', at('old.tar.gz'), '-C', at('stage'), '.'])
+  await restoreBackup(at('old.tar.gz'), { data: at('new') })
+  for (const path of [long, 'values.sqlite-wal'])
+    assert.equal(await fs.readFile(at(`new/${path}`), 'utf8'), path)
+})
+
+test('a changed archive is refused before the data folder is made', async t => {
+  const { at, backUp } = await makeEdge(t)
+  await writeWhole(at('old/own.deny'), 'a rule')
+  const whole = await fs.readFile((await backUp('a.tar.gz')).file)
+  const plain = gunzipSync(whole)
+  const repacked = async (change: (folder: string) => Promise<void>): Promise<Buffer> => {
+    const folder = await fs.mkdtemp(at('unpacked'))
+    execFileSync('tar', ['-xzf', at('a.tar.gz'), '-C', folder])
+    execFileSync('sha256sum', ['-c', 'SHA256SUMS'], { cwd: folder })
+    await change(folder)
+    return execFileSync('tar', ['-czf', '-', '-C', folder, '.'])
+  }
+  const rows: [Uint8Array, RegExp][] = [
+    [new Uint8Array(), /lacks backup\.json/],
+    [whole.subarray(0, -1), /unexpected end/],
+    [whole.subarray(0, whole.length / 2), /unexpected end/],
+    [Uint8Array.from(whole, (byte, i) => (i === whole.length - 6 ? byte ^ 1 : byte)), /data check/],
+    [gzipSync(plain.subarray(0, plain.indexOf('SHA256SUMS'))), /lacks SHA256SUMS/],
+    [await repacked(to => fs.writeFile(join(to, 'data/own.deny'), 'another')), /own\.deny was changed/],
+    [await repacked(to => fs.rm(join(to, 'data/own.deny'))), /lacks data\/own\.deny/],
+    [await repacked(to => fs.writeFile(join(to, 'data/more'), '')), /more was added/],
+    [await repacked(to => fs.symlink('own.deny', join(to, 'data/link'))), /is a link/],
+  ]
+  for (const [bytes, why] of rows) {
+    await fs.writeFile(at('b.tar.gz'), bytes)
+    await assert.rejects(restoreBackup(at('b.tar.gz'), { data: at('new') }), why)
+    assert.ok(!existsSync(at('new')))
+  }
+  for (const [i, bytes] of [plain, await repacked(async () => {})].entries()) {
+    await fs.writeFile(at('b.tar.gz'), bytes)
+    await restoreBackup(at('b.tar.gz'), { data: at(`new${i}`) })
+    assert.equal(await fs.readFile(at(`new${i}/own.deny`), 'utf8'), 'a rule')
+  }
+})
+
+test('a backup names the stores and volumes that are elsewhere', async t => {
+  const { at, backUp, stack } = await makeEdge(t)
+  const logs = await openSqliteLogs({ path: at('old/stores.sqlite'), bytesMax: 1e6, onBroken() {} })
+  stack.defer(() => logs.close())
+  const id = { generation: 1, foundedAt: 1, nonce: 1 }
+  for (const space of ['here', 'there']) logs.of(space).setPointer({ id, index: 1, members: ['a'] })
+  logs.of('here').setState({ id, vote: { epoch: 1 }, isVoter: true })
+  await writeWhole(at('old/hosting/claims.json'), '{"tenures":{"shop_1":{}}}')
+  await writeWhole(at('old/hosting/volumes/wiki/vote.json'), '{"version":1,"epoch":1}')
+  const { file, without } = await backUp('a.tar.gz')
+  assert.deepEqual(without, [
+    'the stores of there, which are on other servers',
+    'the volumes of shop, wiki, which are on other machines or in a cluster',
+  ])
+  assert.deepEqual((await restoreBackup(file, { data: at('new') })).without, without)
+})
+
+test('the volumes of a running application return, with what no copy has yet', { skip }, async t => {
+  const { at, backUp, stack } = await makeEdge(t)
+  const open = async (data: string): Promise<VolumeDisk> => {
+    const folder = at(`${data}/hosting/volumes/shop`)
+    const disk = await VolumeDisk.open({ folder, bytesMax: 32 * 1024 ** 2, request: () => assert.fail() })
+    stack.defer(() => disk.close())
+    await disk.restore()
+    return disk
+  }
+  const old = await open('old')
+  const volume = await old.volume('data', fs.mkdir)
+  await old.add({ epoch: 3, index: 5, members: ['self'] })
+  const rows = randomBytes(9 * 1024 ** 2)
+  await fs.writeFile(join(volume, 'rows'), rows, { mode: 0o640 })
+  await fs.chown(join(volume, 'rows'), 1234, 1234)
+  const { file, volumes, without } = await backUp('a.tar.gz')
+  assert.deepEqual([volumes, without], [['shop'], []])
+  assert.deepEqual(await fs.readdir(join(volume, '../../backups')), [])
+
+  await restoreBackup(file, { data: at('new') })
+  const restored = await open('new')
+  assert.deepEqual({ ...restored.copies[0], id: '' }, { id: '', epoch: 3, index: 5, members: [] })
+  const path = join(await restored.volume('data', assert.fail), 'rows')
+  assert.ok(rows.equals(await fs.readFile(path)))
+  const { uid, mode } = await fs.stat(path)
+  assert.deepEqual([uid, mode & 0o777], [1234, 0o640])
+  await assert.rejects(fs.appendFile(path, Buffer.alloc(28 * 1024 ** 2)), { errno: -122 }) // EDQUOT
+  await old.close()
+  assert.deepEqual((await backUp('stopped.tar.gz')).volumes, ['shop'])
+})
+
+test('a folder keeps the newest backups, and the edge learns of a failed or overdue one', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const others = ['inxt-another0-20200101T000000000Z.tar.gz', 'notes']
+  for (const name of others) await writeWhole(at(`all/${name}`), '')
+  const problem = (hours = 0) => backupProblem(at('old'), Date.now() + hours * 3_600_000)
+  assert.equal(await problem(1000), undefined)
+  const plan = { folder: at('all'), period: 'daily', keep: 2, hasContent: true } as const
+  await writeSchedule(at('old'), { ...plan, command: 'again', succeededAt: 0 })
+  await backUp('once.tar.gz')
+  assert.match((await problem())!.cause, /daily backup is overdue, and the last good one is of 1970/)
+  const [first, second, third] = [await backUp('all', 2), await backUp('all', 2), await backUp('all', 2)]
+  assert.deepEqual([second.deleted, third.deleted], [[], [first.file]])
+  assert.equal((await fs.readdir(at('all'))).length, 2 + others.length)
+  assert.equal(await problem(25), undefined)
+  assert.match((await problem(27))!.hint, /`again` on this server/)
+
+  await fs.rename(at('all'), at('unmounted'))
+  await assert.rejects(backUp('all', 2), /no such file/)
+  assert.match((await problem())!.cause, /daily backup failed \(.*no such file\)/)
+  await fs.rename(at('unmounted'), at('all'))
+  const { file } = await backUp('all', 2)
+  assert.equal(await problem(), undefined)
+  assert.match((await restoreBackup(file, { data: at('new') })).scheduleCommand!, /--schedule daily$/)
+  assert.match((await backupProblem(at('new'), Date.now()))!.cause, /has no timer yet/)
+})
+
+test('old backups make room on a full disk, except the last good one', { skip }, async t => {
+  const { at, backUp, stack } = await makeEdge(t)
+  stack.use(await mountDisk('ext4', at('disk.img'), 8 * 1024 ** 2, at('all')))
+  const addBlock = (name: string) =>
+    writeWhole(at(`old/blocks/shards/ab/${name}`), randomBytes(2 * 1024 ** 2))
+  await addBlock('a')
+  const made = []
+  for (let i = 0; i < 4; i++) made.push(await backUp('all', 7))
+  assert.deepEqual(made[3]!.deleted, [made[0]!.file])
+  await fs.truncate(made[3]!.file, 1000)
+  for (const name of ['b', 'c']) await addBlock(name)
+  await assert.rejects(backUp('all', 7), /no space left, even after 2 of the older backups were deleted/)
+  assert.deepEqual((await fs.readdir(at('all'))).sort(), [basename(made[2]!.file), 'lost+found'])
+})
+
+test('the timer and the hint repeat the options, with any name of a folder', () => {
+  const paths = { data: '/var/lib/inxt', config: '/etc/inxt/edge.json' }
+  const plan = { ...paths, folder: '/mnt/$5 at 9%', period: 'weekly', keep: 3, hasContent: false } as const
+  const units = timerUnits(['/usr/bin/inxt'], plan)
+  const start = 'ExecStart=/usr/bin/inxt edge backup "/mnt/$$5 at 9%%" --keep 3 --no-content\n'
+  assert.ok(units['inxt-backup.service'].includes(start))
+  assert.match(units['inxt-backup.timer'], /^OnCalendar=weekly$/m)
+  assert.equal(
+    scheduleCommand(plan),
+    "sudo inxt edge backup '/mnt/$5 at 9%' --keep 3 --no-content --schedule weekly",
+  )
 })

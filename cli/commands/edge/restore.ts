@@ -1,28 +1,41 @@
 // `inxt edge restore`: unpacks the archive of `inxt edge backup` on a machine without an edge.
 //
-// Nothing is overwritten, and the archive does not choose where files go: they are written to the data folder and to
-// the settings file only. Paths in the settings are changed to fit.
+// Nothing is overwritten, and the archive does not choose where files go: they are written to the data folder, the
+// settings file and the drop-in folder of the service only. Paths in the settings are changed to fit.
 
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { makeFolder, readJson, readTextFile, syncFolder, unwritten } from '../../../base/io/file.ts'
+import {
+  isSystemError,
+  makeFolder,
+  readTextFile,
+  syncFolder,
+  unlessMissing,
+  unwritten,
+  writeWhole,
+} from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
-import { type Infer, parse } from '../../../base/schema.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
+import { type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
+import { readSchedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
+import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
+import { requireVolumeTools } from '../../../services/hosting/io/volume-backup.ts'
+import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
+import { scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
 import { identityIn } from './leave.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { service, writeSettings } from './settings-file.ts'
-import { giveToService, prepareService, startService } from './systemd-service.ts'
+import { giveToService, prepareService, type ServicePaths, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
   data: string
@@ -32,14 +45,20 @@ interface RestoreOptions {
   ipv6?: string
 }
 
-type Manifest = Infer<typeof manifestSchema>
-
 interface Restored {
   readonly data: string
   readonly config: string
   readonly createdAt: string
   /** These settings differ from those in the backup. */
   readonly changes: Readonly<Record<string, string>>
+  /** The volumes of these applications are back. */
+  readonly volumes: readonly string[]
+  /** Names what the backup did not contain. */
+  readonly without: readonly string[]
+  /** These files change the unit of systemd, as on the old server. */
+  readonly dropIns: readonly string[]
+  /** The old server had a schedule of backups, which this command installs again. */
+  readonly scheduleCommand: string | undefined
 }
 
 export async function edgeRestore(
@@ -64,6 +83,11 @@ export async function edgeRestore(
   )
   for (const [name, value] of Object.entries(changes))
     line(`  ${name} is now ${printableText(value) || 'empty'}`)
+  if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
+  for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
+  for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
+  if (restored.scheduleCommand !== undefined)
+    line(`  Schedule the backups again: ${paint('cyan', printableText(restored.scheduleCommand))}`)
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   line(`  Check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
@@ -73,6 +97,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const data = resolve(options.data)
   const config = resolve(options.config ?? (data === service.data ? service.config : join(data, 'edge.json')))
   await requireNoEdge(data, config)
+  if ((await readArchive(resolve(file))).volumes.length > 0) await requireVolumeTools()
   const stage = join(data, stageName)
   try {
     await fs.rm(stage, { recursive: true, force: true })
@@ -110,13 +135,7 @@ async function unpack(
   options: RestoreOptions & { config: string },
 ): Promise<Restored> {
   const { data, config } = options
-  const notBackup = `${file} is not a complete backup of an edge`
-  const hint = 'Name a file that `inxt edge backup` wrote. Nothing was changed.'
-  await tar(['--force-local', '--no-same-owner', '-xzf', file, '-C', stage], notBackup, hint)
-  const entries = await fs.readdir(stage, { recursive: true, withFileTypes: true })
-  if (!existsSync(join(stage, manifestName)) || entries.some(one => !one.isFile() && !one.isDirectory()))
-    throw new Fault('state/broken', notBackup, { hint })
-  const manifest = parse(manifestSchema, await readJson(join(stage, manifestName)), 'state/broken', file)
+  const manifest = await readArchive(file, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
   const changes: Record<string, string> = await placeNamedFiles(settings, manifest, stage, data)
@@ -127,6 +146,8 @@ async function unpack(
   const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
   if (existsSync(join(stage, 'data', 'chain'))) await fs.writeFile(restoreMarkIn(join(stage, 'data')), '')
+  await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
+  const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })
   await flushTree(stage)
   await writeSettings(config, text)
   for (const name of await fs.readdir(join(stage, 'data'))) {
@@ -134,7 +155,31 @@ async function unpack(
   }
   await syncFolder(data)
   if (server !== undefined) await writeServerFiles({ data, config }, server.derived, server.addresses)
-  return { data, config, createdAt: manifest.createdAt, changes }
+  const dropIns = data === service.data && process.getuid?.() === 0 ? await placeDropIns(stage) : []
+  const { createdAt, without } = manifest
+  const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
+  return { data, config, createdAt, changes, volumes, without, dropIns, scheduleCommand }
+}
+
+/** The folder of the backups may be on a disk that this machine lacks. So the edge asks for a person. */
+async function suspendSchedule(folder: string, paths: ServicePaths): Promise<string | undefined> {
+  const schedule = await readSchedule(folder).catch(withoutFault)
+  if (schedule === undefined) return undefined
+  const command = scheduleCommand({ ...schedule, ...paths })
+  await writeSchedule(folder, { ...schedule, command, failure: 'this restored server has no timer yet' })
+  return command
+}
+
+/** An edge that runs applications needs them, because it runs as root. */
+async function placeDropIns(stage: string): Promise<string[]> {
+  const placed: string[] = []
+  for (const name of (await fs.readdir(join(stage, 'service')).catch(unlessMissing)) ?? []) {
+    const path = join(service.dropIns, name)
+    if (!name.endsWith('.conf') || existsSync(path)) continue
+    await writeWhole(path, await readTextFile(join(stage, 'service', name)), { file: 0o600 })
+    placed.push(path)
+  }
+  return placed
 }
 
 /** Derives the settings as the set-up does. Returns undefined for an edge of an open network. */

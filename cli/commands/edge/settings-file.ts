@@ -14,7 +14,12 @@ import type { EdgeOptions } from '../../read-edge-settings.ts'
 import { createTerminal } from '../../terminal.ts'
 
 /** deploy/systemd/inxt-edge.service runs the edge as this user and group, with these paths. */
-export const service = { user: 'inxt', data: '/var/lib/inxt', config: '/etc/inxt/edge.json' } as const
+export const service = {
+  user: 'inxt',
+  data: '/var/lib/inxt',
+  config: '/etc/inxt/edge.json',
+  dropIns: '/etc/systemd/system/inxt-edge.service.d',
+} as const
 
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {

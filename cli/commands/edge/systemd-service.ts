@@ -30,7 +30,7 @@ export interface ServicePaths {
 }
 
 /** Returns the words that start this program. */
-function programWords(): string[] {
+export function programWords(): string[] {
   const script = realpathSync(process.argv[1]!)
   const isRelease = existsSync(releaseLink) && script.startsWith(`${realpathSync(releaseLink)}/`)
   return isRelease ? [`${releaseLink}/bin/inxt`] : [process.execPath, script]
@@ -52,7 +52,7 @@ export function requireSystemd({ data, config }: ServicePaths): void {
   }
 }
 
-function run(program: string, ...words: string[]): void {
+export function run(program: string, ...words: string[]): void {
   const { status, stderr, error } = spawnSync(program, words, { encoding: 'utf8' })
   if (error !== undefined) throw new Fault('tool/missing', `${program} did not run: ${error.message}`)
   if (status === 0) return
@@ -82,7 +82,7 @@ export function giveToService({ data, config }: ServicePaths): void {
 }
 
 /** systemd.syntax(7) and systemd.service(5) define the quoting. */
-function quoted(word: string): string {
+export function quoted(word: string): string {
   return /^[\w@+./-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
 }
 

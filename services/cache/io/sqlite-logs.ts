@@ -8,6 +8,7 @@ import { parseJson } from '../../../base/schema.ts'
 import type { Position } from '../../lease.ts'
 import {
   type CopyState,
+  compareIds,
   type Entry,
   entryBytesMax,
   type Pointer,
@@ -79,6 +80,19 @@ export async function openSqliteLogs(
     flush: () => disk.flush(),
     close: () => disk.close(),
   }
+}
+
+/** Returns the stores that this file points to, and of which it has no whole copy. */
+export function storesElsewhere(database: DatabaseSync): string[] {
+  const rows = database.prepare(statements.stores).all()
+  return rows.flatMap(({ space, pointer, state }) => {
+    const [known, copy]: [Pointer | null, CopyState | null] = [
+      JSON.parse(`${pointer}`),
+      JSON.parse(`${state}`),
+    ]
+    const isReplaced = known !== null && copy !== null && compareIds(known.id, copy.id) > 0
+    return known !== null && known.index > 0 && (!copy?.isVoter || isReplaced) ? `${space}` : []
+  })
 }
 
 function fileOf(database: DatabaseSync, hasSpace: () => boolean): File {

@@ -1,0 +1,95 @@
+// Installs and removes the timer of systemd that makes backups.
+
+import { existsSync } from 'node:fs'
+import { chmod, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { syncFolder, writeWhole } from '../../../base/io/file.ts'
+import { flushFileSystem } from '../../../base/io/flush-files.ts'
+import { type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { shellLine } from '../../../services/hosting/io/run-tool.ts'
+import { service } from './settings-file.ts'
+import { programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
+
+const unitFolder = '/etc/systemd/system'
+const timer = 'inxt-backup.timer'
+const units = ['inxt-backup.service', timer] as const
+
+export type Plan = Pick<Schedule, 'folder' | 'period' | 'keep' | 'hasContent'> & ServicePaths
+
+function backupWords({ folder, keep, hasContent, data, config }: Plan): string[] {
+  const paths = data === service.data && config === service.config ? [] : ['--data', data, '--config', config]
+  return ['edge', 'backup', folder, '--keep', `${keep}`, ...(hasContent ? [] : ['--no-content']), ...paths]
+}
+
+/** Returns the command that makes a backup now and installs the timer. */
+export function scheduleCommand(plan: Plan): string {
+  const words = ['sudo', 'inxt', ...backupWords(plan), '--schedule', plan.period]
+  return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
+}
+
+export function timerUnits(program: readonly string[], plan: Plan): Record<(typeof units)[number], string> {
+  const words = [...program, ...backupWords(plan)].map(quoted).join(' ')
+  const head = '# `inxt edge backup --schedule` writes this file, and `--schedule off` removes it.\n\n[Unit]'
+  return {
+    'inxt-backup.service': `${head}
+Description=Backup of the INXT edge
+RequiresMountsFor=${quoted(plan.folder)}
+
+[Service]
+Type=oneshot
+ExecStart=${words.replaceAll('$', () => '$$')}
+Nice=15
+IOSchedulingPriority=7
+PrivateMounts=yes
+`,
+    [timer]: `${head}
+Description=Scheduled backup of the INXT edge
+
+[Timer]
+OnCalendar=${plan.period}
+RandomizedDelaySec=10min
+Persistent=yes
+
+[Install]
+WantedBy=timers.target
+`,
+  }
+}
+
+/** Throws Fault config/invalid if this command cannot change the timer. */
+export function requireTimers(): void {
+  if (!existsSync('/run/systemd/system')) {
+    throw new Fault('config/invalid', 'A schedule needs systemd, which does not run on this machine.', {
+      hint: 'Let cron run this command with --keep, and without --schedule.',
+    })
+  }
+  if (process.getuid?.() !== 0)
+    throw new Fault('config/invalid', 'Only root can change the schedule.', {
+      hint: 'Run the command with sudo.',
+    })
+}
+
+/** Call it after a backup with this plan has succeeded. */
+export async function installBackupTimer(plan: Plan): Promise<void> {
+  for (const [name, text] of Object.entries(timerUnits(programWords(), plan))) {
+    await writeWhole(join(unitFolder, name), text)
+    await chmod(join(unitFolder, name), 0o644)
+  }
+  run('systemctl', 'daemon-reload')
+  run('systemctl', 'enable', '--now', timer)
+  await flushFileSystem(unitFolder)
+  const { folder, period, keep, hasContent } = plan
+  const command = scheduleCommand(plan)
+  await writeSchedule(plan.data, { folder, period, keep, hasContent, command, succeededAt: Date.now() })
+}
+
+export async function removeBackupTimer(data: string): Promise<void> {
+  if (existsSync(join(unitFolder, timer))) {
+    run('systemctl', 'disable', '--now', timer)
+    for (const name of units) await rm(join(unitFolder, name), { force: true })
+    await syncFolder(unitFolder)
+    run('systemctl', 'daemon-reload')
+  }
+  await writeSchedule(data, undefined)
+}

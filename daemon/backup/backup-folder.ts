@@ -1,0 +1,89 @@
+// A folder of backups with their times in their names, of which the newest are kept. Several edges may share one.
+
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { unreadable } from '../../base/io/file.ts'
+import { readArchive } from './archive.ts'
+import { readSchedule, writeSchedule } from './schedule.ts'
+import { type Backup, type BackupSource, writeBackup } from './write-backup.ts'
+
+export interface BackupFolder {
+  readonly folder: string
+  /** The peer id of the edge. */
+  readonly peer: string
+  /** Without it, nothing is deleted. */
+  readonly keep: number | undefined
+}
+
+export interface AddedBackup extends Backup {
+  readonly deleted: readonly string[]
+}
+
+/** On a full disk, the oldest backups make room one by one, but never the newest one that passes its check. */
+export async function addBackup(
+  { folder, peer, keep }: BackupFolder,
+  source: BackupSource,
+): Promise<AddedBackup> {
+  const prefix = `inxt-${peer.slice(-8)}-`
+  const names = await readdir(folder).catch(cause => {
+    throw unreadable(folder, cause, 'Create the folder, or mount its disk.')
+  })
+  const isOwn = (name: string): boolean =>
+    name.startsWith(prefix) && /^\d{8}T\d{9}Z\.tar\.gz$/.test(name.slice(prefix.length))
+  const earlier = names
+    .filter(isOwn)
+    .sort()
+    .map(name => join(folder, name))
+  const deleted: string[] = []
+  const remove = async (file: string): Promise<void> => {
+    await rm(file, { force: true }).catch(cause => {
+      throw new Fault('state/unwritten', `the old backup ${file} cannot be deleted: ${cause.message}`, {
+        cause,
+      })
+    })
+    deleted.push(file)
+  }
+  for (let spare: string[] | undefined; ; ) {
+    const file = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}.tar.gz`)
+    try {
+      const backup = await writeBackup(file, source)
+      const rest = earlier.filter(one => !deleted.includes(one))
+      for (const old of rest.toReversed().slice((keep ?? Number.POSITIVE_INFINITY) - 1)) await remove(old)
+      return { ...backup, deleted }
+    } catch (error) {
+      if (!isFault(error, 'store/full') || keep === undefined) throw error
+      const oldest = (spare ??= await exceptLastGood(earlier)).shift()
+      if (oldest !== undefined) await remove(oldest)
+      else if (deleted.length === 0) throw error
+      else {
+        const what = `${error.message}, even after ${deleted.length} of the older backups were deleted`
+        throw new Fault('store/full', what, { hint: error.hint, cause: error })
+      }
+    }
+  }
+}
+
+/** If none passes, the fault may be that of the disk or of this version, and all stay. */
+async function exceptLastGood(files: readonly string[]): Promise<string[]> {
+  for (const file of files.toReversed())
+    if ((await readArchive(file).catch(withoutFault)) !== undefined) return files.filter(one => one !== file)
+  return []
+}
+
+/** Runs a backup into `folder`, and notes the result for the edge if that is the folder of its schedule. */
+export async function recordingResult<T>(data: string, folder: string, backUp: () => Promise<T>): Promise<T> {
+  const record = async (failure: string | undefined): Promise<void> => {
+    const schedule = await readSchedule(data).catch(withoutFault)
+    if (schedule?.folder !== folder) return
+    const succeededAt = failure === undefined ? Date.now() : schedule.succeededAt
+    await writeSchedule(data, { ...schedule, succeededAt, failure })
+  }
+  const result = await backUp().catch(async (error: Error) => {
+    // If this fails too, the edge reports the backup as overdue.
+    await record(error.message.slice(0, 300)).catch(withoutFault)
+    throw error
+  })
+  await record(undefined)
+  return result
+}

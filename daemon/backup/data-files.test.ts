@@ -1,0 +1,64 @@
+// test/e2e/operating.test.ts also checks the files that running edges have written.
+
+import assert from 'node:assert/strict'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { isBackedUp } from './data-files.ts'
+
+const root = join(import.meta.dirname, '..', '..')
+
+test('the longest path decides, and an unknown file is in neither list', () => {
+  const rows = [
+    ['blocks/shards/zq/bafkreizqe', true],
+    ['blocks/half/bafkreizqe', false],
+    ['chain/blocks', true],
+    ['chain/state.sqlite', false],
+    ['stores.sqlite', true],
+    ['stores.sqlite-wal', false],
+    ['domains/secrets/a.12-0.half', false],
+    ['hosting/volumes/app/vote.json', true],
+    ['hosting/volumes/app/disk.img', false],
+    ['hosting/volumes/app/disk/live/data/vote.json', false],
+    ['sitesXjson', undefined],
+    ['hosting/new.json', undefined],
+  ] as const
+  for (const [path, expected] of rows) assert.equal(isBackedUp(path), expected, path)
+})
+
+test('each file that the code of an edge names is in one of the lists', () => {
+  /** These files write to other folders. */
+  const others =
+    /\.test\.ts$|^daemon\/(resolver|standalone|backup)\/|\/(function-process|redis-engine|podman|push-image)\.ts$/
+  const folders = ['chain', 'blocks', 'hosting', 'hosting/volumes', 'gateway']
+  /** A file of these parts may also be in this folder. */
+  const places = [
+    [/^daemon\/chain\/|^registry-contract\//, 'chain'],
+    [/^daemon\/certificates\//, 'certificates'],
+    [/^daemon\/gateway\//, 'gateway'],
+    [/^content\//, 'blocks'],
+    [/\/(replicate-volumes|volume-\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
+    [/\/sealed-files\.ts$/, 'hosting/images-a'],
+    [/\/run-application\.ts$/, 'hosting/sockets/app'],
+    [/^services\/hosting\//, 'hosting'],
+  ] as const
+  const naming =
+    /(?:(?:join|resolve)\((?:[\w#.]*\.#?)?folder, |openStateFile(?:<\w+>)?\(\s*)'([^']+)'|'([\w-]+\.sqlite)'/g
+  const sources = ['daemon/**/*.ts', 'services/**/*.ts', 'registry-contract/built-in/io/*.ts']
+  const named = globSync([...sources, 'content/io/{disk-store,block-flusher}.ts'], { cwd: root })
+    .filter(source => !others.test(source))
+    .flatMap(source =>
+      [...readFileSync(join(root, source), 'utf8').matchAll(naming)].map(([, one, other]) => {
+        const name = (one ?? other)!
+        const place = places.find(([part]) => part.test(source))?.[1] ?? ''
+        return { source, name, paths: [name, join(place, name)] }
+      }),
+    )
+  assert.ok(named.length > 40, 'the pattern finds the names')
+  const isListed = (path: string): boolean => folders.includes(path) || isBackedUp(path) !== undefined
+  assert.deepEqual(
+    named.filter(({ paths }) => !paths.some(isListed)).map(({ source, name }) => `${source}: ${name}`),
+    [],
+    'Add these files to a list in daemon/backup/data-files.ts.',
+  )
+})

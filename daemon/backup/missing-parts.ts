@@ -1,0 +1,99 @@
+// Names the sites, stores and volumes that a backup lacks, because they are on other servers or in a cluster.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { withoutFault } from '../../base/fault.ts'
+import { fileLimits, readBytes, readJson, readWholeFile } from '../../base/io/file.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { formatCid } from '../../content/dag/cid.ts'
+import { blockPathOf } from '../../content/io/disk-store.ts'
+import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
+import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { followedContracts } from '../../registry-contract/names/event-signatures.ts'
+import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
+import { storesElsewhere } from '../../services/cache/io/sqlite-logs.ts'
+import { homesMax } from '../../services/cache/replicated-values.ts'
+import { labelOfSpace } from '../../services/cache/value-spaces.ts'
+import { volumesOf } from '../../services/hosting/application.ts'
+import { createApplications } from '../../services/hosting/applications.ts'
+import { siteFiles } from '../../services/site-files.ts'
+import { labelOfTenure } from '../../services/tenures.ts'
+import { readSavedVersions } from '../content/follow-versions.ts'
+import { decodeRoot } from '../live-network.ts'
+import { tenuresIn } from './volume-parts.ts'
+
+interface Contents {
+  readonly data: string
+  /** This folder has the backup's copies of the files in `data`, except blocks and volumes. */
+  readonly copies: string
+  readonly settings: Settings
+  readonly hasContent: boolean
+  readonly volumes: readonly { readonly tenure: string }[]
+}
+
+const namedMax = 50
+
+/** Each entry completes the sentence "It does not contain …". */
+export async function missingParts(contents: Contents): Promise<string[]> {
+  const { copies, hasContent } = contents
+  const registry = await privateRegistry(contents).catch(withoutFault)
+  const roots = new Map<string, string>()
+  for (const { label, contenthash } of registry?.names() ?? []) {
+    const root = contenthash === '0x' ? undefined : decodeRoot(contenthash)
+    if (root !== undefined) roots.set(label, root)
+  }
+  // This file is saved more often than the registry.
+  for (const [label, { root }] of await readSavedVersions(copies)) roots.set(label, root)
+  const held = new Set(await createPinnedRootsFile(join(copies, 'sites.json')).read())
+  const sites = [...roots].flatMap(([label, root]) => (held.has(root) ? [] : label))
+  return [
+    hasContent ? naming('the files', sites, 'which this server does not hold') : 'the files of sites',
+    naming('the stores', storesOfOthers(copies), 'which are on other servers'),
+    naming(
+      'the volumes',
+      await volumesOfOthers(contents, roots),
+      'which are on other machines or in a cluster',
+    ),
+    (registry?.edges().length ?? 0) > homesMax ? 'the secrets that only other servers hold' : [],
+  ].flat()
+}
+
+function naming(what: string, labels: readonly string[], where: string): string[] {
+  const all = [...new Set(labels)].sort()
+  const more = all.length > namedMax ? ` and ${all.length - namedMax} more` : ''
+  return all.length === 0 ? [] : [`${what} of ${all.slice(0, namedMax).join(', ')}${more}, ${where}`]
+}
+
+/** The operator of an edge in an open network is not responsible for the sites of other edges. */
+async function privateRegistry({ settings, copies }: Contents): Promise<Registry | undefined> {
+  const addresses =
+    settings['chain.addresses'] === '' ? undefined : await readAddresses(settings['chain.addresses'])
+  const bytes = addresses?.builtIn && (await readBytes(join(copies, 'registry.bin'), fileLimits.large))
+  if (!bytes) return undefined
+  const registry = createRegistry(followedContracts(addresses))
+  registry.restore(bytes)
+  return registry
+}
+
+function storesOfOthers(copies: string): string[] {
+  const file = join(copies, 'stores.sqlite')
+  if (!existsSync(file)) return []
+  using database = new DatabaseSync(file)
+  database.exec('PRAGMA locking_mode = EXCLUSIVE')
+  return storesElsewhere(database).map(labelOfSpace)
+}
+
+async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, string>): Promise<string[]> {
+  const files = siteFiles(cid =>
+    readWholeFile(blockPathOf(join(data, 'blocks'), formatCid(cid)), fileLimits.json),
+  )
+  const find = createApplications({ rootOf: label => roots.get(label) }, files)
+  const claims = (await readJson(join(data, 'hosting', 'claims.json'))) as { tenures?: object } | undefined
+  const labels = [...(await tenuresIn(data)), ...Object.keys(claims?.tenures ?? {})].map(labelOfTenure)
+  for (const label of roots.keys()) {
+    const found = await find(label, new AbortController().signal).catch(withoutFault)
+    if (found !== undefined && volumesOf(found.application).length > 0) labels.push(label)
+  }
+  return labels.filter(label => !volumes.some(({ tenure }) => labelOfTenure(tenure) === label))
+}

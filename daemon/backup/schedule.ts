@@ -1,0 +1,70 @@
+// `backup-schedule.json` in the data folder: the schedule of backups and their last result. The command writes it, and
+// the running edge reports a failed or overdue backup from it.
+
+import { chmod, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { isFault } from '../../base/fault.ts'
+import { readJson, syncFolder, writeWhole } from '../../base/io/file.ts'
+import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
+
+const hourMs = 3_600_000
+export const periodsMs = { hourly: hourMs, daily: 24 * hourMs, weekly: 7 * 24 * hourMs } as const
+export type Period = keyof typeof periodsMs
+/** The timer starts a little late on purpose, and a backup takes time. */
+const graceMs = 2 * hourMs
+
+const schema = v.object({
+  version: v.literal(1),
+  folder: v.string(),
+  period: v.picklist(Object.keys(periodsMs) as Period[]),
+  keep: wholeNumber,
+  hasContent: v.boolean(),
+  /** The command that makes a backup now and installs this schedule again. */
+  command: v.string(),
+  succeededAt: v.pipe(wholeNumber, v.maxValue(8e15)),
+  failure: v.optional(v.string()),
+})
+export type Schedule = Omit<Infer<typeof schema>, 'version'>
+
+const fileIn = (data: string): string => join(data, 'backup-schedule.json')
+
+/** Faults: state/broken, config/unreadable. */
+export async function readSchedule(data: string): Promise<Schedule | undefined> {
+  const json = await readJson(fileIn(data))
+  return json === undefined ? undefined : parse(schema, json, 'state/broken', fileIn(data))
+}
+
+/** Undefined removes the schedule. */
+export async function writeSchedule(data: string, schedule: Schedule | undefined): Promise<void> {
+  if (schedule === undefined) return rm(fileIn(data), { force: true }).then(() => syncFolder(data))
+  await writeWhole(fileIn(data), JSON.stringify({ version: 1, ...schedule }))
+  // Root writes the file, with any umask, and the user of the edge reads it.
+  await chmod(fileIn(data), 0o644)
+}
+
+export async function backupProblem(
+  data: string,
+  now: number,
+): Promise<{ readonly cause: string; readonly hint: string } | undefined> {
+  try {
+    const schedule = await readSchedule(data)
+    if (schedule === undefined) return undefined
+    const { failure, succeededAt, period, command } = schedule
+    const last = `the last good one is of ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+    const repair = `run \`${command}\` on this server`
+    if (failure !== undefined)
+      return {
+        cause: `the ${period} backup failed (${failure}), and ${last}`,
+        hint: `Remove the cause, and ${repair}.`,
+      }
+    if (now <= succeededAt + periodsMs[period] + graceMs) return undefined
+    return {
+      cause: `the ${period} backup is overdue, and ${last}`,
+      hint: `To make one and repair the timer, ${repair}.`,
+    }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { cause: error.message, hint: 'Install the schedule of backups again on this server.' }
+  }
+}

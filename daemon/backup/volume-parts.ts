@@ -1,0 +1,73 @@
+// Puts the volumes of all applications into the archive of a backup (archive.ts), and takes them out.
+
+import * as fs from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault, isFault } from '../../base/fault.ts'
+import { unlessMissing } from '../../base/io/file.ts'
+import { receiveVolumes, sendVolumes } from '../../services/hosting/io/volume-backup.ts'
+import { labelOfTenure } from '../../services/tenures.ts'
+import { type AddFile, fileOf, type Manifest } from './archive.ts'
+
+const partBytes = 8 * 1024 * 1024
+
+export const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
+
+export async function tenuresIn(data: string): Promise<string[]> {
+  const names = (await fs.readdir(volumesIn(data)).catch(unlessMissing)) ?? []
+  return names.filter(name => !name.startsWith('.'))
+}
+
+export async function addVolumes(add: AddFile, data: string): Promise<Manifest['volumes']> {
+  const volumes: Manifest['volumes'][number][] = []
+  for (const tenure of await tenuresIn(data)) {
+    const copy = await sendVolumes(join(volumesIn(data), tenure), async stream => {
+      let count = 0
+      for await (const part of inParts(stream)) await add(fileOf(`volumes/${tenure}/${count++}`, part))
+    }).catch(naming(tenure))
+    if (copy !== undefined) volumes.push({ tenure, copy })
+  }
+  return volumes
+}
+
+async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const waiting: Uint8Array[] = []
+  let bytes = 0
+  for await (const piece of stream) {
+    waiting.push(piece)
+    if ((bytes += piece.length) < partBytes) continue
+    yield Buffer.concat(waiting.splice(0))
+    bytes = 0
+  }
+  yield Buffer.concat(waiting)
+}
+
+/** Makes the disks in the data folder of an unpacked archive. Each part is deleted after its use, to save space. */
+export async function restoreVolumes(
+  unpacked: string,
+  { volumes }: Manifest,
+  bytesMax: number,
+): Promise<void> {
+  for (const { tenure, copy } of volumes) {
+    const folder = join(unpacked, 'volumes', tenure)
+    const count = (await fs.readdir(folder)).length
+    const parts = async function* () {
+      for (let i = 0; i < count; i++) {
+        yield await fs.readFile(join(folder, `${i}`))
+        await fs.rm(join(folder, `${i}`))
+      }
+    }
+    const target = join(volumesIn(join(unpacked, 'data')), tenure)
+    await receiveVolumes(target, copy, parts(), bytesMax).catch(naming(tenure))
+  }
+}
+
+const naming =
+  (tenure: string) =>
+  (cause: unknown): never => {
+    if (!isFault(cause, 'app/failed')) throw cause
+    const what = `the volumes of ${labelOfTenure(tenure)} cannot be copied: ${cause.message}`
+    throw new Fault('state/unwritten', what, {
+      hint: 'Check the free space of the disks, and try again.',
+      cause,
+    })
+  }

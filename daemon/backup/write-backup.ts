@@ -1,0 +1,206 @@
+// Writes everything that an edge needs on another machine into one archive. The edge may run, in another process.
+//
+// Blocks and volumes go straight into the archive. The other files change, and are first copied beside it. The blocks
+// are read before and after that copy, so that it names no block that the archive lacks.
+
+import { existsSync } from 'node:fs'
+import * as fs from 'node:fs/promises'
+import { dirname, join, relative, resolve } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { copyDatabase } from '../../base/io/copy-database.ts'
+import {
+  isAlive,
+  isDiskFull,
+  isSystemError,
+  syncFolder,
+  unlessMissing,
+  unreadable,
+  unwritten,
+} from '../../base/io/file.ts'
+import { type SettingName, type Settings, settingDefinitions } from '../../config/all-settings.ts'
+import { spareBytes } from '../../content/io/disk-space.ts'
+import { labelOfTenure } from '../../services/tenures.ts'
+import { type AddFile, fileOf, type Manifest, manifestName, readArchive, writeArchive } from './archive.ts'
+import { isBackedUp } from './data-files.ts'
+import { missingParts } from './missing-parts.ts'
+import { addVolumes } from './volume-parts.ts'
+
+/** All paths are absolute. */
+export interface BackupSource {
+  readonly data: string
+  readonly config: string
+  readonly settings: Settings
+  /** The backup contains the files of sites. */
+  readonly hasContent: boolean
+  /** This folder has the operator's changes to the unit of systemd. */
+  readonly dropIns?: string | undefined
+}
+
+export interface Backup {
+  readonly file: string
+  readonly bytes: number
+  /** The backup has the volumes of these applications. */
+  readonly volumes: readonly string[]
+  /** Names what the backup does not contain. */
+  readonly without: readonly string[]
+}
+
+/** Refuses to write this many bytes more, with Fault store/full. */
+type RequireRoom = (bytes: number) => Promise<void>
+
+const shards = join('blocks', 'shards')
+const draftName = /^\.inxt-backup-(\d+)-/
+const wholeBytesMax = 1024 * 1024
+
+export const isInside = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(relative(folder, path))
+
+/** Returns the settings that name a file or a folder, with their values. */
+export function pathSettings(settings: Settings): (readonly [name: SettingName, path: string])[] {
+  return (Object.keys(settingDefinitions) as SettingName[])
+    .filter(name => settingDefinitions[name].unit === 'path' && settings[name] !== '')
+    .map(name => [name, `${settings[name]}`])
+}
+
+/** The file appears, or replaces an earlier one, when it is on the disk and has been read back. */
+export async function writeBackup(file: string, source: BackupSource): Promise<Backup> {
+  const folder = dirname(file)
+  try {
+    await requirePlace(file, source.data)
+    await using stack = new AsyncDisposableStack()
+    await removeDrafts(folder)
+    const stage = await fs.mkdtemp(join(folder, `.inxt-backup-${process.pid}-`))
+    stack.defer(() => fs.rm(stage, { recursive: true, force: true }))
+    const requireRoom = await guardDisk(file, source.data)
+    const draft = join(stage, 'archive')
+    await using output = await fs.open(draft, 'wx', 0o600)
+    await writeArchive(
+      part => requireRoom(part.length).then(() => output.writeFile(part)),
+      add => addAll(add, source, join(stage, 'copies'), requireRoom),
+    )
+    await output.sync()
+    const { volumes, without } = await readArchive(draft)
+    const { size: bytes } = await output.stat()
+    await fs.rename(draft, file)
+    await syncFolder(folder)
+    return { file, bytes, volumes: volumes.map(({ tenure }) => labelOfTenure(tenure)), without }
+  } catch (error) {
+    if (!isSystemError(error)) throw error
+    const isRead = error.code === 'EACCES' && error.path !== undefined && isInside(source.data, error.path)
+    throw isRead ? unreadable(error.path!, error, 'Run the command with sudo.') : unwritten(file, error)
+  }
+}
+
+async function requirePlace(file: string, data: string): Promise<void> {
+  if (isInside(await fs.realpath(data), await fs.realpath(dirname(file)))) {
+    throw new Fault('input/invalid', `${file} is in the data folder, and would be lost with it.`, {
+      hint: 'Name a file in another folder.',
+    })
+  }
+  if ((await fs.lstat(file).catch(unlessMissing))?.isFile() === false)
+    throw new Fault('input/invalid', `${file} is not a regular file.`, { hint: 'Name a file or a folder.' })
+}
+
+/** A backup that was killed has left its draft. One of another server in a shared folder keeps changing. */
+async function removeDrafts(folder: string): Promise<void> {
+  for (const name of await fs.readdir(folder)) {
+    const pid = Number(draftName.exec(name)?.[1] ?? process.pid)
+    if (isAlive(pid)) continue
+    const { mtimeMs = 0 } = (await fs.stat(join(folder, name, 'archive')).catch(() => undefined)) ?? {}
+    if (Date.now() > mtimeMs + 3_600_000)
+      await fs.rm(join(folder, name), { recursive: true, force: true }).catch(() => {})
+  }
+}
+
+/** On the edge's own disk, a backup leaves the reserve alone, so that the edge can go on writing. */
+async function guardDisk(file: string, data: string): Promise<RequireRoom> {
+  const isShared = (await fs.stat(dirname(file))).dev === (await fs.stat(data)).dev
+  return async bytes => {
+    if (isShared && (await spareBytes(data)) < bytes) throw unwritten(file, { code: 'ENOSPC' })
+  }
+}
+
+async function addAll(add: AddFile, source: BackupSource, copies: string, room: RequireRoom): Promise<void> {
+  const { data, settings, hasContent } = source
+  await fs.mkdir(copies)
+  await fs.copyFile(source.config, join(copies, 'edge.json'))
+  await copyNamedFiles(settings, data, join(copies, 'files'))
+  if (source.dropIns !== undefined && existsSync(source.dropIns))
+    await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })
+  const blocks = new Set<string>()
+  if (hasContent) await addBlocks(add, data, blocks)
+  const createdAt = new Date().toISOString()
+  await copyData(data, join(copies, 'data'), '', room)
+  if (hasContent) await addBlocks(add, data, blocks)
+  const volumes = await addVolumes(add, data)
+  const without = await missingParts({ ...source, copies: join(copies, 'data'), volumes })
+  const manifest: Manifest = { version: 2, createdAt, data, workingFolder: process.cwd(), volumes, without }
+  await add(fileOf(manifestName, Buffer.from(JSON.stringify(manifest))))
+  for (const entry of await fs.readdir(copies, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name)
+    const name = relative(copies, path)
+    if (entry.isDirectory()) await add({ ...fileOf(name, new Uint8Array()), type: 'directory', mode: 0o700 })
+    else await addFile(add, name, path).then(() => fs.rm(path))
+  }
+}
+
+/** `added` has the blocks that the archive contains already. */
+async function addBlocks(add: AddFile, data: string, added: Set<string>): Promise<void> {
+  for (const shard of (await fs.readdir(join(data, shards)).catch(unlessMissing)) ?? []) {
+    const folder = join(data, shards, shard)
+    if (!(await fs.stat(folder)).isDirectory()) continue
+    for (const entry of await fs.readdir(folder, { withFileTypes: true })) {
+      if (!entry.isFile() || added.has(entry.name)) continue
+      if (await addFile(add, join('data', shards, shard, entry.name), join(folder, entry.name)))
+        added.add(entry.name)
+    }
+  }
+}
+
+/** Returns false if the edge has deleted the file meanwhile. */
+async function addFile(add: AddFile, name: string, path: string): Promise<boolean> {
+  await using file = await fs.open(path).catch(unlessMissing)
+  if (file === undefined) return false
+  const { size, mode, mtime } = await file.stat()
+  const parts = size > wholeBytesMax ? file.createReadStream({ autoClose: false }) : [await file.readFile()]
+  await add({ name, size, mode: mode & 0o777, mtime, parts })
+  return true
+}
+
+async function copyData(data: string, target: string, folder: string, room: RequireRoom): Promise<void> {
+  await fs.mkdir(join(target, folder))
+  const names = await fs.readdir(join(data, folder))
+  // The chain comes first, because it names versions whose keys are in other files.
+  for (const name of names.toSorted((a, b) => Number(b === 'chain') - Number(a === 'chain'))) {
+    const path = join(folder, name)
+    if (path === 'blocks' || isBackedUp(path) === false) continue
+    const [from, to] = [join(data, path), join(target, path)]
+    try {
+      // An operator may have linked a folder to another disk.
+      const stats = await fs.stat(from)
+      if (stats.isDirectory()) await copyData(data, target, path, room)
+      if (!stats.isFile()) continue
+      await room(stats.size)
+      await (path.endsWith('.sqlite') ? copyDatabase(from, to) : fs.copyFile(from, to))
+    } catch (error) {
+      // The running edge has deleted the file meanwhile.
+      unlessMissing(error)
+    }
+  }
+}
+
+async function copyNamedFiles(settings: Settings, data: string, target: string): Promise<void> {
+  for (const [name, path] of pathSettings(settings)) {
+    if (name === 'log.file') continue
+    // A list may have several entries, of which some are URLs.
+    for (const [i, entry] of path.split(',').entries()) {
+      if (/^\w+:\/\//.test(entry) || isInside(data, resolve(entry))) continue
+      // The edge creates this folder at the first handshake.
+      if (name === 'certificates.localFolder' && !existsSync(entry)) continue
+      await fs.mkdir(target, { recursive: true })
+      const copy = join(target, i === 0 ? name : `${name}.${i}`)
+      await fs.cp(entry, copy, { recursive: true, dereference: true }).catch(cause => {
+        throw isDiskFull(cause) ? cause : unreadable(`${name}: ${entry}`, cause)
+      })
+    }
+  }
+}
