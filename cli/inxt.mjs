@@ -6,7 +6,7 @@
 // With an older one, this file hands over to the Node.js that npm installed beside the package.
 
 import { spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import module, { createRequire } from 'node:module'
 import { Socket } from 'node:net'
 import { constants } from 'node:os'
@@ -49,8 +49,18 @@ async function usesSources() {
 
 function handOver() {
   const installed = installedNode()
-  if (installed === undefined) {
+  const isMusl =
+    existsSync('/proc/self/maps') && readFileSync('/proc/self/maps', 'utf8').includes('/ld-musl-')
+  if (installed === undefined || isMusl)
     console.error(`inxt needs Node.js ${majorMin} or newer. This is Node.js ${process.versions.node}.`)
+  if (isMusl) {
+    console.error('This system has musl, as Alpine does, and the Node.js that npm installs needs glibc.')
+    console.error(
+      `Install Node.js ${majorMin} of this system to publish, or use Debian or Ubuntu for an edge.`,
+    )
+    process.exit(1)
+  }
+  if (installed === undefined) {
     console.error(
       'npm installs a suitable one as an optional dependency on Linux and Windows; none was found.',
     )

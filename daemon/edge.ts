@@ -44,6 +44,7 @@ import type { EdgeContext, ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
+import { watchSandboxes } from './health/try-sandboxes.ts'
 import { openHttp } from './http/http.ts'
 import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
@@ -296,6 +297,7 @@ function reportStatus(
     hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
+    sandbox: watchSandboxes(context, health.problems),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
     domains: () => naming.domains.status(naming.domainZones.problems()),
     zones: () => naming.ownerZones.status(),

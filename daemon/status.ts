@@ -21,6 +21,7 @@ export interface PartStatus {
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
+  readonly sandbox: () => EdgeStatus['sandbox']
   readonly domains: () => EdgeStatus['domains']
   readonly zones: () => readonly ZoneStatus[]
   /** It is undefined if HTTPS is off. */
@@ -61,6 +62,7 @@ export function createStatus(
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),
       },
       names: follower.registry.nameCount(),
+      sandbox: parts.sandbox(),
       missingAddOns: missing,
       expiringNames: expiring.status(Date.now()),
       refused: follower.registry.rejectedEvents(),

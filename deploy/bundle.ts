@@ -41,9 +41,14 @@ try {
   await installPinned([`@cloudflare/workerd-linux-${arch === 'x64' ? '64' : arch}`], join(work, 'runtime'))
   renameSync(join(work, 'runtime', 'node_modules', '@cloudflare'), join(home, 'node_modules', '@cloudflare'))
   const start = join(home, 'bin', 'inxt')
+  const loader = arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1'
   writeFileSync(
     start,
     `#!/bin/sh
+if [ ! -e ${loader} ]; then
+  echo 'This archive needs Linux on ${arch} with glibc. Systems with musl, such as Alpine, are not supported.' >&2
+  exit 1
+fi
 home=$(dirname "$(dirname "$(readlink -f "$0")")")
 exec "$home/node_modules/node-linux-${arch}/bin/node" "$home/node_modules/inxt/cli/inxt.mjs" "$@"
 `,

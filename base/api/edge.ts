@@ -84,6 +84,9 @@ export type EdgeProblem = Infer<typeof problem>
 /** Edges of release 0.3.0 do not say whether a problem makes readers or changes fail. */
 export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
 
+const trialResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
+export type TrialResult = Infer<typeof trialResult>
+
 /** An edge announces at most this many sites, and as many roots. */
 export const withdrawnMax = 5000
 const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
@@ -126,6 +129,10 @@ const edgeStatus = v.object({
     endpoints: v.array(v.object({ host: v.string(), state: v.string(), height: v.number() })),
   }),
   names: wholeNumber,
+  sandbox: about(
+    v.optional(v.object({ functions: trialResult, stores: trialResult })),
+    'After its start, the edge tries the runtime of functions and the engine of stores in their sandboxes.',
+  ),
   missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
   expiringNames: about(
     v.optional(

@@ -11,14 +11,15 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../fault.ts'
+import { requireGlibc } from './c-library.ts'
 import { cacheFolder } from './environment-variables.ts'
 import pinnedPackages from './pinned-packages.json' with { type: 'json' }
 import { thisPlatform } from './platform.ts'
 
-/** The first name is that of the package that is used. */
-const optionalPackages = {
-  anvil: { names: [thisPlatform.anvilPackage], purpose: 'the chain of a devnet' },
-  workerd: { names: [thisPlatform.workerdPackage], purpose: 'the runtime of functions' },
+/** The first name is that of the package that is used. `glibcMinor` is the newest version among its symbols. */
+export const optionalPackages = {
+  anvil: { names: [thisPlatform.anvilPackage], purpose: 'the chain of a devnet', glibcMinor: 35 },
+  workerd: { names: [thisPlatform.workerdPackage], purpose: 'the runtime of functions', glibcMinor: 27 },
   esbuild: { names: ['esbuild', thisPlatform.esbuildPackage], purpose: 'the bundler of functions' },
 } as const
 
@@ -71,7 +72,9 @@ export async function installForService(which: OptionalPackage): Promise<void> {
 }
 
 async function install(which: OptionalPackage, folder: string): Promise<string> {
-  const { names, purpose } = optionalPackages[which]
+  const wanted = optionalPackages[which]
+  const { names, purpose } = wanted
+  if ('glibcMinor' in wanted) requireGlibc(purpose, wanted.glibcMinor)
   if (names.some(name => pinned[name] === undefined))
     throw new Fault('tool/missing', `${purpose} does not exist for ${process.platform} on ${process.arch}`)
   process.stderr.write(`  installing ${purpose} once: ${names[0]}@${pinned[names[0]]!.version}\n`)

@@ -81,7 +81,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   sandbox: {
-    effect: 'this edge cannot run functions',
+    effect: 'this edge passes their requests to other edges, if there are any',
     hint: '`sudo inxt doctor` on this server shows what the sandbox lacks.',
     end: 'the sandbox works again',
     isWarning: true,

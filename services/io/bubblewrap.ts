@@ -1,9 +1,17 @@
 // What the sandboxes of functions and of store engines have in common.
 
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { promisify } from 'node:util'
+import { Fault, type FaultCode } from '../../base/fault.ts'
+
+const restrictionFile = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns'
+const installHint = 'Run `sudo apt-get install bubblewrap` on this machine. Restart an edge afterwards.'
+const namespacesHint = 'Allow user namespaces on this machine. Restart an edge afterwards.'
+const appArmorHint =
+  'AppArmor restricts user namespaces. On this server of a private network, `sudo inxt edge join` installs a profile. ' +
+  'For other cases, see "Supported systems" in docs/operating/running-it.md.'
 
 /** With these arguments, a process has no network, no capabilities and no view of other processes. */
 export const isolation = [
@@ -30,6 +38,32 @@ export function bubblewrap(words: readonly string[]): [program: string, words: s
   const hasAmbient = /^CapAmb:\s*0*[1-9a-f]/m.test(readFileSync('/proc/self/status', 'utf8'))
   if (!hasAmbient) return ['bwrap', [...words]]
   return ['setpriv', ['--ambient-caps=-all', '--inh-caps=-all', 'bwrap', ...words]]
+}
+
+/** Whether AppArmor allows user namespaces only to programs with a profile, as on Ubuntu 24.04. */
+export function restrictsNamespaces(): boolean {
+  try {
+    return readFileSync(restrictionFile, 'utf8').trim() !== '0'
+  } catch {
+    // Only root may be allowed to read it.
+    return existsSync(restrictionFile)
+  }
+}
+
+/** Only a trial shows whether the kernel allows it: containers often forbid new namespaces. Throws Fault `code`. */
+export async function tryNamespaces(code: FaultCode): Promise<void> {
+  try {
+    await promisify(execFile)(...bubblewrap([...isolation, '--ro-bind', '/', '/', 'true']), {
+      timeout: 10_000,
+    })
+  } catch (error) {
+    const cause = error as NodeJS.ErrnoException & { stderr?: string }
+    if (cause.code === 'ENOENT' || /failed to execute bwrap/.test(cause.stderr ?? ''))
+      throw new Fault(code, 'bubblewrap is not installed', { hint: installHint })
+    const text = cause.stderr?.trim().split('\n').at(-1) || cause.message
+    const hint = restrictsNamespaces() ? appArmorHint : namespacesHint
+    throw new Fault(code, `bubblewrap cannot start a sandbox here: ${text}`, { hint })
+  }
 }
 
 /** Returns the shared libraries of a program, each with its real path and the path where the program expects it. */

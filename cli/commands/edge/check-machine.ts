@@ -31,11 +31,11 @@ import {
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
-import { openSandbox } from '../../../services/functions/io/sandbox.ts'
 import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
 import { delegationOf } from './check-delegation.ts'
 import { checkPorts } from './check-ports.ts'
+import { checkSandbox } from './check-sandbox.ts'
 import { isLocalAddress, ownAddresses } from './own-addresses.ts'
 import { registerGas } from './register.ts'
 
@@ -80,7 +80,7 @@ export class MachineCheck {
       ...(delegation === undefined ? [] : [delegationResult(suffix, delegation)]),
       ...(await this.#checkChain()),
       checkAddOns(status),
-      await this.#checkFunctions(),
+      ...(await checkSandbox(settings, status)),
       await this.#checkHosting(),
     ]
   }
@@ -196,20 +196,6 @@ export class MachineCheck {
     const faucet = `On a test network, run \`inxt wallet fund ${operator}\`.`
     const hint = `Send ${missing.join(' and ')} to ${operator}. ${faucet}`
     return failed(name, `${operator} has ${balance}`, hint)
-  }
-
-  async #checkFunctions(): Promise<CheckResult> {
-    const { settings } = this.#edge
-    const name = 'functions'
-    if (settings['functions.run'] === 'off') return ok(name, 'switched off by functions.run')
-    try {
-      await openSandbox()
-      return ok(name, 'run in a sandbox')
-    } catch (error) {
-      if (isFault(error, 'function/unavailable'))
-        return warning(name, `do not run: ${error.message}`, error.hint)
-      throw error
-    }
   }
 
   async #checkHosting(): Promise<CheckResult> {

@@ -1,31 +1,78 @@
-// Installs what the stores of sites need: Valkey or Redis, and bubblewrap to confine it.
+// Installs what functions and the stores of sites need: bubblewrap, the permission to use it, and Valkey or Redis.
+//
+// The running edge reports whether they work (check-sandbox.ts).
 
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { withoutFault } from '../../../base/fault.ts'
+import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import type { Settings } from '../../../config/all-settings.ts'
 import { findEngine } from '../../../services/cache/io/engine-process.ts'
+import { tryEngine } from '../../../services/cache/io/try-engine.ts'
+import { restrictsNamespaces, tryNamespaces } from '../../../services/io/bubblewrap.ts'
+import { printWarning } from '../../terminal.ts'
 
 /**
  * Unlike the packages of the servers, these start no service. The first is that of the Ansible role and the container
  * image, because Valkey cannot load the snapshots of Redis 7.4 or later.
  */
 const engines = ['redis-tools', 'valkey-tools']
+/** The first path is that of a checkout, and the second that of the built program. */
+const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../deploy/apparmor/inxt-edge']
 
-const succeeds = (program: string, ...words: string[]): Promise<boolean> =>
+const run = (program: string, ...words: string[]) =>
   promisify(execFile)(program, words, {
     timeout: 300_000,
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-  }).then(
+  })
+
+const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
+  attempt.then(
     () => true,
     () => false,
   )
 
-/** Returns false if they are missing and apt cannot install them. */
-export async function installEngine(): Promise<boolean> {
-  const hasEngine = await findEngine('auto').catch(() => undefined)
-  if (hasEngine && (await succeeds('bwrap', '--version'))) return true
-  await succeeds('apt-get', 'update')
-  for (const names of hasEngine ? [[]] : engines.map(name => [name]))
-    if (await succeeds('apt-get', 'install', '-y', '--no-install-recommends', 'bubblewrap', ...names))
-      return true
-  return false
+/** Returns true if something was installed, which a running edge uses only after a restart. */
+export async function installSandbox(settings: Settings): Promise<boolean> {
+  if (settings['functions.run'] === 'off' && settings['redis.engine'] === 'off') return false
+  let updating: Promise<boolean> | undefined
+  let isChanged = false
+  const install = async (name: string): Promise<void> => {
+    if (await succeeds(run('dpkg', '--status', name))) return
+    await (updating ??= succeeds(run('apt-get', 'update')))
+    if (await succeeds(run('apt-get', 'install', '-y', '--no-install-recommends', name))) isChanged = true
+  }
+  if (!(await succeeds(run('bwrap', '--version')))) await install('bubblewrap')
+  for (const name of settings['redis.engine'] === 'auto' ? engines : [])
+    if (await lacksEngine()) await install(name)
+  return (restrictsNamespaces() && (await loadProfile())) || isChanged
+}
+
+/** Another engine does not help where no sandbox starts. */
+async function lacksEngine(): Promise<boolean> {
+  if ((await findEngine('auto').catch(() => undefined)) === undefined) return true
+  const path = await tryEngine('auto').catch(withoutFault)
+  return path === undefined && succeeds(tryNamespaces('tool/missing'))
+}
+
+/** Returns true if the kernel has a profile now that it lacked. AppArmor loads the file again at each boot. */
+export async function loadProfile(
+  file = '/etc/apparmor.d/inxt-edge',
+  loadedFile = '/sys/kernel/security/apparmor/profiles',
+): Promise<boolean> {
+  const shipped = shippedProfiles.map(path => fileURLToPath(new URL(path, import.meta.url))).find(existsSync)!
+  const text = await readTextFile(shipped)
+  try {
+    const isLoaded = /^inxt-edge /m.test(await readFile(loadedFile, 'utf8').catch(() => ''))
+    if (isLoaded && text === (await readOptionalText(file))) return false
+    await writeWhole(file, text, { file: 0o644 })
+    await run('apparmor_parser', '--replace', file)
+    return true
+  } catch (error) {
+    printWarning(`the AppArmor profile ${file} is not loaded: ${(error as Error).message.trim()}`)
+    return false
+  }
 }

@@ -32,9 +32,10 @@ import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
+import { installSandbox } from './install-engine.ts'
 import { identityIn } from './leave.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
-import { service, writeSettings } from './settings-file.ts'
+import { readSettingsFile, service, writeSettings } from './settings-file.ts'
 import { giveToService, prepareService, type ServicePaths, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
@@ -70,6 +71,7 @@ export async function edgeRestore(
   const isService = data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
   if (isService) {
     await prepareService(restored)
+    await installSandbox((await readSettingsFile(config)).settings)
     giveToService(restored)
     const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses?.builtIn !== undefined)

@@ -30,7 +30,7 @@ import {
   type Surroundings,
   withOwnEdge,
 } from './derive-settings.ts'
-import { installEngine } from './install-engine.ts'
+import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, type SettingsFile, service, withUsualPaths } from './settings-file.ts'
 import { type Additions, awaitServing, reportSetup } from './setup-report.ts'
@@ -56,6 +56,7 @@ export class ServerSetup {
   readonly #options: SetupOptions
   readonly #paths: ServicePaths
   readonly #before: SettingsFile
+  #hasInstalled = false
 
   private constructor(
     options: SetupOptions,
@@ -126,10 +127,7 @@ export class ServerSetup {
     if (this.joined === undefined) await this.#checkPorts(settings, others)
     else await this.#checkAddedAddresses(settings)
     if (this.#isService) await prepareService(this.#paths)
-    if (this.#isService && settings['redis.engine'] === 'auto' && !(await installEngine()))
-      printWarning(
-        'install bubblewrap and Valkey or Redis 7: without them, the stores of sites have no transactions',
-      )
+    this.#hasInstalled = this.#isService && (await installSandbox(settings))
     if (this.#isService && settings['functions.run'] !== 'off')
       await installForService('workerd').catch(({ message }: Fault) =>
         printWarning(`${message}. Until it is there, this edge passes requests for functions to other edges`),
@@ -147,7 +145,7 @@ export class ServerSetup {
   ): Promise<void> {
     const { settings } = prepared
     const paths = this.#paths
-    const hasNewFiles = (await writeServerFiles(paths, prepared, addresses)) || isNew
+    const hasNewFiles = (await writeServerFiles(paths, prepared, addresses)) || isNew || this.#hasInstalled
     if (this.#isService && (hasNewFiles || !(await listNetworks()).includes(addresses.suffix)))
       await rememberNetwork(profileIn(this.data, settings, addresses))
     const { foreground, start, json } = this.#options

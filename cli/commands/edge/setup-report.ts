@@ -10,6 +10,7 @@ import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
+import { warnOfSandbox } from './check-sandbox.ts'
 import { type DerivedSettings, ownEndpoint } from './derive-settings.ts'
 import { logHint, type ServicePaths } from './systemd-service.ts'
 
@@ -40,7 +41,8 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
   let status: EdgeStatus | undefined
   for (const endsAt = realClock.now() + servingMs; realClock.now() < endsAt; await delay(500)) {
     status = await callEdge(own, edgeApi.status).catch(withoutFault)
-    if (status?.serving.includes(settings['edge.address']) && (await isRegistered())) return
+    if (status?.serving.includes(settings['edge.address']) && (await isRegistered()))
+      return warnOfSandbox(status)
   }
   const [problem] = status?.problems ?? []
   throw new Fault(

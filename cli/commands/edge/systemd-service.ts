@@ -6,6 +6,7 @@ import { chmod } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
+import { requireGlibc } from '../../../base/io/c-library.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { service } from './settings-file.ts'
@@ -42,6 +43,7 @@ export function requireSystemd({ data, config }: ServicePaths): void {
   const refuse = (what: string, hint: string): never => {
     throw new Fault('config/invalid', what, { meaning: 'The edge runs as a service of systemd.', hint })
   }
+  requireGlibc('the service of an edge', 28)
   if (!existsSync('/run/systemd/system')) refuse('systemd does not run on this machine', without)
   if (process.getuid?.() !== 0)
     refuse('only root can install the service', `Run the command with sudo. ${without}`)

@@ -4,15 +4,16 @@
 // sockets. It has no network, no capabilities, no other processes, no devices but /dev/urandom, and not all system
 // calls. workerd says itself that it is no hardened sandbox, so each owner's code has a process of its own in here.
 
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { tmpdir } from 'node:os'
+import type { Writable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { findProgram } from '../../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
-import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
+import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
-
-const run = promisify(execFile)
 
 export interface Sandbox {
   /** `bwrap` reads this seccomp filter from its file descriptor 5. */
@@ -38,7 +39,8 @@ const allocator = [
   processors,
   processors,
 ]
-const trialMs = 10_000
+const trialMs = 30_000
+const systemsHint = 'See "Supported systems" in docs/operating/running-it.md.'
 
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
 export async function openSandbox(): Promise<Sandbox> {
@@ -49,9 +51,9 @@ export async function openSandbox(): Promise<Sandbox> {
   if (systemCalls === undefined)
     throw unavailable(`functions do not run on ${process.arch}`, 'Use a machine with x64 or arm64.')
   const finding = librariesOf(binary).catch(() => {
-    throw unavailable('workerd does not run on this machine', 'It needs glibc 2.35 or later.')
+    throw unavailable('workerd does not run on this machine', systemsHint)
   })
-  const [libraries] = await Promise.all([finding, tryNamespaces()])
+  const [libraries] = await Promise.all([finding, tryNamespaces('function/unavailable')])
   const files = [...libraries, [binary, '/workerd'] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
   const urandom = ['--dev-bind', '/dev/urandom', '/dev/urandom']
   return {
@@ -86,16 +88,22 @@ export async function openSandboxIfPossible(): Promise<Sandbox | undefined> {
   return openSandbox().catch(withoutFault)
 }
 
-/** Only a trial shows whether the kernel allows it: containers often forbid new namespaces. */
-async function tryNamespaces(): Promise<void> {
-  await run(...bubblewrap([...isolation, '--ro-bind', '/', '/', 'true']), { timeout: trialMs }).catch(
-    (cause: NodeJS.ErrnoException & { stderr?: string }) => {
-      if (cause.code === 'ENOENT' || /failed to execute bwrap/.test(cause.stderr ?? ''))
-        throw unavailable('bubblewrap is not installed', 'Install it: apt-get install bubblewrap')
-      const text = cause.stderr?.trim().split('\n').at(-1) || cause.message
-      throw unavailable(`bubblewrap cannot start a sandbox here: ${text}`, 'Allow user namespaces.')
-    },
+/** Starts the runtime in the sandbox, without any code. Fault function/unavailable. */
+export async function trySandbox(): Promise<void> {
+  const sandbox = await openSandbox()
+  const child = spawn(...bubblewrap(sandbox.arguments(tmpdir(), tmpdir(), ['--version'])), {
+    stdio: ['ignore', 'ignore', 'pipe', 'ignore', 'ignore', 'pipe', 'pipe'],
+    timeout: trialMs,
+  })
+  const [filter, config] = child.stdio.slice(5) as [Writable, Writable]
+  filter.on('error', () => {}).end(sandbox.systemCalls)
+  config.on('error', () => {}).end()
+  const [output, [code, signal]] = await Promise.all([text(child.stderr!), once(child, 'exit')]).catch(
+    ({ message }: Error) => [message, [1]] as const,
   )
+  if (code === 0) return
+  const reason = output.trim().split('\n').at(-1) || `it ended with ${signal ?? code}`
+  throw unavailable(`workerd does not run in the sandbox: ${reason}`, systemsHint)
 }
 
 /** Returns the path of workerd. Fault function/unavailable. */

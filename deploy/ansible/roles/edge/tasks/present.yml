@@ -5,6 +5,19 @@
     fail_msg: "Set inxt_archive to the archive that `npm run bundle` wrote."
     quiet: true
 
+- name: Look for glibc
+  ansible.builtin.command: getconf GNU_LIBC_VERSION
+  register: inxt_glibc
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Require glibc
+  ansible.builtin.assert:
+    that: inxt_glibc.rc == 0 and inxt_glibc.stdout.split()[1] is version('2.28', '>=')
+    fail_msg: "An edge needs glibc 2.28 or later. Systems with musl, such as Alpine, are not supported."
+    quiet: true
+
 - name: Name the release
   ansible.builtin.set_fact:
     inxt_release: "{{ inxt_home }}/releases/{{ inxt_archive | basename | regex_replace('\\.tar\\.gz$', '') }}"
@@ -106,7 +119,7 @@
 - name: Switch to the release and restart
   when: >-
     inxt_previous != inxt_release or inxt_settings_file.changed or inxt_other_files.changed or inxt_unit.changed
-    or inxt_setup.changed | default(false)
+    or inxt_setup.changed | default(false) or inxt_loaded.changed | default(false)
   block:
     - name: Select the release
       ansible.builtin.file:

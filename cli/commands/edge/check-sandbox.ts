@@ -1,0 +1,28 @@
+// Shows whether functions and the engine of stores work, for `inxt doctor` and the setup of a server.
+
+import type { EdgeStatus } from '../../../base/api/edge.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
+import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { tryFunctions, tryStores } from '../../../daemon/health/try-sandboxes.ts'
+import { printWarning } from '../../terminal.ts'
+
+/** Without a result of the running edge, this command tries them itself, and says so. */
+export async function checkSandbox(
+  settings: Settings,
+  status: EdgeStatus | undefined,
+): Promise<CheckResult[]> {
+  const results = status?.sandbox ?? {
+    functions: await tryFunctions(settings),
+    stores: await tryStores(settings),
+  }
+  const remark = status?.sandbox ? '' : ' (for this command; the edge has not reported it)'
+  return Object.entries(results).map(([name, { works, what, hint = '' }]) =>
+    works ? ok(name, printableText(what) + remark) : warning(name, printableText(what), printableText(hint)),
+  )
+}
+
+export function warnOfSandbox({ sandbox }: EdgeStatus): void {
+  for (const [name, { works, what, hint }] of Object.entries(sandbox ?? {}))
+    if (!works) printWarning(printableText(`${name} ${what}. ${hint}`))
+}

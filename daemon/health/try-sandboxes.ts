@@ -1,0 +1,61 @@
+// Tries the sandbox of functions and the engine of stores in the running edge. A command cannot do that for it: root
+// may create namespaces where the user of the service may not.
+
+import type { EdgeStatus, TrialResult } from '../../base/api/edge.ts'
+import { type Fault, isFault } from '../../base/fault.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { findProgram } from '../../base/io/optional-packages.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { tryEngine } from '../../services/cache/io/try-engine.ts'
+import { trySandbox } from '../../services/functions/io/sandbox.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Problems } from './problems.ts'
+
+const repeatMs = 60_000
+
+export async function tryFunctions(settings: Settings): Promise<TrialResult> {
+  if (settings['functions.run'] === 'off') return { works: true, what: 'switched off by functions.run' }
+  return trySandbox().then(
+    () => ({ works: true, what: 'run in a sandbox' }),
+    error => resultOf(error, settings['functions.sandbox'] === 'required' ? 'do not run' : 'have no sandbox'),
+  )
+}
+
+export async function tryStores(settings: Settings): Promise<TrialResult> {
+  if (settings['redis.engine'] === 'off') return { works: true, what: 'have no engine, by redis.engine' }
+  return tryEngine(settings['redis.engine']).then(
+    path => ({ works: true, what: `use ${path} in a sandbox` }),
+    error => resultOf(error, 'have no transactions or scripts'),
+  )
+}
+
+function resultOf(error: Fault, effect: string): TrialResult {
+  if (!isFault(error)) throw error
+  return { works: false, what: `${effect}: ${error.message}`, hint: error.hint }
+}
+
+/** Stores choose their engine once in a run, so only the trial of functions is repeated while it fails. */
+export function watchSandboxes(
+  { settings, log, stack }: Pick<EdgeContext, 'settings' | 'log' | 'stack'>,
+  problems: Problems,
+): () => EdgeStatus['sandbox'] {
+  let results: EdgeStatus['sandbox']
+  const run = async (): Promise<void> => {
+    if (results?.functions.works) return
+    const [functions, stores] = await Promise.all([
+      tryFunctions(settings),
+      results?.stores ?? tryStores(settings),
+    ])
+    results = { functions, stores }
+    // An edge installs a missing runtime by itself, when a function is first called.
+    const isWanted = thisPlatform.hasSandbox && settings['functions.sandbox'] === 'required'
+    const needsPerson = !functions.works && isWanted && findProgram('workerd') !== undefined
+    problems.set('sandbox', needsPerson ? `functions ${functions.what}` : undefined, functions.hint)
+  }
+  const onError = (err: unknown): void => log.error({ err }, 'trying the sandbox failed because of a bug')
+  const first = run().catch(onError)
+  stack.defer(() => first)
+  stack.defer(startInterval(repeatMs, run, onError))
+  return () => results
+}
