@@ -12,6 +12,7 @@ import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
+import type { Routes } from '../edge/dependencies.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
@@ -45,6 +46,8 @@ import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
 import { watchSandboxes } from './health/try-sandboxes.ts'
+import { zoneEnds } from './health/warnings.ts'
+import { type CheckSuffix, Watch } from './health/watch.ts'
 import { openHttp } from './http/http.ts'
 import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
@@ -55,6 +58,7 @@ import { createLoadMeter } from './io/measure-load.ts'
 import { openPortMapping } from './io/port-mapping.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { createNetwork } from './live-network.ts'
+import { openNotify } from './notify/notify.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
 import { openPayments } from './payments/payments.ts'
@@ -91,12 +95,13 @@ export interface Edge {
 export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log'> {
   /** It answers what the admin interface does not know. */
   readonly dashboard?: Dashboard
+  readonly checkSuffix?: CheckSuffix
 }
 
 export const handoverMsMax = 60_000
 
 /** Throws the Faults of every part; nothing is left open then. */
-export async function startEdge({ dashboard, ...options }: StartOptions): Promise<Edge> {
+export async function startEdge({ dashboard, checkSuffix, ...options }: StartOptions): Promise<Edge> {
   const stack = new AsyncDisposableStack()
   const settings = { ...options.settings }
   const reloaded: (() => void)[] = []
@@ -114,7 +119,7 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
     const context = { ...options, settings, onReload, beforeLeaving, meter, usage, trafficDetails, stack }
     await openAdmin(context, lifecycle, dashboard)
-    const { peer, ...leaving } = await start(context, lifecycle)
+    const { peer, ...leaving } = await start(context, lifecycle, checkSuffix)
     lifecycle.phase = 'serving'
     return {
       peer,
@@ -143,16 +148,23 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
   }
 }
 
-async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<LeavingEdge & { peer: string }> {
+async function start(
+  context: ServiceContext,
+  lifecycle: Lifecycle,
+  checkSuffix?: CheckSuffix,
+): Promise<LeavingEdge & { peer: string }> {
   const core = await joinNetwork(context)
   const naming = await openNaming(context, core)
-  const reports = reportStatus(context, core, naming)
+  const reports = reportStatus(context, core, naming, checkSuffix)
   lifecycle.status = reports.status
+  const notify = core.chain.builtIn && (await openNotify(context, core))
   const sites = await openSites(context, core, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
-  await openListeners(context, { ...core, ...naming, ...reports, ...sites })
+  await openListeners(context, { ...core, ...naming, ...reports, ...sites }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
+  reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
+  notify?.start()
   const { peer, leave } = core.overlay
   const { liveEdges, onChange } = core.network
   return { peer, leave, onChange, hasOthers: () => liveEdges().some(edge => edge.peer !== peer) }
@@ -290,20 +302,31 @@ function reportStatus(
   context: ServiceContext,
   { network, content, reputation, health, access, chain }: Core,
   naming: Naming,
+  checkSuffix: CheckSuffix | undefined,
 ) {
   const reachability = observePorts(context, network, reputation.reports)
+  const watch = new Watch(context, {
+    isPrivate: chain.builtIn !== undefined,
+    network,
+    problems: health.problems,
+    certificates: () => naming.certificates?.ends() ?? [],
+    signatures: () => [...zoneEnds(naming.ownerZones.status()), ...naming.domainZones.signatureEnds()],
+    domains: naming.domains,
+    checkSuffix,
+  })
   const status = createStatus(context, network, content, {
     rulesHeight: () => Math.min(access.height, chain.teamHeight()),
     hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     sandbox: watchSandboxes(context, health.problems),
+    watched: () => watch.status(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
     domains: () => naming.domains.status(naming.domainZones.problems()),
     zones: () => naming.ownerZones.status(),
     certificates: naming.certificates?.status,
   })
-  return { reachability, status }
+  return { reachability, status, watch }
 }
 
 /** Opens what an edge does for the owners of sites: payments, admission and the services. */
@@ -348,7 +371,7 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
   return tenures
 }
 
-async function openListeners(context: ServiceContext, parts: Parts): Promise<void> {
+async function openListeners(context: ServiceContext, parts: Parts, routes?: Routes): Promise<void> {
   const { chain, network, content, clients, domains, services, admittedTo, reachability } = parts
   const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
   const gateway =
@@ -369,6 +392,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
       ...receiptRoute(context, chain.addresses.chainId, network, content),
       ...domainRoutes(domains, parts.domainZones.exchange),
       ...parts.health.routes,
+      ...routes,
       ...profileRoute(context.settings, chain),
       ...chain.builtIn?.routes,
       ...parts.otherVersions.routes,

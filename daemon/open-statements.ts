@@ -29,7 +29,8 @@ export function tableFiles({
 }: Pick<EdgeContext, 'folder' | 'log' | 'stack'>): TableFiles {
   return {
     async open(name, codec) {
-      const file = await openStateFile(join(folder, name), codec, log)
+      // The URL of a webhook is a secret.
+      const file = await openStateFile(join(folder, name), { ...codec, mode: 0o600 }, log)
       stack.defer(() => file.close())
       return file
     },

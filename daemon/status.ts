@@ -22,6 +22,7 @@ export interface PartStatus {
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
   readonly sandbox: () => EdgeStatus['sandbox']
+  readonly watched: () => Pick<EdgeStatus, 'ends' | 'disk'>
   readonly domains: () => EdgeStatus['domains']
   readonly zones: () => readonly ZoneStatus[]
   /** It is undefined if HTTPS is off. */
@@ -82,6 +83,7 @@ export function createStatus(
       domains: parts.domains(),
       zones: zonesOf(parts.zones()),
       certificates: parts.certificates?.() ?? { held: 0, problems: [], letters: [] },
+      ...parts.watched(),
       memoryBytes: process.memoryUsage.rss(),
       counts: withOldNames(edgeContext.meter.read()),
     }

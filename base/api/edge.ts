@@ -70,7 +70,7 @@ export const problemKinds = [
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
-const problem = v.object({
+export const edgeProblem = v.object({
   kind: about(v.string(), 'The page on monitoring lists the kinds, such as `clock` or `disk`.'),
   what: v.string(),
   hint: v.string(),
@@ -78,8 +78,9 @@ const problem = v.object({
     v.optional(v.boolean()),
     'Readers or changes fail now. Otherwise, the problem will need a person.',
   ),
+  subjects: about(v.optional(texts), 'Up to 50 of the sites, hosts, domains or edges that have it.'),
 })
-export type EdgeProblem = Infer<typeof problem>
+export type EdgeProblem = Infer<typeof edgeProblem>
 
 /** Edges of release 0.3.0 do not say whether a problem makes readers or changes fail. */
 export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
@@ -90,6 +91,8 @@ export type TrialResult = Infer<typeof trialResult>
 /** An edge announces at most this many sites, and as many roots. */
 export const withdrawnMax = 5000
 const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
+
+const ends = v.array(v.object({ name: v.string(), endsAt: v.number() }))
 
 const edgeStatus = v.object({
   peer: v.string(),
@@ -108,7 +111,7 @@ const edgeStatus = v.object({
     'Other edges received wrong data, so DNS does not name this edge.',
   ),
   problems: about(
-    v.optional(v.array(problem)),
+    v.optional(v.array(edgeProblem)),
     'What is wrong with the edge, and what its operator should do.',
   ),
   chain: v.object({
@@ -195,6 +198,11 @@ const edgeStatus = v.object({
       'A sample of the hosts whose last order failed.',
     ),
   }),
+  ends: about(
+    v.optional(v.object({ certificates: ends, signatures: ends })),
+    'The 50 certificates, and the 50 zones with signatures, that expire first.',
+  ),
+  disk: about(v.optional(v.object({ bytes: v.number(), freeBytes: v.number() })), 'It has the data folder.'),
   memoryBytes: v.number(),
   counts: v.record(v.string(), v.number()),
 })

@@ -34,11 +34,13 @@ export interface StateCodec<T> {
   parse(json: unknown): readonly T[] | undefined
   /** The current state as JSON; called for each write. */
   text(): string
+  /** Without it, the umask of the process decides. */
+  readonly mode?: number
 }
 
 export async function openStateFile<T>(
   file: string,
-  { parse, text }: StateCodec<T>,
+  { parse, text, mode }: StateCodec<T>,
   log: Log,
 ): Promise<StateFile<T>> {
   const json = await readJson(file, fileLimits.large).catch(error => {
@@ -55,7 +57,7 @@ export async function openStateFile<T>(
     cancelRetry()
     writtenAt = realClock.now()
     try {
-      await writeWhole(file, text())
+      await writeWhole(file, text(), mode === undefined ? {} : { file: mode })
       hasFailed = false
     } catch (error) {
       if (!hasFailed) log.warn({ what: String(error) }, 'saving the state failed')

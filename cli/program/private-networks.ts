@@ -1,6 +1,7 @@
 // Commands that found, join and govern a private network.
 
 import { Argument, type Command, Option } from 'commander'
+import { webhookFormats } from '../../base/api/notifications.ts'
 import { usualInvitation } from '../../client/team/usual-invitation.ts'
 import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
 
@@ -95,6 +96,7 @@ export function addPrivateNetworks(network: Command): void {
     )
 
   addTeamCommands(network)
+  addNotify(network)
 
   example(asOwnEdge(network.command('take-over')), 'sudo inxt network take-over')
     .description('make the edge of this server the sequencer of its private network')
@@ -107,6 +109,34 @@ export function addPrivateNetworks(network: Command): void {
     )
     .option(...yes)
     .action(async options => (await import('../commands/network/repair.ts')).networkRepair(options))
+}
+
+function addNotify(network: Command): void {
+  const commands = () => import('../commands/network/notify.ts')
+  const notify = network
+    .command('notify')
+    .description('tell a webhook when the private network needs a person')
+  example(administering(notify.command('set')), 'inxt network notify set --webhook https://ntfy.sh/SECRET')
+    .description('try a webhook or a heartbeat, and set it for all edges')
+    .option('--webhook <url>', 'URL that gets the messages; - reads it from standard input')
+    .addOption(
+      new Option(
+        '--format <name>',
+        'format of the messages (default: told from the URL, or else json)',
+      ).choices(webhookFormats),
+    )
+    .option('--heartbeat <url>', 'URL that is requested each minute while an edge serves; - as above')
+    .action(async options => (await commands()).notifySet(options))
+
+  example(administering(notify.command('show')), 'inxt network notify show')
+    .description('show the receivers, the reported problems, and failed deliveries')
+    .action(async options => (await commands()).notifyShow(options))
+
+  example(administering(notify.command('remove')), 'inxt network notify remove --heartbeat')
+    .description('remove the webhook and the heartbeat')
+    .option('--webhook', 'remove only the webhook')
+    .option('--heartbeat', 'remove only the heartbeat')
+    .action(async options => (await commands()).notifyRemove(options))
 }
 
 function addTeamCommands(network: Command): void {

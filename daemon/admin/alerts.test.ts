@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parse } from 'yaml'
-import type { EdgeStatus } from '../../base/api/edge.ts'
+import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import { createMetrics } from './prometheus-metrics.ts'
 
 interface Rules {
@@ -21,18 +21,34 @@ const status = {
   domains: { served: 1, problems: [] },
   zones: { served: 2, problems: [] },
   certificates: { held: 1, problems: [], letters: [] },
+  ends: {
+    certificates: [{ name: 'shop.example', endsAt: 5000 }],
+    signatures: [{ name: 'shop.example', endsAt: 7000 }],
+  },
   closedPorts: [],
   counts: {},
 } as unknown as EdgeStatus
 
+const file = new URL('../../deploy/prometheus/alerts.yml', import.meta.url)
+
+test('every kind of problem has one alert', () => {
+  const lists = [...readFileSync(file, 'utf8').matchAll(/kind=~"(.+?)"/g)]
+  assert.deepEqual(lists.flatMap(([, list]) => list!.split('|')).sort(), problemKinds.toSorted())
+})
+
+test('the ends of certificates and signatures are metrics', async () => {
+  const text = await createMetrics({ phase: 'serving', status: () => status }).read()
+  assert.ok(text.includes('inxt_certificate_expiry_timestamp_seconds{host="shop.example"} 5\n'))
+  assert.ok(text.includes('inxt_signature_expiry_timestamp_seconds{zone="shop.example"} 7\n'))
+})
+
 test('every alert uses existing metrics', async () => {
-  const file = new URL('../../deploy/prometheus/alerts.yml', import.meta.url)
   const { groups } = parse(readFileSync(file, 'utf8')) as Rules
   const text = await createMetrics({ phase: 'serving', status: () => status }).read()
   const known = new Set(['up', ...[...text.matchAll(/^([a-z_]+)(?=[ {])/gm)].map(([, name]) => name)])
   const rules = groups.flatMap(({ rules }) => rules)
   assert.ok(rules.length > 0)
   for (const { alert, expr } of rules)
-    for (const [name] of expr.replace(/\{.*?\}/g, '').matchAll(/[a-z_]{2,}/g))
+    for (const [name] of expr.replace(/\{.*?\}|(min|max) by \(\w+\)|time\(\)/g, '').matchAll(/[a-z_]{2,}/g))
       assert.ok(known.has(name), `${alert}: ${name}`)
 })

@@ -3,7 +3,7 @@
 // Each value is read from the status when Prometheus requests it, so metrics cost nothing between two requests.
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
-import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
+import { type EdgeStatus, isFailing, problemKinds } from '../../base/api/edge.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { renamedMetrics } from './renamed-metrics.ts'
 
@@ -25,11 +25,39 @@ const gauges: readonly GaugeRow[] = [
   ],
   [
     'inxt_problem',
-    '1 while the edge has a wrong clock, a full disk, a twin, or a site whose version it cannot fetch',
+    '1 while the edge has or sees a problem of this kind',
     ({ problems = [] }) =>
       problemKinds.map(kind => [{ kind }, Number(problems.some(one => one.kind === kind))]),
     ['kind'],
   ],
+  [
+    'inxt_failing',
+    '1 while a problem makes readers or changes fail',
+    ({ problems = [] }) => Number(problems.some(isFailing)),
+  ],
+  [
+    'inxt_problem_subject',
+    '1 for up to 50 sites, hosts, domains or edges that have a problem of this kind',
+    ({ problems = [] }) =>
+      problems.flatMap(({ kind, subjects = [] }) =>
+        subjects.map((subject): Sample => [{ kind, subject }, 1]),
+      ),
+    ['kind', 'subject'],
+  ],
+  [
+    'inxt_certificate_expiry_timestamp_seconds',
+    'End of the 50 certificates in use that expire first',
+    ({ ends }) => ends?.certificates.map(({ name, endsAt }) => [{ host: name }, endsAt / 1000]) ?? null,
+    ['host'],
+  ],
+  [
+    'inxt_signature_expiry_timestamp_seconds',
+    'End of the first DNSSEC signature that edges cannot renew, for the 50 zones that expire first',
+    ({ ends }) => ends?.signatures.map(({ name, endsAt }) => [{ zone: name }, endsAt / 1000]) ?? null,
+    ['zone'],
+  ],
+  ['inxt_disk_bytes', 'Size of the disk of the data folder', ({ disk }) => disk?.bytes ?? null],
+  ['inxt_disk_free_bytes', 'Free space on that disk', ({ disk }) => disk?.freeBytes ?? null],
   [
     'inxt_name_remaining_seconds',
     'Time until the term of a name ends, for the 50 soonest within 30 days',

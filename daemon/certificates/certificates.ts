@@ -20,6 +20,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { End } from '../health/warnings.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
@@ -110,6 +111,7 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
     async sealedFor(host) {
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
+    ends: () => [],
     status: () => ({ held: 0, problems: [], letters: [] }),
   }
 }
@@ -122,6 +124,7 @@ export interface CertificatePart extends Certificates {
   /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
+  ends(): End[]
 }
 
 /** The wait is longer than that of a handshake, and shorter than the time limit of a response. */
@@ -183,6 +186,13 @@ async function openAuthority(
       problems: manager.problems(problemsMax),
       letters: transfers.shared(),
     }),
+    // A renewal begins when about a third of the validity is left.
+    ends: () =>
+      manager.inUse().map(({ host, notBefore, notAfter }) => ({
+        name: host,
+        endsAt: notAfter,
+        isNear: notAfter - Date.now() < (notAfter - notBefore) / 6,
+      })),
     sealedFor: (host, question) => earlier.respond(host, question),
   }
 }

@@ -26,6 +26,7 @@ import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { End } from '../health/warnings.ts'
 import { type LiveEdge, siteAlpn, tlsPortOf } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { AliasTargets } from './alias-targets.ts'
@@ -138,6 +139,17 @@ export class BuiltZones {
     }
     const failed = kept.targets.filter(host => !this.#options.aliases.get(host).addresses?.length)
     return [...problems, ...failed.map(host => `has an ALIAS to ${host}, for which no address is found`)]
+  }
+
+  /** Edges renew their own signatures. These are the ones that the owner or a primary has made. */
+  signatureEnds(): End[] {
+    const nowS = Math.floor(Date.now() / 1000)
+    return [...this.#zones].flatMap(([name, { spans, log }]) => {
+      if (spans.length === 0) return []
+      const { freshness, endsAtS } = lifetimeOf(spans, nowS)
+      const hint = isPresigned(log) ? `Check the primary of ${name}.` : `Run \`inxt dns sign ${name}\`.`
+      return { name, endsAt: 1000 * endsAtS, isNear: freshness !== 'fresh', hint }
+    })
   }
 
   #putOff(domain: string, restMs: number): false {

@@ -19,6 +19,7 @@ import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver/zone/zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { End } from '../health/warnings.ts'
 import type { Network } from '../live-network.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones } from './built-zones.ts'
@@ -147,6 +148,10 @@ export class DomainZones {
         problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
       return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
     })
+  }
+
+  signatureEnds(): End[] {
+    return this.#built.signatureEnds()
   }
 
   #invalidate(): void {

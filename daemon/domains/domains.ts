@@ -23,7 +23,7 @@ import {
   type ClaimStatus,
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
-import { problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
+import { delegationFault, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -51,6 +51,8 @@ export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'cou
   /** Wraps `respond` to observe refused queries. */
   withRefusalHook(respond: Respond): Respond
   statusOf(domain: string): ClaimStatus<ClaimEntry> | undefined
+  /** A domain that is claimed but not served counts if it was served in this run, or is among the `watched`. */
+  wrongDelegations(watched: ReadonlySet<string>): Generator<void, { domain: string; what: string }[]>
   /** `more` are the problems of zones. */
   status(more?: readonly Problem[]): EdgeStatus['domains']
 }
@@ -116,6 +118,7 @@ export async function openDomains(
   }
   const warn = createWarning(context)
   let questions = 0
+  const lost = new Set<string>()
   const running = runClaimMonitor({
     monitor,
     // The registry decides about names under our own suffix, whatever a parent zone says.
@@ -124,6 +127,7 @@ export async function openDomains(
     clock: realClock,
     onChanges(changes) {
       served.change(changes)
+      for (const { domain, after } of changes) after === undefined ? lost.add(domain) : lost.delete(domain)
       for (const change of changes) logChange(context, change, served.labelOf(change.domain))
       state.write()
     },
@@ -164,6 +168,19 @@ export async function openDomains(
       return lookup.find(domain)
     },
     statusOf: domain => monitor.status(domain),
+    *wrongDelegations(watched) {
+      // An edge that is away is a problem of its own.
+      const live = new Set(registry.edges().flatMap(({ address, ipv6 }) => [address, ipv6]))
+      const wrong: { domain: string; what: string }[] = []
+      for (const domain of new Set([...monitor.statuses().map(one => one.domain), ...lost, ...watched])) {
+        const found = monitor.status(domain)
+        if (found === undefined) lost.delete(domain)
+        const what = found && delegationFault(found, { security: served.securityOf(found), live })
+        if (what !== undefined) wrong.push({ domain, what })
+        yield
+      }
+      return wrong
+    },
     status(more = []) {
       const live = liveNow()
       const problems = monitor.statuses().flatMap(claimStatus => problemIn(claimStatus, live) ?? [])

@@ -3,6 +3,7 @@
 
 import type { EdgeProblem, ProblemKind } from '../../base/api/edge.ts'
 import type { Log } from '../../base/io/log.ts'
+import type { Finding } from './warnings.ts'
 
 interface Kind {
   readonly effect: string
@@ -45,7 +46,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   edge: {
-    effect: 'the other edges serve the readers',
+    effect: 'readers depend on the remaining edges',
     hint: 'Check that the server runs and can be reached. `inxt network members` shows all edges.',
     end: 'all edges answer again',
     isWarning: true,
@@ -58,7 +59,7 @@ const texts: Record<ProblemKind, Kind> = {
   },
   certificate: {
     effect: 'browsers refuse an expired certificate',
-    hint: '`inxt status` shows why orders fail. Replace a certificate that you installed yourself.',
+    hint: '`inxt status` shows why its orders fail.',
     end: 'no certificate is near its end',
     isWarning: true,
   },
@@ -94,11 +95,14 @@ const texts: Record<ProblemKind, Kind> = {
   },
   webhook: {
     effect: 'notifications wait',
-    hint: 'Check the receiver, or set another URL.',
+    hint: 'Check the receiver, or set another URL with `inxt network notify set`.',
     end: 'the webhook takes messages again',
     isWarning: true,
   },
 }
+
+const causesMax = 3
+const subjectsMax = 50
 
 export class Problems {
   readonly #log: Log
@@ -123,6 +127,22 @@ export class Problems {
     const what = `${cause}: ${effect}`
     if (!this.#present.has(kind)) this.#log[isFailing ? 'error' : 'warn']({ problem: kind, hint }, what)
     this.#present.set(kind, { kind, what, hint, isFailing })
+  }
+
+  /** Makes one problem of all findings. Those that make readers fail come first, and the first gives the hint. */
+  setAll(kind: ProblemKind, findings: readonly Finding[]): void {
+    const rank = ({ isFailing }: Finding): number => (isFailing ? 0 : 1)
+    const sorted = findings.toSorted((a, b) => rank(a) - rank(b) || (a.subject < b.subject ? -1 : 1))
+    const [first] = sorted
+    if (first === undefined) {
+      this.set(kind, undefined)
+      return
+    }
+    const causes = sorted.slice(0, causesMax).map(({ cause }) => cause)
+    if (sorted.length > causesMax) causes.push(`and ${sorted.length - causesMax} more`)
+    this.set(kind, causes.join(', '), first.hint, first.isFailing)
+    const subjects = sorted.slice(0, subjectsMax).map(({ subject }) => subject)
+    this.#present.set(kind, { ...this.#present.get(kind)!, subjects })
   }
 
   has(kind: ProblemKind): boolean {

@@ -29,6 +29,7 @@ import type { VersionsPart } from '../content/open-kept-versions.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
 import type { Health } from '../health/health.ts'
+import type { Watch } from '../health/watch.ts'
 import { httpThreads } from '../io/http-threads.ts'
 import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -58,6 +59,7 @@ export interface HttpSources {
   readonly content: ContentPart
   readonly privacy: TeamPrivacy
   readonly health: Pick<Health, 'guard' | 'setHttp3'>
+  readonly watch: Pick<Watch, 'onAnswers'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
   /** The site that a domain is bound to. */
@@ -186,9 +188,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     peer => privacy.isTeam() && privacy.isUnlimited({ peer }),
   )
   countStorage(context, network, content.pinnedSites)
-  const onResponse = trafficCount(context, sites, sources.countryOfClient, host =>
-    services.tunnels?.siteOf(host),
-  )
+  const onResponse = trafficCount(context, sites, sources, host => services.tunnels?.siteOf(host))
   const common = {
     ingress: sources.gateway?.before(ingress) ?? ingress,
     log,
@@ -276,12 +276,12 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
 function trafficCount(
   { settings, usage, trafficDetails }: ServiceContext,
   sites: Sites,
-  countryOf: HttpSources['countryOfClient'],
+  { countryOfClient: countryOf, watch }: HttpSources,
   siteOfService: (host: string) => string | undefined,
 ): ReturnType<typeof countTraffic> {
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)
   const countries = countCountries(usage, countryOf, Date.now, realRandom)
-  return countTraffic(usage, siteOf, countries, new TrafficDetails(trafficDetails, Date.now))
+  return countTraffic(usage, siteOf, countries, new TrafficDetails(trafficDetails, Date.now), watch.onAnswers)
 }
 
 const invitationTimeoutMs = 2000

@@ -23,6 +23,8 @@ interface Counts {
   functions: number
   errors: number
   serverErrors: number
+  /** These are the server errors that no client can choose to get. */
+  failures: number
 }
 
 /** Strangers choose the Host field, so the number of hosts between two reports is limited. */
@@ -37,11 +39,22 @@ export function countTraffic(
   siteOf: (host: string) => string | undefined,
   countries: CountryCount,
   details: Pick<TrafficDetails, 'add'>,
+  onAnswers?: (site: string, requests: number, failures: number) => void,
 ): OnResponse {
   const counts = new Map<string, Counts>()
   const report = (): void => {
-    for (const { site, requests, bytes, hits, functions, errors, serverErrors } of counts.values()) {
+    for (const {
+      site,
+      requests,
+      bytes,
+      hits,
+      functions,
+      errors,
+      serverErrors,
+      failures,
+    } of counts.values()) {
       if (site === undefined) continue
+      onAnswers?.(site, requests, failures)
       const amounts = {
         requests,
         bytes,
@@ -62,7 +75,16 @@ export function countTraffic(
     let count = counts.get(host)
     if (count === undefined) {
       if (counts.size >= hostsMax) report()
-      count = { site: siteOf(host), requests: 0, bytes: 0, hits: 0, functions: 0, errors: 0, serverErrors: 0 }
+      count = {
+        site: siteOf(host),
+        requests: 0,
+        bytes: 0,
+        hits: 0,
+        functions: 0,
+        errors: 0,
+        serverErrors: 0,
+        failures: 0,
+      }
       counts.set(detachedString(host), count)
       // This fixes the owner for whom the requests count, in case the name is sold before the next report.
       if (count.site !== undefined)
@@ -76,6 +98,7 @@ export function countTraffic(
     if (status >= 400) count.errors++
     const isComputed = source?.()?.from === 'function'
     if (isComputed) count.functions++
+    if (status >= 500 && status !== 501 && status !== 505) count.failures++
     if (status >= 500) count.serverErrors++
     // RFC 9211: a cache that forwarded a request says `fwd`.
     else if (!isComputed && fieldValue(fields, 'cache-status')?.includes('fwd=') !== true) count.hits++

@@ -25,12 +25,38 @@ groups:
           summary: "Other edges cannot reach {{ $value }} ports of {{ $labels.instance }}"
           description: DNS does not name this edge. Open the ports in its firewall; `inxt doctor` names them.
       - alert: EdgeSick
-        expr: inxt_problem{kind!="stale"} == 1
+        expr: inxt_problem{kind=~"clock|disk|twin|changes|split"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: Other edges have taken over its work. `inxt doctor` names the cause and the solution.
+      - alert: EdgeNeedsAttention
+        expr: inxt_problem{kind=~"space|backup|sandbox|stale|webhook"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
+          description: "`sudo inxt doctor` on that server names the cause and the solution."
+      - alert: NetworkNeedsAttention
+        expr: max by (kind) (inxt_problem{kind=~"edge|certificate|signature|delegation|errors"}) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The network has a problem: {{ $labels.kind }}"
+          description: "`inxt status` names the edges, sites or domains, and what to do."
+      - alert: CertificateExpiring
+        expr: min by (host) (inxt_certificate_expiry_timestamp_seconds) - time() < 86400
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.host }} expires within a day, or has expired"
+          description: "`inxt status` shows why its orders fail."
+      - alert: SignatureExpiring
+        expr: min by (zone) (inxt_signature_expiry_timestamp_seconds) - time() < 86400
+        labels: { severity: critical }
+        annotations:
+          summary: "Signatures of {{ $labels.zone }} expire within a day, or have expired"
+          description: Validating resolvers then reject the zone. `inxt status` says how to sign it again.
       - alert: ChainDelayed
         expr: inxt_chain_healthy == 0
         for: 10m

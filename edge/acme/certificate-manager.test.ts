@@ -91,6 +91,10 @@ describe('the certificate manager', () => {
     assert.equal(await hostOf('a.example'), 'a.example', 'no handshake waits for the next attempt')
     await certificates.findExact('*.example', 1000)
     assert.equal(await hostOf('a.example'), '*.example')
+    assert.deepEqual(
+      certificates.inUse().map(({ host }) => host),
+      ['*.example'],
+    )
     certificates.reconcile()
     pass(11 * dayMs)
     certificates.reconcile()

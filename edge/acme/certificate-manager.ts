@@ -223,6 +223,17 @@ export class CertificateManager implements Certificates {
     return managed?.failures ? managed.failureReason : undefined
   }
 
+  /** Returns the certificates that readers depend on: their hosts are served, and no wildcard replaces them. */
+  inUse(): StoredCertificate[] {
+    const { isServed } = this.#options
+    return [...this.#hosts].flatMap(([host, { certificate }]) => {
+      if (certificate === undefined) return []
+      const wildcard = wildcardFor(host)
+      const isCovered = wildcard !== host && this.#held(wildcard) !== undefined && isServed(wildcard)
+      return !isCovered && isServed(host) ? certificate : []
+    })
+  }
+
   #held(host: string): StoredCertificate | undefined {
     const certificate = this.#hosts.get(host)?.certificate
     return certificate !== undefined && this.#isCurrent(certificate) ? certificate : undefined

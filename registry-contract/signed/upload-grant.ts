@@ -39,6 +39,8 @@ export const valuesRoot = 'storedvalues'
 export const keyUseRoot = 'lastkeyuses'
 /** The signer may read the previews and protected versions of a team. The name is `allSites`. */
 export const versionsRoot = 'readversions'
+/** The signer may read and change where a private network sends notifications. The name is `allSites`. */
+export const notificationsRoot = 'notifications'
 /** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
 export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
@@ -63,6 +65,7 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   if (grant.root === valuesRoot) return `INXT stored values\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === keyUseRoot) return `INXT use of keys\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === versionsRoot) return `INXT read versions\nname: ${grant.name}\nuntil: ${until}`
+  if (grant.root === notificationsRoot) return `INXT notifications\nname: ${grant.name}\nuntil: ${until}`
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
@@ -70,7 +73,7 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
 
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|statistics|logs|secret names|stored values|use of keys|read versions|command'
-  return new RegExp(`^INXT (${kinds}|statements of use)\n`).test(text)
+  return new RegExp(`^INXT (${kinds}|notifications|statements of use)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -93,7 +96,8 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('is malformed')
   }
   const { name, root, untilAt, holder, signature } = grant
-  const isForAll = name === allSites && [statisticsRoot, keyUseRoot, versionsRoot].includes(root!)
+  const isForAll =
+    name === allSites && [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

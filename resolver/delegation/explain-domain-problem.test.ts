@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { parseName } from '../wire/name.ts'
 import type { ClaimStatus } from './claim-monitor.ts'
 import type { Claim, ClaimResult, Delegation } from './evaluate-claims.ts'
-import { type DomainContext, problemOf } from './explain-domain-problem.ts'
+import { type DomainContext, delegationFault, problemOf } from './explain-domain-problem.ts'
 
 const claim: Claim = { name: 'shop.test', owner: '0xme', site: '0x1', token: 'a'.repeat(32) }
 const delegation = (host: string, ...addresses: string[]): Delegation => {
@@ -73,3 +73,17 @@ for (const [what, result, kept, surroundings, expected] of rows) {
     else assert.match(problem!, expected)
   })
 }
+
+test('only a fault in the parent zone is a wrong delegation', () => {
+  const faultOf = (result: ClaimResult | undefined, kept?: Delegation, security = context.security) => {
+    const confirmed = kept && { claim, delegation: kept, clearAt: 0 }
+    const status = { domain: 'shop.test', confirmed, result, resultKind: result?.kind, checkedAt: 0 }
+    return delegationFault(status, { ...context, security })
+  }
+  for (const none of [faultOf(served, good), faultOf(unclear, good), faultOf(served, good, 'island')])
+    assert.equal(none, undefined)
+  assert.match(faultOf({ kind: 'undelegated' }, good)!, /no name servers/)
+  assert.match(faultOf(undefined)!, /no longer delegated/)
+  assert.match(faultOf(served, good, 'bogus')!, /DS record/)
+  assert.match(faultOf(served, delegation('ns1.shop.test', '192.0.2.9'))!, /no address of an edge/)
+})

@@ -29,6 +29,18 @@ export function problemOf(status: ClaimStatus, { label, security, live }: Domain
   return securityText(security) ?? unreachable
 }
 
+/** Returns what is wrong in the parent zone of a domain that should be served. A failed look-up proves nothing. */
+export function delegationFault(
+  status: ClaimStatus,
+  { security, live }: Omit<DomainContext, 'label'>,
+): string | undefined {
+  const { domain, confirmed, result } = status
+  if (result?.kind !== 'served' && result?.kind !== 'unclear' && result !== undefined)
+    return resultText(result)
+  if (confirmed === undefined) return 'is no longer delegated to the edges'
+  return security === 'bogus' ? securityText(security) : unreachableHost(domain, status, live)
+}
+
 export function resultText(result: ClaimResult | undefined): string {
   switch (result?.kind) {
     case undefined:

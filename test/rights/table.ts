@@ -199,7 +199,7 @@ export const rights: readonly Right[] = [
     protocols: ['text'],
   },
   {
-    what: 'invite and remove, and change roles',
+    what: 'invite and remove, change roles, and set notifications',
     actions: ['administer'],
     roles: ['administrator'],
     scopes: [],
@@ -210,6 +210,9 @@ export const rights: readonly Right[] = [
       'network role guest publisher --site spare',
       'network assign shop guest --yes',
       'network remove guest --yes',
+      { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not take the trial/ },
+      'network notify show',
+      'network notify remove',
     ],
     protocols: ['invitation'],
   },

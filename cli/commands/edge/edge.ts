@@ -13,6 +13,7 @@ import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { dashboardOfEdge } from '../../dashboard/edge-dashboard.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
+import { checkSuffix } from './check-suffix.ts'
 
 /** Time in which an edge joins the other edges and fetches its share of the content. */
 const settledMs = 15_000
@@ -39,6 +40,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
       settings,
       folder: data,
       log,
+      checkSuffix,
       dashboard: dashboardOfEdge({ ...options, data }, settings),
     }).catch(async error => {
       await unlock()

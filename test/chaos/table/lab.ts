@@ -175,7 +175,9 @@ export class Lab {
   async untilHealthy(): Promise<void> {
     await until('every edge names every other one and has no problem', 180_000, async () => {
       for (const machine of this.running()) {
-        const { serving, problems = [] } = await this.status(machine)
+        const { serving, problems: all = [] } = await this.status(machine)
+        // A trial may leave a machine off, and the count of errors lags behind their end.
+        const problems = all.filter(({ kind }) => !['edge', 'delegation', 'errors'].includes(kind))
         if (serving.length !== this.#running.size || problems.length > 0)
           throw new Error(`edge ${machine} names ${serving.join(', ')}; ${problems.map(({ what }) => what)}`)
       }

@@ -1,0 +1,77 @@
+// Reads and changes the webhook and the heartbeat of a private network. The URLs travel over the encrypted channel.
+
+import {
+  isReceiverUrl,
+  type NotificationChange,
+  type Notifications,
+  notificationApi,
+  type WebhookFormat,
+} from '../../base/api/notifications.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { allSites, notificationsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { askInTurn } from '../ask-in-turn.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
+import { type Signer, signedGrant } from '../signed-grant.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+/** A grant lasts longer than clocks differ. */
+const grantMs = 10 * 60_000
+/** An edge waits for two trials, and then for the other edges. */
+const timeoutMs = 40_000
+
+/** Fault input/invalid, which does not quote the text. */
+export function receiverUrl(typed: string): string {
+  if (isReceiverUrl(typed)) return typed
+  throw new Fault('input/invalid', 'the URL must begin with https:// or http://, and have no spaces')
+}
+
+export function formatOf(url: string): WebhookFormat {
+  const { hostname, pathname } = new URL(url)
+  if (/(^|\.)discord(app)?\.com$/.test(hostname)) return pathname.endsWith('/slack') ? 'slack' : 'discord'
+  if (/^hooks\.slack(-gov)?\.com$/.test(hostname)) return 'slack'
+  return hostname.startsWith('ntfy.') ? 'ntfy' : 'json'
+}
+
+/** Faults: access/denied, input/invalid, net/unreachable. */
+export function readNotifications(chain: OpenChain, wallet: Signer): Promise<Notifications> {
+  return askAnEdge(chain, wallet, (edge, authorization) =>
+    callEdge(edge, notificationApi.show, { authorization, timeoutMs }),
+  )
+}
+
+/** An edge tries each new URL first. Fault input/invalid if one fails, and those of `readNotifications`. */
+export function changeNotifications(
+  chain: OpenChain,
+  wallet: Signer,
+  body: NotificationChange,
+): Promise<Notifications> {
+  return askAnEdge(chain, wallet, (edge, authorization) =>
+    callEdge(edge, notificationApi.change, { authorization, body, timeoutMs }),
+  )
+}
+
+async function askAnEdge(
+  chain: OpenChain,
+  wallet: Signer,
+  ask: (edge: EdgeEndpoint, authorization: string) => Promise<Notifications>,
+): Promise<Notifications> {
+  if (!isPrivateNetwork(chain.addresses))
+    throw new Fault('input/invalid', 'only private networks send notifications', {
+      hint: 'Watch the metrics of your edge with Prometheus.',
+    })
+  await using channel = await PrivateEdges.open(chain)
+  const terms = { name: allSites, root: notificationsRoot, untilAt: Date.now() + grantMs }
+  const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
+  const edges = await edgesInRegistry(chain)
+  return await askInTurn(edges, edge => ask(channel.encrypted(edge), authorization)).catch(cause => {
+    if (!isEdgeFailure(cause)) throw cause
+    throw new Fault('net/unreachable', `no edge answers for the notifications: ${cause.message}`, {
+      cause,
+      hint: '`inxt status` shows the edges. Those of release 0.3.0 need an upgrade for notifications.',
+    })
+  })
+}

@@ -1,0 +1,64 @@
+// When a disk, a certificate or a signature is so near its limit that a person should look.
+
+import type { ZoneStatus } from '../../resolver/owner-zones/zone-entry.ts'
+
+/** One site, host, domain or edge has a problem. */
+export interface Finding {
+  readonly subject: string
+  readonly cause: string
+  readonly hint?: string | undefined
+  readonly isFailing?: boolean
+}
+
+export interface End {
+  /** This is a host or a zone. */
+  readonly name: string
+  readonly endsAt: number
+  /** It should have been renewed by now. */
+  readonly isNear: boolean
+  readonly hint?: string
+}
+
+const mebibyte = 1024 * 1024
+const endsListed = 50
+
+/**
+ * The limit is a tenth of the disk, and at most 10 GiB. On a small disk it is twice the reserve of the block store
+ * (content/io/disk-space.ts), so that the warning comes before sites are refused.
+ */
+export function isFilling(
+  { bytes, freeBytes }: { readonly bytes: number; readonly freeBytes: number },
+  wasFilling: boolean,
+): boolean {
+  const limit = Math.min(10_240 * mebibyte, Math.max(bytes / 10, Math.min(512 * mebibyte, bytes / 5)))
+  return freeBytes < limit * (wasFilling ? 1.25 : 1)
+}
+
+export function endFinding(
+  noun: string,
+  { name, endsAt, isNear, hint }: End,
+  date: number,
+): Finding | undefined {
+  if (!isNear) return undefined
+  const isFailing = endsAt <= date
+  const time = `${new Date(endsAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+  return {
+    subject: name,
+    cause: `${noun} of ${name} ${isFailing ? 'expired' : 'expires'} at ${time}`,
+    hint,
+    isFailing,
+  }
+}
+
+export function zoneEnds(zones: readonly ZoneStatus[]): End[] {
+  return zones.flatMap(({ zone, label, endsAt, freshness }) => {
+    if (zone === undefined || endsAt === undefined) return []
+    const isNear = freshness !== 'fresh' && freshness !== 'early'
+    return { name: zone.replace(/\.$/, ''), endsAt, isNear, hint: `Run \`inxt zone keep\` for ${label}.` }
+  })
+}
+
+export function soonestOf(ends: readonly End[]): { name: string; endsAt: number }[] {
+  const soonest = ends.toSorted((a, b) => a.endsAt - b.endsAt).slice(0, endsListed)
+  return soonest.map(({ name, endsAt }) => ({ name, endsAt }))
+}

@@ -1,0 +1,154 @@
+// Finds the problems that will need a person, and the ends of certificates and signatures.
+//
+// It reads what other parts know already. Only the delegation of the suffix needs queries of its own.
+
+import { statfs } from 'node:fs/promises'
+import type { EdgeStatus, RegisteredEdge } from '../../base/api/edge.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { withAddresses } from '../domains/claimed-domains.ts'
+import type { Domains } from '../domains/domains.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import { FailingSites } from './failing-sites.ts'
+import type { Problems } from './problems.ts'
+import { type End, endFinding, type Finding, isFilling, soonestOf } from './warnings.ts'
+
+/** The checks of `inxt doctor` supply this. It returns undefined if the parent zone cannot be read. */
+export type CheckSuffix = (
+  suffix: string,
+  edges: readonly Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>[],
+  roots: readonly string[],
+) => Promise<readonly Finding[] | undefined>
+
+export interface WatchSources {
+  /** The sites and domains of an open network belong to strangers, so their faults are no problems of the edge. */
+  readonly isPrivate: boolean
+  readonly network: Network
+  readonly problems: Problems
+  readonly certificates: () => readonly End[]
+  readonly signatures: () => readonly End[]
+  readonly domains: Pick<Domains, 'wrongDelegations'>
+  readonly checkSuffix: CheckSuffix | undefined
+}
+
+const lookMs = 10_000
+/** This applies to the checks whose work grows with the number of sites. */
+const slowLookMs = 30_000
+const suffixMs = { right: 300_000, wrong: 60_000 }
+/** A shorter absence is a restart. */
+const awayMs = 20_000
+
+export class Watch {
+  readonly #context: EdgeContext
+  readonly #sources: WatchSources
+  readonly #sites = new FailingSites()
+  #awaySince = new Map<string, number>()
+  #suffix: readonly Finding[] = []
+  #suffixAt = 0
+  #domains: readonly Finding[] = []
+  #ends: NonNullable<EdgeStatus['ends']> = { certificates: [], signatures: [] }
+  #disk: EdgeStatus['disk']
+
+  constructor(context: EdgeContext, sources: WatchSources) {
+    this.#context = context
+    this.#sources = sources
+  }
+
+  status(): Pick<EdgeStatus, 'ends' | 'disk'> {
+    return { ends: this.#ends, disk: this.#disk }
+  }
+
+  readonly onAnswers = (site: string, requests: number, errors: number): void => {
+    if (this.#sources.isPrivate) this.#sites.add(site, requests, errors, realClock.now())
+  }
+
+  /** `wrongDomains` returns the domains whose delegation was reported as wrong, by any edge. */
+  start(wrongDomains: () => readonly string[]): void {
+    const { stack, log } = this.#context
+    const onError = (err: unknown): void => log.error({ err }, 'looking for problems failed')
+    const every = (pauseMs: number, check: () => Promise<void>): void => {
+      stack.defer(startInterval(pauseMs, check, onError))
+    }
+    this.#checkEnds()
+    this.#checkSpace().catch(onError)
+    every(lookMs, () => this.#checkSpace())
+    every(slowLookMs, async () => this.#checkEnds())
+    if (!this.#sources.isPrivate) return
+    every(lookMs, async () => this.#checkEdges())
+    every(slowLookMs, async () => this.#checkSites())
+    every(slowLookMs, () => this.#checkDomains(wrongDomains()))
+    every(slowLookMs, () => this.#checkSuffix())
+  }
+
+  async #checkSpace(): Promise<void> {
+    const { folder } = this.#context
+    const { problems } = this.#sources
+    const { bsize, blocks, bavail } = await statfs(folder)
+    const disk = (this.#disk = { bytes: bsize * blocks, freeBytes: bsize * bavail })
+    const cause = `the disk of ${folder} has only ${sizeText(disk.freeBytes)} free`
+    problems.set('space', isFilling(disk, problems.has('space')) ? cause : undefined)
+  }
+
+  #checkEnds(): void {
+    const { problems, isPrivate } = this.#sources
+    const [certificates, signatures] = [this.#sources.certificates(), this.#sources.signatures()]
+    this.#ends = { certificates: soonestOf(certificates), signatures: soonestOf(signatures) }
+    if (!isPrivate) return
+    const findings = (noun: string, ends: readonly End[]): Finding[] =>
+      ends.flatMap(end => endFinding(noun, end, Date.now()) ?? [])
+    problems.setAll('certificate', findings('the certificate', certificates))
+    problems.setAll('signature', findings('a DNSSEC signature', signatures))
+  }
+
+  #checkEdges(): void {
+    const { network, problems } = this.#sources
+    const now = realClock.now()
+    const serving = new Set(network.liveEdges().map(({ peer }) => peer))
+    const alive = new Set(network.members().map(({ peer }) => peer))
+    const away = network.registered().filter(({ peer }) => {
+      const { hasWrongClock, hasOldChain } = network.withdrawals.of(peer) ?? {}
+      // Such an edge names the cause itself.
+      return !serving.has(peer) && !(alive.has(peer) && (hasWrongClock || hasOldChain))
+    })
+    this.#awaySince = new Map(away.map(({ peer }) => [peer, this.#awaySince.get(peer) ?? now]))
+    const gone = away.filter(({ peer }) => now - this.#awaySince.get(peer)! >= awayMs)
+    problems.setAll(
+      'edge',
+      gone.map(({ address }) => ({ subject: address, cause: `the edge ${address} does not serve` })),
+    )
+  }
+
+  #checkSites(): void {
+    const failing = this.#sites.list(realClock.now()).map(site => ({
+      subject: site,
+      cause: `${site} answers with server errors`,
+      hint: `\`inxt stats ${site}\` counts the errors, and \`inxt logs ${site}\` shows what its programs print.`,
+    }))
+    this.#sources.problems.setAll('errors', failing)
+  }
+
+  async #checkDomains(reported: readonly string[]): Promise<void> {
+    const { domains, problems } = this.#sources
+    const watched = new Set([...reported, ...this.#domains.map(({ subject }) => subject)])
+    this.#domains = (await runInSlices(domains.wrongDelegations(watched))).map(({ domain, what }) => ({
+      subject: domain,
+      cause: `${domain} ${what}`,
+      hint: `\`inxt domain show ${domain}\` prints the records for its registrar.`,
+    }))
+    problems.setAll('delegation', [...this.#suffix, ...this.#domains])
+  }
+
+  async #checkSuffix(): Promise<void> {
+    const { settings } = this.#context
+    const { checkSuffix, network, problems } = this.#sources
+    if (checkSuffix === undefined || realClock.now() < this.#suffixAt) return
+    const edges = network.registered().map(edge => ({ ...edge, ...withAddresses(edge) }))
+    const found = await checkSuffix(settings['edge.suffix'], edges, settings['domains.roots'].split(','))
+    this.#suffix = found ?? this.#suffix
+    this.#suffixAt = realClock.now() + (found?.length === 0 ? suffixMs.right : suffixMs.wrong) - slowLookMs
+    problems.setAll('delegation', [...this.#suffix, ...this.#domains])
+  }
+}

@@ -1,0 +1,281 @@
+// Edges on a virtual clock, with the real table of statements between them.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { EdgeProblem } from '../../base/api/edge.ts'
+import { TestNetwork } from '../../services/testing-host.ts'
+import { keyOf } from './incidents.ts'
+import { Notices, noticeKind } from './notices.ts'
+import { type Failure, Notifier, roundMs } from './notifier.ts'
+import type { Message } from './webhook-request.ts'
+
+const addressOf = (edge: number): string => `192.0.2.${edge}`
+const edges = [1, 2, 3].map(edge => ({ peer: TestNetwork.peerOf(edge), address: addressOf(edge) }))
+const edgeOf = (edge: number) => edges[edge - 1]!
+const problem = (kind: string, subjects?: string[]): EdgeProblem => ({ kind, what: kind, hint: '', subjects })
+const away: Failure = { why: 'no answer', isAnswered: false }
+
+class World {
+  readonly #network = new TestNetwork()
+  readonly #running = new Map<number, { notifier: Notifier; notices: Notices }>()
+  readonly registered = new Set<number>()
+  readonly problems = new Map<number, EdgeProblem[]>()
+  readonly attempts: { edge: number; at: number; message: Message; isTaken: boolean }[] = []
+  readonly beats: number[] = []
+  answer: (edge: number) => Failure | undefined = () => undefined
+  serves = true
+  cutOff: number | undefined
+
+  static async of(count: number): Promise<World> {
+    const world = new World()
+    for (let edge = 1; edge <= count; edge++) await world.start(edge)
+    await world.setWebhook('http://receiver.test/a')
+    await world.pass(2)
+    return world
+  }
+
+  async setWebhook(url: string): Promise<void> {
+    await [...this.#running.values()][0]!.notices.put([
+      { type: 'webhook', target: { url, format: 'json' } },
+      { type: 'heartbeat', target: { url } },
+    ])
+  }
+
+  async start(edge: number): Promise<void> {
+    const host = this.#network.start(edge)
+    const { now } = host.clock
+    this.registered.add(edge)
+    const notices = new Notices(await host.statements.open(noticeKind), now)
+    const others = () => [...this.registered].filter(one => one !== edge)
+    const reaches = (one: number) => this.#running.has(one) && this.cutOff !== one && this.cutOff !== edge
+    const notifier = new Notifier({
+      self: edgeOf(edge),
+      notices,
+      others: () => others().map(edgeOf),
+      ask: async ({ address }) => {
+        const other = Number(address.split('.')[3])
+        return reaches(other) ? this.#running.get(other)!.notifier.report() : undefined
+      },
+      state: () => {
+        const gone = others().flatMap(one => (reaches(one) ? [] : addressOf(one)))
+        const problems = [...(this.problems.get(edge) ?? []), problem('edge', gone)]
+        return { problems, isRunning: this.registered.has(edge), serves: this.serves }
+      },
+      send: async (_, message) => {
+        const failure = this.cutOff === edge ? away : this.answer(edge)
+        this.attempts.push({ edge, at: now(), message, isTaken: failure === undefined })
+        return failure
+      },
+      beat: async () => void this.beats.push(edge),
+      onWaiting() {},
+      now,
+      date: now,
+    })
+    this.#running.set(edge, { notifier, notices })
+    host.every(roundMs, 'notifying', () => notifier.round())
+  }
+
+  async stop(edge: number): Promise<void> {
+    this.#running.delete(edge)
+    await this.#network.stop(edge)
+  }
+
+  pass(minutes: number): Promise<void> {
+    return this.#network.pass(minutes * 60_000, roundMs)
+  }
+
+  setAll(...problems: EdgeProblem[]): void {
+    for (const edge of this.registered) this.problems.set(edge, problems)
+  }
+
+  /** Each message is a line, with + for a beginning and - for an end. */
+  get taken(): string[] {
+    const words = (sign: string, facts: Message['began']) => facts.map(one => sign + keyOf(one).trim())
+    return this.attempts.flatMap(({ message, isTaken }) =>
+      isTaken ? [...words('+', message.began), ...words('-', message.ended)].join(', ') : [],
+    )
+  }
+}
+
+test('three edges send one message when a problem has lasted, and one when it is over', async () => {
+  const world = await World.of(3)
+  world.setAll(problem('changes'))
+  await world.pass(1.8)
+  assert.deepEqual(world.taken, [])
+  await world.pass(30)
+  assert.deepEqual(world.taken, ['+changes'])
+  world.setAll()
+  await world.pass(30)
+  assert.deepEqual(world.taken, ['+changes', '-changes'])
+})
+
+for (const dead of [1, 2, 3])
+  test(`the death of edge ${dead} and the changes that wait for it share two messages`, async () => {
+    const world = await World.of(3)
+    await world.stop(dead)
+    await world.pass(0.5)
+    world.setAll(problem('changes'))
+    await world.pass(10)
+    world.setAll()
+    await world.start(dead)
+    await world.pass(15)
+    const edge = `edge ${addressOf(dead)}`
+    assert.deepEqual(world.taken, [`+changes, +${edge}`, `-changes, -${edge}`])
+  })
+
+test('planned restarts cause no message, and repeat none', async () => {
+  const world = await World.of(3)
+  world.problems.set(2, [problem('space')])
+  await world.pass(3)
+  for (const edge of [1, 2, 3, 1, 2, 3]) {
+    await world.stop(edge)
+    await world.pass(1.5)
+    await world.start(edge)
+    await world.pass(1)
+  }
+  assert.deepEqual(world.taken, ['+space 192.0.2.2'])
+})
+
+test('an only edge remembers across a restart what it has told', async () => {
+  const world = await World.of(1)
+  world.setAll(problem('backup'))
+  await world.pass(3)
+  await world.stop(1)
+  await world.start(1)
+  await world.pass(10)
+  assert.deepEqual(world.taken, ['+backup 192.0.2.1'])
+  await world.stop(1)
+  world.setAll()
+  await world.start(1)
+  await world.pass(5)
+  assert.deepEqual(world.taken, ['+backup 192.0.2.1', '-backup 192.0.2.1'])
+})
+
+test('an edge that joins later takes over, and the problem of a dead edge ends only with its removal', async () => {
+  const world = await World.of(1)
+  world.problems.set(1, [problem('disk')])
+  await world.pass(3)
+  await world.start(2)
+  await world.pass(1)
+  await world.stop(1)
+  await world.pass(30)
+  assert.deepEqual(world.taken, ['+disk 192.0.2.1', '+edge 192.0.2.1'])
+  world.registered.delete(1)
+  await world.pass(5)
+  assert.deepEqual(world.taken.slice(2), ['-disk 192.0.2.1, -edge 192.0.2.1'])
+})
+
+for (const [badMinutes, goodMinutes, countMax] of [
+  [0.5, 0.5, 2],
+  [3, 5, 4],
+  [3, 20, 6],
+] as const)
+  test(`a fault that returns after ${goodMinutes} minutes causes at most ${countMax} messages`, async () => {
+    const world = await World.of(2)
+    for (let minutes = 0; minutes < 120; minutes += badMinutes + goodMinutes) {
+      world.setAll(problem('changes'))
+      await world.pass(badMinutes)
+      world.setAll()
+      await world.pass(goodMinutes)
+    }
+    await world.pass(61)
+    assert.ok(world.taken.length <= countMax, `${world.taken}`)
+    assert.equal(world.taken.at(-1), '-changes')
+  })
+
+test('sites that fail at different edges are one message, and a later site is added once', async () => {
+  const world = await World.of(3)
+  for (const edge of [1, 2, 3]) world.problems.set(edge, [problem('errors', [`site${edge}`, 'shop'])])
+  await world.pass(5)
+  assert.deepEqual(world.attempts[0]!.message.began[0]!.subjects.toSorted(), [
+    'shop',
+    'site1',
+    'site2',
+    'site3',
+  ])
+  world.problems.set(2, [problem('errors', ['blog'])])
+  await world.pass(10)
+  assert.deepEqual(world.taken, ['+errors'])
+  await world.pass(60)
+  assert.deepEqual(world.taken, ['+errors', '+errors'])
+})
+
+test('all edges honour Retry-After, and the message arrives once with its first id', async () => {
+  const world = await World.of(3)
+  world.answer = () => ({ why: '429', isAnswered: true, retryAfterMs: 20 * 60_000 })
+  world.setAll(problem('split'))
+  await world.pass(5)
+  await world.stop(world.attempts[0]!.edge)
+  await world.start(world.attempts[0]!.edge)
+  world.answer = () => undefined
+  await world.pass(40)
+  const [first, second] = world.attempts
+  assert.equal(world.attempts.length, 2)
+  assert.ok(second!.at - first!.at >= 20 * 60_000)
+  assert.equal(second!.message.id, first!.message.id)
+  assert.deepEqual(world.taken, ['+split'])
+})
+
+test('a webhook that was away learns of a problem that has ended meanwhile', async () => {
+  const world = await World.of(3)
+  world.answer = () => away
+  world.setAll(problem('changes'))
+  await world.pass(10)
+  world.setAll()
+  await world.pass(50)
+  assert.ok(world.attempts.length < 30, `${world.attempts.length}`)
+  world.answer = () => undefined
+  await world.pass(30)
+  assert.deepEqual(world.taken, ['+changes, -changes'])
+})
+
+for (const working of [1, 2, 3])
+  test(`edge ${working} sends if the others cannot reach the webhook`, async () => {
+    const world = await World.of(3)
+    world.answer = edge => (edge === working ? undefined : away)
+    world.setAll(problem('changes'))
+    await world.pass(4)
+    assert.deepEqual(world.taken, ['+changes'])
+  })
+
+for (const edge of [1, 2, 3])
+  test(`edge ${edge} does not blame the others after it was cut off`, async () => {
+    const world = await World.of(3)
+    world.cutOff = edge
+    await world.pass(20)
+    world.cutOff = undefined
+    await world.pass(20)
+    assert.deepEqual(world.taken, [`+edge ${addressOf(edge)}`, `-edge ${addressOf(edge)}`])
+  })
+
+test('a new webhook hears of the open problems', async () => {
+  const world = await World.of(2)
+  world.setAll(problem('changes'))
+  await world.pass(5)
+  await world.setWebhook('http://receiver.test/b')
+  await world.pass(5)
+  assert.deepEqual(world.taken, ['+changes', '+changes'])
+})
+
+test('the network sends one heartbeat a minute, and none while no edge serves', async () => {
+  const world = await World.of(3)
+  for (let deaths = 0; deaths < 2; deaths++) {
+    world.beats.length = 0
+    await world.pass(10)
+    assert.equal(world.beats.length, 10)
+    await world.stop(world.beats[0]!)
+  }
+  world.serves = false
+  world.beats.length = 0
+  await world.pass(10)
+  assert.deepEqual(world.beats, [])
+})
+
+test('a removed edge sends nothing', async () => {
+  const world = await World.of(1)
+  world.registered.delete(1)
+  world.beats.length = 0
+  world.problems.set(1, [problem('changes')])
+  await world.pass(10)
+  assert.deepEqual([world.attempts, world.beats], [[], []])
+})

@@ -1,0 +1,118 @@
+// The notifications of a private network: connects the notifier to the problems, the other edges and the receivers.
+
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { createHttpClient } from '../../base/io/http-client.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { refusalOf } from '../../registry-contract/names/rights.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import { openJsonRequests } from '../domains/json-requests.ts'
+import type { ServiceContext } from '../edge-context.ts'
+import type { Health } from '../health/health.ts'
+import type { Network } from '../live-network.ts'
+import type { StatementPart } from '../open-statements.ts'
+import { callReceiver } from './io/call-receiver.ts'
+import { Notices, noticeKind } from './notices.ts'
+import { notificationRoutes } from './notification-routes.ts'
+import { Notifier, type NotifierOptions, reportSchema, roundMs } from './notifier.ts'
+import { webhookRequest } from './webhook-request.ts'
+
+interface Parts {
+  readonly network: Network
+  readonly statements: StatementPart
+  readonly access: SiteAccess
+  readonly health: Pick<Health, 'problems'>
+}
+
+export interface NotifyPart {
+  readonly routes: Routes
+  /** Returns the subjects of an incident that is open, also one from before the start of this edge. */
+  toldSubjects(kind: string): readonly string[]
+  /** Call it when the edge serves. */
+  start(): void
+}
+
+/** Call it before the exchange of statements starts. */
+export async function openNotify(context: ServiceContext, parts: Parts): Promise<NotifyPart> {
+  const { settings, log, stack } = context
+  const { network, statements, access, health } = parts
+  const { peer, channel } = network.overlay
+  const notices = new Notices(await statements.open(noticeKind), Date.now)
+  let isRunning = false
+  const ask = openJsonRequests(channel, log, {
+    name: 'problems',
+    request: v.object({}),
+    response: reportSchema,
+    bytesMax: 256 * 1024,
+    timeoutMs: 3000,
+    answer: () => notifier.report(),
+  })
+  const options: NotifierOptions = {
+    ...openReceivers(context),
+    self: { peer, address: settings['edge.address'] },
+    notices,
+    others: () => network.registered().filter(edge => edge.peer !== peer),
+    ask: edge => ask(edge.peer, {}).catch(withoutFault),
+    state: () => ({
+      problems: health.problems.list(),
+      // A removed edge has the URLs too.
+      isRunning: isRunning && network.registered().some(edge => edge.peer === peer),
+      serves: network.self() !== undefined,
+    }),
+    onWaiting: why => health.problems.set('webhook', why && `the webhook takes no message, because ${why}`),
+    now: realClock.now,
+    date: Date.now,
+  }
+  const notifier: Notifier = new Notifier(options)
+  let running: Promise<unknown> = Promise.resolve()
+  // The others must learn of a message that is on its way, or they would repeat it.
+  context.beforeLeaving(async () => {
+    isRunning = false
+    await running
+  })
+  return {
+    routes: notificationRoutes({ ...options, notifier, access, refusalOf: one => refusalFor(network, one) }),
+    toldSubjects: kind =>
+      [...notices.told().values()].find(one => one.kind === kind && one.isOpen)?.subjects ?? [],
+    start() {
+      isRunning = true
+      // The state file logs a disk that fails.
+      const round = async (): Promise<void> => void (await (running = notifier.round().catch(withoutFault)))
+      stack.defer(
+        startInterval(roundMs, round, err => log.error({ err }, 'notifying failed because of a bug')),
+      )
+    },
+  }
+}
+
+function openReceivers(context: ServiceContext): Pick<NotifierOptions, 'send' | 'beat'> {
+  const { settings, log, meter, stack } = context
+  const suffix = settings['edge.suffix']
+  const { guard } = createOriginRules(context, { suffix, isOurs: () => false })
+  const client = createHttpClient({ connectionsMax: 4, guard })
+  stack.defer(() => client.close())
+  return {
+    async send({ url, format }, message) {
+      const failure = await callReceiver(client, url, webhookRequest(format, message, suffix, Date.now()))
+      meter.count(failure ? 'notifications.failed' : 'notifications.sent')
+      if (failure === undefined) log.info({ id: message.id }, 'the webhook has taken a message')
+      return failure
+    },
+    async beat(url) {
+      const failure = await callReceiver(client, url)
+      meter.count(failure ? 'heartbeats.failed' : 'heartbeats.sent')
+      return failure
+    },
+  }
+}
+
+/** A network that is not converted has no roles, and only its edges administer it. */
+function refusalFor(network: Network, account: string): string | undefined {
+  const team = network.team()
+  if (team.rosterOf(account) !== undefined)
+    return refusalOf(team, account, 'administer', { owner: account }, Date.now())
+  return network.registered().some(({ owner }) => owner === account) ? undefined : `${account} is not an edge`
+}

@@ -1,0 +1,91 @@
+// Writes a message in the format of a webhook. Members choose the names of sites and edges, and other servers the
+// texts of errors, so nothing in a message may become markup or a mention.
+
+import type { WebhookFormat } from '../../base/api/notifications.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import type { Fact } from './incidents.ts'
+
+export interface Message {
+  readonly id: string
+  readonly began: readonly Fact[]
+  readonly ended: readonly Fact[]
+  readonly isTrial?: boolean
+}
+
+export interface WebhookRequest {
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: string
+}
+
+/** Discord takes 2,000 characters, and ntfy turns more than 4,096 bytes into an attachment. */
+const bytesMax = 1900
+const json = { 'content-type': 'application/json' }
+
+/** `network` is the suffix, and `date` is in ms since the epoch. */
+export function webhookRequest(
+  format: WebhookFormat,
+  message: Message,
+  network: string,
+  date: number,
+): WebhookRequest {
+  const { id, began, ended, isTrial } = message
+  const text = (escaped = (line: string): string => line): string => textOf(message, network, escaped)
+  switch (format) {
+    case 'slack': {
+      const body = { text: text(forSlack), mrkdwn: false, parse: 'none', unfurl_links: false }
+      return { headers: json, body: JSON.stringify(body) }
+    }
+    case 'discord': {
+      // The flag 4 turns the previews of links off.
+      const body = { content: text(forDiscord), allowed_mentions: { parse: [] }, flags: 4 }
+      return { headers: json, body: JSON.stringify(body) }
+    }
+    case 'ntfy': {
+      const priority = began.length > 0 ? 'high' : 'default'
+      return { headers: { 'content-type': 'text/plain; charset=utf-8', priority }, body: text() }
+    }
+    case 'json': {
+      const body = {
+        id,
+        network,
+        at: new Date(date).toISOString(),
+        text: text(),
+        trial: isTrial,
+        began: began.map(({ kind, edge, what, hint, subjects }) => ({ kind, edge, what, hint, subjects })),
+        ended: ended.map(({ kind, edge, what }) => ({ kind, edge, what })),
+      }
+      return { headers: json, body: JSON.stringify(body) }
+    }
+  }
+}
+
+/** Servers that copy Slack's format find mentions in plain text, unless a space of no width follows the sign. */
+const forSlack = (line: string): string =>
+  line.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('@', '@\u200b')
+
+const forDiscord = (line: string): string => line.replace(/[\\*_~`|<>[\]#@:]/g, '\\$&')
+
+/** Hints are left out first, and then the last problems. */
+function textOf({ began, ended, isTrial }: Message, network: string, escaped: (line: string) => string) {
+  const state = began.length > 0 ? 'needs a person' : 'has recovered from a problem'
+  const title = escaped(isTrial ? `${network} will send its notifications here.` : `${network} ${state}.`)
+  const lineOf = (start: string, text: string, lengthMax = 400): string => {
+    const short = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
+    return escaped(`${start}${printableText(short.replaceAll('\n', '; '))}`)
+  }
+  const about = ({ edge, what }: Fact): string => (edge === undefined ? what : `edge ${edge}: ${what}`)
+  const join = (lines: readonly string[]): string => [title, ...lines].join('\n')
+  const fits = (text: string): boolean => Buffer.byteLength(text) <= bytesMax
+  const ends = ended.map(one => lineOf('Over: ', about(one)))
+  const whole = join([
+    ...began.flatMap(one => [lineOf('Problem: ', about(one)), lineOf('  ', one.hint)]),
+    ...ends,
+  ])
+  if (fits(whole)) return whole
+  const lines = [...began.map(one => lineOf('Problem: ', about(one))), ...ends]
+  for (let count = lines.length; ; count--) {
+    const more = count < lines.length ? `${lines.length - count} more are left out. ` : ''
+    const text = join([...lines.slice(0, count), `${more}inxt status shows all problems with their hints.`])
+    if (fits(text) || count === 0) return text
+  }
+}
