@@ -121,6 +121,7 @@ export class BuiltIn implements Rpc {
       copy,
       ledger,
       key,
+      place: { address: settings['edge.address'], httpPort: settings['http.port'] },
       transport,
       log,
       possibleEdges: (known, stopped) => possibleEdges.list(known, stopped),

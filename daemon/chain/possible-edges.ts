@@ -2,7 +2,7 @@
 // overlay, and among the name servers of the parent zone.
 
 import { delay, realClock } from '../../base/io/clock.ts'
-import type { Place } from '../../registry-contract/built-in/io/exchange.ts'
+import type { Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { EdgeContext } from '../edge-context.ts'

@@ -204,7 +204,8 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     const refusal = await run(laptop, 'inxt name register other', { code: 2 })
     assert.match(refusal, /the sequencer 198\.18\.0\.1 does not answer[\s\S]*inxt network take-over/)
     let text = refusal
-    for (const command of await guide('Replace the sequencer')) text += await run(third, command)
+    for (const command of await commandsIn('operating/running-it.md', 'A burned sequencer'))
+      text += await run(third, command)
     t.diagnostic(text)
     assert.equal(records.size, 4)
     await run(laptop, publish!)

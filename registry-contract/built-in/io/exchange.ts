@@ -28,11 +28,9 @@ import {
 import { CatchUp } from '../catch-up.ts'
 import { openEnvelope, peerKeyOf, sealEnvelope } from '../signatures.ts'
 import { addressList, type Obstacle, type OtherChain, sideAgainst } from '../split.ts'
+import { isSamePlace, type Place, Whereabouts } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import type { LedgerCalls } from './ledger.ts'
-
-/** A server whose key is not known. */
-export type Place = Omit<ChainPeer, 'peerKey'>
 
 interface Limits {
   readonly timeoutMs: number
@@ -49,9 +47,11 @@ export interface ExchangeOptions {
   readonly copy: ChainCopy
   readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt'>
   readonly key: KeyObject
+  /** This edge is there now, whatever the chain says. */
+  readonly place: Place
   readonly transport: Transport
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
-  readonly times: { readonly holdMs: number; readonly answerMs: number }
+  readonly times: { readonly holdMs: number; readonly answerMs: number; readonly goneMs: number }
   readonly stopped: AbortSignal
   /** The sequencer tells the other edges why changes wait. */
   readonly obstacle: () => Obstacle | undefined
@@ -72,6 +72,11 @@ const position = {
   isSplit: v.optional(v.boolean()),
   /** For this reason the sequencer adds no block, or a witness confirms none. */
   obstacle: v.optional(v.object({ what: sentence, hint: sentence })),
+  place: v.optional(
+    v.object({ address: v.pipe(v.string(), v.ipv4()), httpPort: v.pipe(wholeNumber, v.maxValue(65_535)) }),
+  ),
+  /** The sender agrees that another edge replaces the sequencer of its last term. */
+  missesSequencer: v.optional(v.boolean()),
 }
 const syncRequest = v.object({
   ...position,
@@ -93,6 +98,8 @@ const syncResponse = v.object({
 type SyncRequest = Infer<typeof syncRequest>
 export type SyncResponse = Infer<typeof syncResponse>
 
+type Message = Pick<SyncRequest, 'at' | 'terms' | 'obstacle' | 'place' | 'missesSequencer'>
+
 interface RequestOptions {
   readonly holdMs?: number
   readonly signal?: AbortSignal
@@ -112,7 +119,8 @@ export class Exchange {
   readonly #self: string
   /** It holds the time of the last exchange with the sequencer, or on the sequencer with each witness. */
   readonly #contactAt = new Map<string, number>()
-  readonly #lastMessages = new Map<string, Pick<SyncRequest, 'terms' | 'obstacle'> & { at: number }>()
+  readonly #lastMessages = new Map<string, Message & { at: number }>()
+  readonly #whereabouts = new Whereabouts()
   readonly #splits = new Map<string, OtherChain>()
   readonly #conflicts = new Map<string, string>()
   #unknown: readonly OtherChain[] = []
@@ -143,6 +151,43 @@ export class Exchange {
   isAnswering(key: string): boolean {
     const isUnknown = this.#answeringUnknown.some(({ peer }) => peer.peerKey === key)
     return isUnknown || this.#isRecent(this.#lastMessages.get(key)?.at)
+  }
+
+  /** Returns whether the edge has answered the last request, in the last seconds. */
+  isReached(key: string): boolean {
+    return this.isAnswering(key) && !this.#whereabouts.isFailing(key)
+  }
+
+  /** Returns whether requests of the edge arrive, while those to it fail. */
+  isOneWay(key: string): boolean {
+    return this.isAnswering(key) && this.#whereabouts.hasCalledSinceFailure(key)
+  }
+
+  /** Returns whether the edge is silent, and another registered edge runs at its address. */
+  isGhost(peer: ChainPeer): boolean {
+    const answerer = this.#whereabouts.answererFor(peer.peerKey)
+    const successor = isSamePlace(peer, this.#options.place) ? this.#self : answerer
+    const isSuccessor = (edge: ChainPeer): boolean => edge.peerKey === successor && isSamePlace(edge, peer)
+    const isSilent = this.#whereabouts.isFailing(peer.peerKey) && !this.isOneWay(peer.peerKey)
+    return isSilent && this.#copy.confirmed.edges.some(isSuccessor)
+  }
+
+  /** Returns the edge with the address at which it is asked first. */
+  locate(peer: ChainPeer): ChainPeer {
+    return { ...peer, ...this.#whereabouts.placesOf(peer)[0] }
+  }
+
+  /** Returns whether this edge, or another one by its last message, agrees to replace the sequencer. */
+  missesSequencer(key = this.#self): boolean {
+    const { term } = this.#copy
+    if (key !== this.#self) {
+      const { missesSequencer = false, terms = [], at } = this.#lastMessages.get(key) ?? {}
+      const last = terms.at(-1)
+      return missesSequencer && this.#isRecent(at) && last !== undefined && compareTerms(last, term) === 0
+    }
+    const isGone = this.#whereabouts.silentMs(term.sequencer, realClock.now()) >= this.#options.times.goneMs
+    const isSound = this.unstored === undefined && this.splits().length === 0
+    return isGone && isSound && this.catchUp.hasHeard(term.sequencer)
   }
 
   /** Returns whether an edge that answers has later blocks. */
@@ -369,14 +414,31 @@ export class Exchange {
       ...this.#position(peer.peerKey ?? ''),
       ...fields,
     })
-    const envelope = await transport.sync(peer, request, {
-      timeoutMs: fields.holdMs + times.answerMs,
-      signal,
-    })
-    const response = openEnvelope(envelope, 'sync-response', syncResponse)
-    if (envelope.key !== (peer.peerKey ?? envelope.key) || response.id !== id)
-      throw new Fault('edge/failed', `${peer.address} does not have the key that is known for it`)
-    return { ...response, peer: { ...peer, peerKey: envelope.key } }
+    const { peerKey } = peer
+    const whereabouts = this.#whereabouts
+    const isKnown = peerKey !== undefined && this.#copy.isEdge(peerKey)
+    let failure: unknown
+    for (const place of isKnown ? whereabouts.placesOf({ ...peer, peerKey }) : [peer]) {
+      let answerer: string | undefined
+      try {
+        const limits = { timeoutMs: fields.holdMs + times.answerMs, signal }
+        const envelope = await transport.sync(place, request, limits)
+        const response = openEnvelope(envelope, 'sync-response', syncResponse)
+        if (response.id === id) answerer = envelope.key
+        if (answerer !== (peerKey ?? envelope.key))
+          throw new Fault('edge/failed', `${place.address} does not have the key that is known for it`)
+        if (isKnown) whereabouts.noteRequest(peerKey, realClock.now(), true)
+        return { ...response, peer: { ...peer, peerKey: envelope.key } }
+      } catch (error) {
+        if (!isFault(error) || signal.aborted) throw error
+        failure = error
+      } finally {
+        if (isKnown && isSamePlace(place, peer) && !signal.aborted)
+          whereabouts.noteAnswerer(peerKey, answerer)
+      }
+    }
+    if (isKnown) whereabouts.noteRequest(peerKey, realClock.now(), false)
+    throw failure
   }
 
   #position(receiver: string) {
@@ -388,12 +450,15 @@ export class Exchange {
       at: realClock.now(),
       isSplit: this.#splits.has(receiver),
       obstacle: copy.isEdge(receiver) ? obstacle : undefined,
+      place: this.#options.place,
+      missesSequencer: this.missesSequencer(),
     }
   }
 
-  #noteMessage(key: string, { at, terms, obstacle }: Pick<SyncRequest, 'at' | 'terms' | 'obstacle'>): void {
+  #noteMessage(key: string, { at, terms, obstacle, place, missesSequencer }: Message): void {
     const now = realClock.now()
-    this.#lastMessages.set(key, { at: now, terms, obstacle })
+    this.#lastMessages.set(key, { at: now, terms, obstacle, missesSequencer })
+    this.#whereabouts.noteMessage(key, now, place)
     if (at !== undefined && this.catchUp.noteClock(key, at - now))
       this.#options.log.warn('time has passed without this edge: it compares its chain with the others again')
   }

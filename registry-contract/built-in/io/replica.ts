@@ -1,22 +1,25 @@
-// Keeps the copies of the built-in chain equal, takes changes to the sequencer, and lets an operator replace it.
+// Keeps the copies of the built-in chain equal, takes changes to the sequencer, and replaces a lost one.
 //
 // Each edge keeps a request (exchange.ts) open at the sequencer, where the next one confirms what the last one
-// delivered. It also asks all other edges now and then, and often while changes wait. Nothing here elects anybody: only
-// `takeOver` begins a term (docs/decisions/0031).
+// delivered. It also asks all other edges now and then, and often while changes wait. Only a take-over begins a
+// term (docs/decisions/0031): that of an operator, or one on which all other edges agree (docs/decisions/0054).
 
 import type { Envelope } from '../../../base/api/chain.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import { type ChainPeer, compareTerms } from '../blocks.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
+import { absentSequencerHint, absentWitnesses, blockedPath } from '../waiting-hints.ts'
+import type { Place } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
-import { diskHint, Exchange, type ExchangeOptions, type Place } from './exchange.ts'
+import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
 import type { LedgerCalls, Trial } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
-import { beginTerm, contested } from './take-over.ts'
+import { beginTerm, contested, isSuccessor } from './take-over.ts'
 import { compareWithUnknown } from './unknown-edges.ts'
 
 export const usualTimes = {
@@ -29,6 +32,8 @@ export const usualTimes = {
   surveyMs: 60_000,
   /** A change waits this long for an edge that is away, and three times as long for its confirmation. */
   patienceMs: 5000,
+  /** A sequencer that has been silent for this long is replaced. */
+  goneMs: 60_000,
 }
 
 export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle'> {
@@ -45,7 +50,6 @@ export interface TakeOver {
   readonly unreachable: string[]
 }
 
-const takeOverHint = 'Start it again. If it is gone for good, run `inxt network take-over` on another edge.'
 const unconfirmed = 'The change is not confirmed, but may still take effect'
 const waitMeaning = 'All sites are served as before, and only changes wait.'
 
@@ -56,10 +60,10 @@ export class Replica {
   readonly #self: string
   readonly #stopped = new AbortController()
   readonly #exchange: Exchange
+  readonly #takeOvers = createKeyedMutex()
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
   #hasSearched = false
-  #isTakingOver = false
 
   constructor(options: ReplicaOptions) {
     this.#options = options
@@ -98,6 +102,7 @@ export class Replica {
       this.#repeat(() => this.#follow()),
       this.#repeat(() => this.#survey()),
       this.#repeat(this.#searcher()),
+      this.#repeat(this.#successor()),
     ])
     await this.#until(() => this.#hasSurveyed, this.#times.retryMs)
   }
@@ -195,12 +200,10 @@ export class Replica {
   }
 
   /** Makes this edge the sequencer. It goes on without the edges at the addresses of `without`. Throws Faults. */
-  async takeOver(without: readonly string[]): Promise<TakeOver> {
-    if (this.#isTakingOver) throw new Fault('state/locked', 'this edge is taking over already')
-    this.#isTakingOver = true
-    try {
+  takeOver(without: readonly string[], isStillWanted?: () => boolean): Promise<TakeOver> {
+    return this.#takeOvers('', async () => {
       const copy = this.#copy
-      const parts = { copy, exchange: this.#exchange, self: this.#self, without }
+      const parts = { copy, exchange: this.#exchange, self: this.#self, without, isStillWanted }
       const { isChanged, unreachable } = await beginTerm(parts)
       if (isChanged) {
         const position = { term: copy.term.number, block: copy.tip.number }
@@ -218,9 +221,7 @@ export class Replica {
         isConfirmed,
         unreachable: unreachable.map(peer => peer.address),
       }
-    } finally {
-      this.#isTakingOver = false
-    }
+    })
   }
 
   /** As `planRepair`. */
@@ -235,30 +236,41 @@ export class Replica {
 
   #ownObstacle(): Obstacle | undefined {
     const [copy, exchange] = [this.#copy, this.#exchange]
-    const sequencer = copy.addressOf(copy.promise.sequencer)
+    const [sequencer, own] = [copy.addressOf(copy.promise.sequencer), this.#options.place.address]
     if (this.#winners().length > 0) return this.split()
     if (exchange.unstored !== undefined && !copy.isSequencer) return exchange.witnessObstacle()
     if (copy.isTakenOver)
       return {
         what: `${sequencer} has begun to take over`,
-        hint: 'If this lasts, run `inxt network take-over` again.',
+        hint: `If this lasts, run \`inxt network take-over\` on ${own}.`,
       }
-    if (!copy.isSequencer)
-      return exchange.isInContact(copy.term.sequencer)
-        ? undefined
-        : { what: `the sequencer ${sequencer} does not answer`, hint: takeOverHint }
+    if (!copy.isSequencer) {
+      const peer = this.#peerOf(copy.term.sequencer)
+      if (exchange.isInContact(copy.term.sequencer)) return undefined
+      if (peer !== undefined && exchange.isOneWay(peer.peerKey))
+        return blockedPath(own, exchange.locate(peer))
+      return { what: `the sequencer ${sequencer} does not answer`, hint: this.#takeOverHint() }
+    }
     const [doubt, witnesses] = [this.#doubt(), copy.witnesses()]
     if (doubt !== undefined) return doubt
     if (witnesses.length === 0 || witnesses.some(({ peerKey }) => exchange.isInContact(peerKey)))
       return undefined
     const reported = witnesses.map(({ peerKey }) => exchange.obstacleAt(peerKey)).find(Boolean)
     if (exchange.splits().length > 0) return this.split()
-    return (
-      reported ?? {
-        what: `no second edge answers (${addressList(witnesses)})`,
-        hint: `Start one. Remove those that are gone for good with \`inxt network remove ADDRESS\` on ${sequencer}.`,
-      }
-    )
+    const [first, second] = witnesses.filter(({ peerKey }) => exchange.isReached(peerKey))
+    // A witness that misses another one cannot know that the sequencer reaches both.
+    if (second !== undefined && reported?.hint.includes('network remove'))
+      return { ...reported, hint: blockedPath(first!.address, second).hint }
+    if (reported !== undefined) return reported
+    if (first === undefined) return absentWitnesses(own, witnesses)
+    return blockedPath(first.address, { ...this.#options.place, peerKey: this.#self })
+  }
+
+  #takeOverHint(): string {
+    const { term, tip } = this.#copy
+    const hasHeard = this.#exchange.catchUp.hasHeard(term.sequencer)
+    const sequencer = this.#copy.addressOf(term.sequencer)
+    return absentSequencerHint(this.#options.place.address, sequencer, tip.edges.length, hasHeard)
   }
 
   /** Returns why the sequencer cannot be sure that it has all confirmed blocks. */
@@ -266,7 +278,7 @@ export class Replica {
     const exchange = this.#exchange
     const awaited = exchange.catchUp.awaitedToSeal()
     if (awaited.length === 0 && !exchange.isBehind && !this.#isSearching()) return undefined
-    const own = this.#copy.addressOf(this.#self)
+    const own = this.#options.place.address
     if (exchange.unstored !== undefined) return exchange.witnessObstacle()
     if (exchange.splits().some(({ peer }) => awaited.some(({ peerKey }) => peerKey === peer.peerKey)))
       return this.split()
@@ -275,6 +287,8 @@ export class Replica {
         what: 'the sequencer is comparing its chain with the other edges',
         hint: 'Try again in a few seconds.',
       }
+    const caller = awaited.find(({ peerKey }) => exchange.isOneWay(peerKey))
+    if (caller !== undefined) return blockedPath(own, exchange.locate(caller))
     return {
       what:
         `the sequencer ${own} has started again, and waits for ${addressList(awaited)}, ` +
@@ -312,12 +326,12 @@ export class Replica {
   async #forward(transaction: string): Promise<RpcAnswer> {
     const copy = this.#copy
     const { answerMs, patienceMs } = this.#times
-    const sequencer = this.#peerOf(copy.term.sequencer)!
+    const sequencer = this.#exchange.locate(this.#peerOf(copy.term.sequencer)!)
     const limits = { timeoutMs: answerMs + 4 * patienceMs, signal: this.#stopped.signal }
     const answer = await this.#options.transport.forward(sequencer, transaction, limits).catch(error => {
       if (!isFault(error, 'net/unreachable')) throw error
       const what = `${unconfirmed}: the sequencer ${sequencer.address} does not answer.`
-      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: takeOverHint })
+      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: this.#takeOverHint() })
     })
     // The client's next request must find the change here. It is confirmed, so a failure only delays that.
     if ('result' in answer) await this.#exchange.fetch(sequencer).catch(withoutFault)
@@ -381,6 +395,28 @@ export class Replica {
         copy.notify()
       }
       await this.#until(() => false, retryMs)
+    }
+  }
+
+  /** Returns a step that takes over when all edges agree, and that finishes an own take-over which was cut short. */
+  #successor(): () => Promise<void> {
+    const [copy, { log }] = [this.#copy, this.#options]
+    const isAgreed = (): boolean => isSuccessor({ copy, exchange: this.#exchange, self: this.#self })
+    const isOpen = (): boolean => copy.isTakenOver && copy.promise.sequencer === this.#self
+    const pause = (): Promise<boolean> => this.#until(() => false, this.#times.goneMs / 6)
+    let lastFailure = ''
+    return async () => {
+      if (!(await this.#until(() => isAgreed() || isOpen(), this.#times.retryMs))) return
+      if (isOpen()) await pause()
+      else
+        log.warn({ edge: copy.addressOf(copy.term.sequencer) }, 'all edges miss the sequencer: taking over')
+      const isWanted = (): boolean => !this.#stopped.signal.aborted && (isAgreed() || isOpen())
+      if (!isWanted()) return
+      const failure = await this.takeOver([], isWanted).then(() => undefined, asFault)
+      if (failure !== undefined && failure.message !== lastFailure)
+        log.warn({ what: failure.message }, 'this edge has not taken over')
+      lastFailure = failure?.message ?? ''
+      if (failure !== undefined && !isOpen()) await pause()
     }
   }
 

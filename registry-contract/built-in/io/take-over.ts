@@ -12,6 +12,16 @@ interface Parts {
   readonly self: string
   /** The operator accepts the loss of changes that only the edges at these addresses have. */
   readonly without: readonly string[]
+  /** It is asked when all edges have answered, and before any has made a promise. */
+  readonly isStillWanted?: (() => boolean) | undefined
+}
+
+/** Returns whether all edges but the sequencer miss it, and this is the one of them that takes over. */
+export function isSuccessor({ copy, exchange, self }: Omit<Parts, 'without'>): boolean {
+  const keys = copy.tip.edges.flatMap(({ peerKey }) => (peerKey === copy.term.sequencer ? [] : peerKey))
+  // One edge alone cannot tell a dead sequencer from a broken cable.
+  const isChosen = keys.length >= 2 && keys.toSorted()[0] === self
+  return isChosen && !copy.isTakenOver && keys.every(key => exchange.missesSequencer(key))
 }
 
 /** Changes nothing if this edge is the sequencer and waits for no edge to compare with. Throws Faults. */
@@ -19,7 +29,7 @@ export async function beginTerm(parts: Parts): Promise<{ isChanged: boolean; unr
   const { copy, exchange, self } = parts
   // A promise stops all changes, so the first round only finds out whether the second one can succeed.
   const unreachable = await reachAll(parts, [])
-  if (isSettled(parts)) return { isChanged: false, unreachable }
+  if (isSettled(parts) || parts.isStillWanted?.() === false) return { isChanged: false, unreachable }
   const term = { number: copy.promise.number + 1, sequencer: self }
   await copy.promiseTo(term)
   unreachable.push(...(await reachAll(parts, unreachable, term)))
@@ -61,9 +71,10 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
   if (!exchange.catchUp.hasHeard(sequencer)) restarted.push(copy.addressOf(self))
   const isRival = (key: string): boolean => rivals(parts).some(({ peerKey }) => peerKey === key)
   const away = [...skipped, ...failed].filter(({ peerKey }) => copy.isEdge(peerKey))
-  const needed = away.filter(
-    ({ peerKey }) => peerKey !== sequencer || restarted.length > 0 || isRival(peerKey),
-  )
+  // A ghost stopped before its successor registered, so the chain has every block that it confirmed.
+  const needed = away
+    .filter(({ peerKey }) => peerKey !== sequencer || restarted.length > 0 || isRival(peerKey))
+    .filter(peer => isRival(peer.peerKey) || !exchange.isGhost(peer))
   const missing = needed.filter(({ address }) => !without.includes(address))
   if (missing.length === 0 || isSettled(parts)) return failed.filter(({ peerKey }) => copy.isEdge(peerKey))
   const accept = `--without ${addressList(needed, ',')}`
@@ -79,7 +90,7 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
       ? `No contact with the sequencer followed the last start of ${restarted.join(', ')}. ` +
         `If that disk was restored or rolled back, only the sequencer has the last changes.`
       : 'An edge that does not answer may have confirmed changes that no other edge has.',
-    hint: `Start it. If it is gone for good, accept that risk with ${accept}`,
+    hint: `Start it. If it is gone for good, accept that risk with \`inxt network take-over ${accept}\` on ${copy.addressOf(self)}.`,
   })
 }
 

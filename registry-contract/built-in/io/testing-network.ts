@@ -14,16 +14,24 @@ import type { ChainPeer } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
+import type { Place } from '../whereabouts.ts'
 import { ChainCopy } from './chain-copy.ts'
 import { resultOf } from './edge-rpc.ts'
-import type { Place, Transport } from './exchange.ts'
+import type { Transport } from './exchange.ts'
 import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
 import { Replica } from './replica.ts'
 
 /** No message takes time here, so only the wait for an edge that is away is short. */
-const times = { holdMs: 2000, answerMs: 60_000, retryMs: 50, surveyMs: 60_000, patienceMs: 10_000 }
+const times = {
+  holdMs: 2000,
+  answerMs: 60_000,
+  retryMs: 50,
+  surveyMs: 60_000,
+  patienceMs: 10_000,
+  goneMs: 600_000,
+}
 
 let accountCount = 0
 export const newPrivateKey = (): string => `0x${(++accountCount).toString(16).padStart(64, '0')}`
@@ -35,10 +43,10 @@ export class TestEdge implements ChainPeer {
   readonly httpPort = 80
   readonly logged: string[] = []
   readonly times = { ...times }
-  readonly address: string
   readonly folder: string
   readonly #network: TestNetwork
   #stopped = new AbortController()
+  address: string
   isRunning = false
   /** The parent zone or the overlay names these. */
   possibleEdges: readonly TestEdge[] = []
@@ -94,6 +102,7 @@ export class TestEdge implements ChainPeer {
       copy,
       ledger,
       key: this.key,
+      place: { address: this.address, httpPort: this.httpPort },
       transport: this.#transport(),
       possibleEdges: async known =>
         this.possibleEdges.flatMap(({ address, httpPort }) =>
@@ -133,8 +142,8 @@ export class TestEdge implements ChainPeer {
 
   #transport(): Transport {
     const reach = ({ address }: Place): TestEdge => {
-      const other = this.#network.edges.find(edge => edge.address === address)
-      if (other?.isRunning && !this.#network.isCut(this, other)) return other
+      const other = this.#network.edges.find(edge => edge.address === address && edge.isRunning)
+      if (other !== undefined && !this.#network.isCut(this, other)) return other
       throw new Fault('net/unreachable', `${address} does not answer`)
     }
     return {
@@ -185,15 +194,21 @@ export class TestNetwork implements AsyncDisposable {
     return network
   }
 
-  async addEdge(through: TestEdge): Promise<TestEdge> {
+  async addEdge(through: TestEdge, address?: string): Promise<TestEdge> {
     const edge = new TestEdge(this, this.edges.length + 1)
+    edge.address = address ?? edge.address
     const wallet = await through.wallet(edge.privateKey)
     await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address)
     this.edges.push(edge)
     await edge.start()
+    await this.register(edge, through)
+    return edge
+  }
+
+  async register(edge: TestEdge, through = edge): Promise<void> {
+    const wallet = await through.wallet(edge.privateKey)
     const transactions = createEdgeTransactions({ wallet, addresses: this.addresses })
     await transactions.registerEdge(edge.place, bytes => sign(null, bytes, edge.key))
-    return edge
   }
 
   members(reader: Wallet): Members {

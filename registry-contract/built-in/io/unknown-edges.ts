@@ -4,8 +4,9 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { commonHeight, compareTerms, isAhead } from '../blocks.ts'
 import type { OtherChain } from '../split.ts'
+import type { Place } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
-import type { Exchange, Place } from './exchange.ts'
+import type { Exchange } from './exchange.ts'
 import type { LedgerCalls } from './ledger.ts'
 import { firstDifferent } from './repair.ts'
 

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict'
+import { afterEach, beforeEach, describe, test } from 'node:test'
+import { delay } from '../../../base/io/clock.ts'
+import { type TestEdge, TestNetwork } from './testing-network.ts'
+
+async function until(what: string, condition: () => unknown): Promise<void> {
+  const endsAt = performance.now() + 60_000
+  while (!condition()) {
+    assert.ok(performance.now() < endsAt, what)
+    await delay(10)
+  }
+}
+
+describe('the built-in chain when a server is lost, moved or reinstalled', () => {
+  let network: TestNetwork
+  let [a, b] = [] as unknown as [TestEdge, TestEdge]
+  let count = 0
+
+  async function change(through: TestEdge): Promise<string> {
+    const data = `0xf14fcbc8${(++count).toString(16).padStart(64, '0')}` // commit(bytes32)
+    const to = network.addresses.contracts.NameRegistrar.address
+    return (await (await through.wallet()).send({ to, data })).transaction
+  }
+  const level = (...edges: TestEdge[]) =>
+    until('the copies are equal', () =>
+      edges.every(({ copy, replica }) => copy.tip.hash === edges[0]!.copy.tip.hash && !replica.obstacle()),
+    )
+  const hasText = ({ replica }: TestEdge, text: RegExp) =>
+    until(`${text}`, () => text.test(`${replica.obstacle()?.what}: ${replica.obstacle()?.hint}`))
+  /** Lets the edges miss a sequencer at once, and returns when the first has asked the others several times. */
+  async function assertNoTakeOver(...edges: TestEdge[]): Promise<void> {
+    const [{ isCut }, { number }] = [network, edges[0]!.copy.promise]
+    let asked = 0
+    network.isCut = (from, to) => {
+      if (from === edges[0]) asked++
+      return isCut(from, to)
+    }
+    for (const { times } of edges) times.goneMs = 1
+    await until('the edges have talked', () => asked > 20)
+    for (const { copy } of edges) assert.equal(copy.promise.number, number)
+    for (const { times } of edges) times.goneMs = 600_000
+    network.isCut = isCut
+  }
+
+  beforeEach(async () => {
+    network = await TestNetwork.found()
+    a = network.edges[0]!
+    b = await network.addEdge(a)
+    await level(a, b)
+  })
+  afterEach(() => network[Symbol.asyncDispose]())
+
+  test('one edge takes over, but only when all others miss the sequencer', async () => {
+    network.isCut = () => true
+    await assertNoTakeOver(b)
+    network.isCut = () => false
+    await level(a, b)
+    const c = await network.addEdge(a)
+    await level(a, b, c)
+    const [first, second] = b.peerKey < c.peerKey ? [b, c] : [c, b]
+    const apart =
+      (...edges: TestEdge[]) =>
+      (from: TestEdge, to: TestEdge) =>
+        edges.includes(from) && edges.includes(to)
+
+    network.isCut = apart(a, first)
+    const onlyOnSecond = await change(a)
+    await assertNoTakeOver(first, second)
+    network.isCut = () => true
+    await assertNoTakeOver(first, second)
+
+    network.isCut = (from, to) => from === a || to === a
+    await second.stop()
+    await second.start()
+    await assertNoTakeOver(first, second)
+    await hasText(second, /take-over --without 192.0.2.1/)
+
+    network.isCut = apart(a, first)
+    await level(a, second)
+    network.isCut = (from, to) => from === a || to === a
+    first.times.goneMs = second.times.goneMs = 300
+    await until('an edge takes over', () => first.copy.isSequencer)
+    first.times.goneMs = second.times.goneMs = 600_000
+    await level(first, second)
+    await change(second)
+    network.isCut = () => false
+    await a.stop()
+    await a.start()
+    await level(a, b, c)
+    assert.deepEqual(a.copy.term, { number: a.copy.tip.terms[0]!.number + 1, sequencer: first.peerKey })
+    assert.ok(await a.rpc.call('eth_getTransactionReceipt', [onlyOnSecond]))
+  })
+
+  test('a take-over that was cut short is finished', async () => {
+    b.times.goneMs = 60
+    await a.copy.promiseTo({ number: a.copy.term.number + 1, sequencer: b.peerKey })
+    await until('it is the sequencer', () => b.copy.isSequencer)
+    await change(a)
+  })
+
+  test('a new address is recorded, and a blocked port is no reason to remove an edge', async () => {
+    const edges = [a, b]
+    async function move(edge: TestEdge, address: string): Promise<void> {
+      await edge.stop()
+      edge.address = address
+      await edge.start()
+      await network.register(edge)
+      await level(...edges)
+      for (const { copy } of edges) assert.equal(copy.addressOf(edge.peerKey), address)
+    }
+    await move(a, '192.0.2.11')
+    await b.stop()
+    await a.stop()
+    await a.start()
+    await move(b, '192.0.2.12')
+    edges.push(await network.addEdge(a))
+    await move(a, '192.0.2.21')
+
+    network.isCut = (_, to) => to === a
+    await a.stop()
+    await a.start()
+    for (const edge of edges) await hasText(edge, /both run.*open TCP port 80 of 192.0.2.21/)
+  })
+
+  test('a take-over does not wait for an edge whose address has a new one', async () => {
+    const ghost = await network.addEdge(a)
+    await level(a, b, ghost)
+    await ghost.stop()
+    const successor = await network.addEdge(a, ghost.address)
+    await level(a, b, successor)
+    assert.ok((await successor.replica.takeOver([])).isConfirmed)
+    await level(a, b, successor)
+    await successor.stop()
+    await assert.rejects(b.replica.takeOver([]), /needs 192.0.2.3,/)
+    await successor.start()
+    assert.ok((await b.replica.takeOver([])).isConfirmed)
+  })
+})

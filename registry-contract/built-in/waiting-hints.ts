@@ -1,0 +1,37 @@
+// What to do while changes wait for another edge. Only an edge that nobody hears is named for removal.
+
+import type { ChainPeer } from './blocks.ts'
+import { addressList, type Obstacle } from './split.ts'
+
+export function blockedPath(from: string, to: ChainPeer): Obstacle {
+  return {
+    what: `${from} and ${to.address} both run, but ${from} does not reach ${to.address}`,
+    hint: `If this lasts, open TCP port ${to.httpPort} of ${to.address} for ${from}, and check edge.address there.`,
+  }
+}
+
+/** `hasHeard` says whether this edge has reached the sequencer since its own start. */
+export function absentSequencerHint(
+  own: string,
+  sequencer: string,
+  edgeCount: number,
+  hasHeard: boolean,
+): string {
+  const takeOver = `\`inxt network take-over${hasHeard ? '' : ` --without ${sequencer}`}\` on ${own}`
+  return hasHeard && edgeCount >= 3
+    ? `Start it again. If all other edges miss it for a minute, one of them takes over. To skip the wait, run ${takeOver}.`
+    : `Start it again. If it is gone for good, run ${takeOver}.`
+}
+
+/** Two silent witnesses may be healthy and have taken over. Their removal would then make two networks. */
+export function absentWitnesses(own: string, witnesses: readonly ChainPeer[]): Obstacle {
+  const list = addressList(witnesses)
+  return {
+    what: `no second edge answers (${list})`,
+    hint:
+      witnesses.length === 1
+        ? `Start that edge. If its server is gone for good, run \`inxt network remove ${list}\` on ${own}.`
+        : `Check the connection of ${own}, and start one of these edges. ` +
+          'If all their servers are gone for good, follow "A burned server" in the manual.',
+  }
+}
