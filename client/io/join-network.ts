@@ -1,16 +1,20 @@
 // Joins a private network with an invitation.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { distinctPeers, edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Invitation, Role } from '../../registry-contract/built-in/invitation.ts'
 import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
+import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { isSamePlace, type Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { TeamMember } from '../../registry-contract/names/roster.ts'
+import { formatKeyName } from '../keys/key-names.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 
@@ -21,9 +25,20 @@ export interface Membership {
   readonly isNew: boolean
   /** It is undefined unless the network is a team. */
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
+  readonly ghost?: Ghost | undefined
 }
 
-/** A network as a guest sees it. Only the keys in the invitation vouch for what its edges answer. */
+/** The edge that a server had before it was reinstalled. */
+export interface Ghost {
+  readonly name: string
+  readonly account: string
+  /** It is false if the sequencer runs release 0.3.0, or an earlier run was cut short. */
+  readonly isRemoved: boolean
+  /** The names of the keys that were made on that server, and have ended with it. */
+  readonly endedKeys: readonly string[]
+}
+
+/** A network as a guest sees it. Only the keys and the chain in the invitation vouch for what its edges answer. */
 export class InvitingNetwork implements AsyncDisposable {
   readonly addresses: Addresses
   readonly edges: readonly NetworkEdge[]
@@ -44,8 +59,16 @@ export class InvitingNetwork implements AsyncDisposable {
 
   /** `known` edges are asked beside those of the invitation. Faults: chain/unreachable, chain/mismatch. */
   static async open(invitation: Invitation, known: readonly ChainPeer[] = []): Promise<InvitingNetwork> {
-    const rpc = new EdgeRpc(edgeUrls(distinctPeers([...invitation.edges, ...known])))
-    const addresses = parseAddresses(await rpc.call('inxt_addresses', []), 'the answer of the edge')
+    const edges = distinctPeers([...invitation.edges, ...known])
+    let rpc = new EdgeRpc(edgeUrls(edges))
+    const answer = await rpc.call('inxt_addresses', []).catch(async error => {
+      if (!isFault(error, 'chain/unreachable') || invitation.chain === undefined) throw error
+      const found = await findEdges({ ...invitation.chain, known: edges })
+      if (found.length === 0) throw error
+      rpc = new EdgeRpc(edgeUrls(found))
+      return rpc.call('inxt_addresses', [])
+    })
+    const addresses = parseAddresses(answer, 'the answer of the edge')
     if (addresses.chainId !== invitation.chainId || addresses.builtIn === undefined) {
       throw new Fault(
         'chain/mismatch',
@@ -70,10 +93,11 @@ export class InvitingNetwork implements AsyncDisposable {
   }
 
   /**
-   * Makes the key in the file a member, unless it is one. A missing key is created. Faults: access/denied,
-   * chain/unreachable, and those of the file.
+   * Makes the key in the file a member, unless it is one. A missing key is created. A new edge that is sure to
+   * have the place `own` replaces the edge that is registered there. Faults: access/denied, chain/unreachable, and
+   * those of the file.
    */
-  async join(keyFile: string, role: Role, name: string): Promise<Membership> {
+  async join(keyFile: string, role: Role, name: string, own?: Place): Promise<Membership> {
     const { privateKey, address: account } = await openKeyFile(keyFile)
     const wallet = await createWallet({
       rpc: this.#rpc,
@@ -81,10 +105,41 @@ export class InvitingNetwork implements AsyncDisposable {
       key: { privateKey },
     })
     const members = new Members(wallet, this.addresses)
-    const known = (await members.list()).find(member => member.account === account)
-    if (known === undefined) await members.join(wallet, this.#invitation, role, name)
+    const before = await members.list()
+    const known = before.find(member => member.account === account)
+    const ghostKey = own === undefined || known?.peerKey !== undefined ? undefined : await this.#keyAt(own)
+    const earlier = before.find(({ peerKey }) => peerKey !== undefined && peerKey === ghostKey)
+    const keys = earlier === undefined ? [] : await this.#keysOf(earlier.account)
+    if (known === undefined) await members.join(wallet, this.#invitation, role, name, ghostKey)
     const rights = (await readTeam(this.#rpc, this.addresses))?.rosterOf()?.member(account)
-    return { account, name: known?.name ?? name, isNew: known === undefined, rights }
+    const membership = { account, name: known?.name ?? name, isNew: known === undefined, rights }
+    if (earlier === undefined) return membership
+    const isRemoved = (await members.list()).every(member => member.account !== earlier.account)
+    const ghost = {
+      name: earlier.name,
+      account: earlier.account,
+      isRemoved,
+      endedKeys: isRemoved ? keys : [],
+    }
+    return { ...membership, ghost }
+  }
+
+  async #keyAt(place: Place): Promise<string | undefined> {
+    const edges = await edgesOn(this.#rpc, this.addresses)
+    return edges.find(({ addresses: [address = ''], httpPort }) => isSamePlace({ address, httpPort }, place))
+      ?.peerKey
+  }
+
+  async #keysOf(member: string): Promise<string[]> {
+    const roster = (await readTeam(this.#rpc, this.addresses))?.rosterOf()
+    const isOwn = (key: { sponsor: string; isRevoked: boolean }): boolean =>
+      key.sponsor === member && !key.isRevoked
+    return [
+      ...(roster?.keys() ?? []).filter(isOwn).map(({ name }) => name),
+      ...(roster?.deployKeys() ?? [])
+        .filter(isOwn)
+        .map(({ label }) => formatKeyName({ kind: 'deploy', site: label })),
+    ]
   }
 
   [Symbol.asyncDispose](): Promise<void> {

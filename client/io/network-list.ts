@@ -7,6 +7,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   addressesOf,
@@ -139,13 +140,25 @@ export function memberKeyFile({ suffix, chainId }: Pick<Addresses, 'suffix' | 'c
 
 /** The servers of a private network change over the years, so each use saves the present ones. */
 async function withPresentEdges(name: string, network: Network, addresses: Addresses): Promise<Network> {
-  const { EdgeRpc } = await import('../../registry-contract/built-in/io/edge-rpc.ts')
-  const edges = new EdgeRpc(network.rpc)
-  const cancel = realClock.after(refreshMs, () => void edges.close())
-  await edges.call('eth_chainId', []).catch(withoutFault).finally(cancel)
-  const present = { ...network, rpc: edges.url }
+  const askMoved = async (): Promise<string | undefined> => {
+    const { findEdges } = await import('../../registry-contract/built-in/io/find-edges.ts')
+    const moved = await findEdges({ suffix: addresses.suffix, known: parseEdgeUrls(network.rpc) })
+    return moved.length === 0 ? undefined : presentUrls(edgeUrls(moved))
+  }
+  const present = { ...network, rpc: (await presentUrls(network.rpc)) ?? (await askMoved()) ?? network.rpc }
   if (present.rpc !== network.rpc) await saveNetwork(name, { ...present, addresses }).catch(withoutFault)
   return present
+}
+
+/** Returns undefined if none of these edges answers. */
+async function presentUrls(urls: string): Promise<string | undefined> {
+  const { EdgeRpc } = await import('../../registry-contract/built-in/io/edge-rpc.ts')
+  const edges = new EdgeRpc(urls)
+  const cancel = realClock.after(refreshMs, () => void edges.close())
+  return edges
+    .call('eth_chainId', [])
+    .then(() => edges.url, withoutFault)
+    .finally(cancel)
 }
 
 async function readSource(source: string): Promise<Network> {

@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { formatInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { chainOf, formatInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members, newInvitation } from '../../registry-contract/built-in/io/members.ts'
 import {
   askForEdgeDefaults,
@@ -72,7 +72,13 @@ export async function invite(
   if (list.isTeam && role !== 'edge')
     await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
   await contract.invite(wallet, made)
-  const invitation = formatInvitation({ ...made, ...defaults, chainId, edges: await edgesForGuests(chain) })
+  const invitation = formatInvitation({
+    ...made,
+    ...defaults,
+    chainId,
+    chain: chainOf(addresses),
+    edges: await edgesForGuests(chain),
+  })
   const { expiresAt } = made
   return { invitation, id: invitationId(made), role, sites: list.isTeam ? sites : undefined, expiresAt, uses }
 }

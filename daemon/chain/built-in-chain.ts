@@ -6,7 +6,6 @@ import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../b
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
@@ -21,8 +20,8 @@ import { selector } from '../../registry-contract/built-in/call-data.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
 import type { Comparison } from '../../registry-contract/built-in/io/compare-copies.ts'
-import { askEdge, resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
-import type { Transport } from '../../registry-contract/built-in/io/exchange.ts'
+import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
+import { httpTransport } from '../../registry-contract/built-in/io/http-transport.ts'
 import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
@@ -38,17 +37,13 @@ import {
   rpcText,
   signText,
 } from '../../registry-contract/built-in/signatures.ts'
+import { ghostMark } from '../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
+import { operatorKey } from './operator-key.ts'
 import { PossibleEdges } from './possible-edges.ts'
-
-const transport: Transport = {
-  sync: (to, body, limits) => callEdge(to, chainApi.sync, { body, ...limits }),
-  forward: async (to, transaction, limits) =>
-    (await askEdge(to, 'eth_sendRawTransaction', [transaction, 'forwarded'], limits)).answer,
-}
 
 const sendParams = v.tuple([
   v.pipe(
@@ -122,7 +117,7 @@ export class BuiltIn implements Rpc {
       ledger,
       key,
       place: { address: settings['edge.address'], httpPort: settings['http.port'] },
-      transport,
+      transport: httpTransport,
       log,
       possibleEdges: (known, stopped) => possibleEdges.list(known, stopped),
     })
@@ -264,7 +259,25 @@ export class BuiltIn implements Rpc {
       return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
     const [transaction, forwarded] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
+    if (transaction.includes(ghostMark) && 'hash' in trial) {
+      const { replaceGhost } = await import('../../registry-contract/built-in/io/replace-ghost.ts')
+      const openWallet = () => this.#openWallet()
+      const answer = await replaceGhost({ copy, replica, addresses, openWallet }, transaction, trial)
+      if (answer !== undefined) return answer
+    }
     return replica.send(transaction, trial, forwarded === undefined)
+  }
+
+  async #openWallet() {
+    const { context, addresses } = this.#parts
+    const { createWallet } = await import('../../registry-contract/io/wallet/wallet.ts')
+    const key = await operatorKey(context, addresses)
+    if (key === undefined) throw new Fault('wallet/refused', 'this edge has no key to remove another one')
+    const request: Rpc['request'] = (method, params) =>
+      this.#answer({ id: 0, method, params }, context.settings['edge.address'])
+    const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
+    const rpc = { url: this.url, host: this.host, request, call, close: this.close }
+    return createWallet({ rpc, chainId: addresses.chainId, key })
   }
 
   async #edgeDefaults(params: unknown): Promise<RpcAnswer> {

@@ -5,18 +5,14 @@
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { type Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { passphraseVariable } from '../../base/io/environment-variables.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { configuredPassphrase } from '../../base/io/passphrase.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
-import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { EdgePlace, SignByEdge } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { registerInProcess } from '../../registry-contract/io/wallet/spawn-registration.ts'
 import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
-import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -24,6 +20,7 @@ import { entryElsewhere, findRunning } from '../health/find-twin.ts'
 import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
 import { edgePlaceOf } from './edge-endpoint.ts'
+import { operatorKey } from './operator-key.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
@@ -173,27 +170,6 @@ async function register(
   }
   const registered = await registerInProcess(registration, sign)
   log.info({ owner: registered }, 'this edge is registered')
-}
-
-/** Returns the key of the wallet, if there is one. An edge never prompts for a passphrase. */
-export async function operatorKey(
-  { settings, folder, log }: Pick<EdgeContext, 'settings' | 'folder' | 'log'>,
-  { chainId }: Addresses,
-): Promise<WalletKey | undefined> {
-  const file = settings['chain.wallet'] || join(folder, 'operator.json')
-  const passphrase = async (): Promise<string> => {
-    const source = { file: settings['chain.passphraseFile'] }
-    const given = await configuredPassphrase(source)
-    if (given !== undefined) return given
-    throw new Fault('config/invalid', `${file} is encrypted and there is no passphrase for it`, {
-      hint: `Name a file with chain.passphraseFile, or set ${passphraseVariable}.`,
-    })
-  }
-  return readWalletKey(file, { chainId, passphrase }).catch(error => {
-    if (!isFault(error, 'config/unreadable')) throw error
-    log.warn({ file }, 'no wallet: this edge is not registered, so DNS does not name it')
-    return undefined
-  })
 }
 
 /** Returns the first endpoint that agrees with the others. */

@@ -12,7 +12,7 @@ import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import { servedRoot, signStatement } from '../../registry-contract/proofs/served-block-statement.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { ChainPart } from '../chain/chain.ts'
-import { operatorKey } from '../chain/edge-registration.ts'
+import { operatorKey } from '../chain/operator-key.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { writeStatement } from './statement-header.ts'
 

@@ -18,6 +18,11 @@ test('an invitation is one word, which survives the line breaks of a mail', () =
   assert.deepEqual(parseInvitation(` ${text.replace(/.{72}/g, '$&\r\n')}\n`), invitation)
 })
 
+test('an invitation can name the chain, which those of release 0.3.0 do not', () => {
+  const named = { ...invitation, chain: { suffix: 'cdn.example.org', genesis: `0x${'ab'.repeat(16)}` } }
+  assert.deepEqual(parseInvitation(formatInvitation(named)), named)
+})
+
 test('a cut or mistyped invitation is refused without being quoted', () => {
   for (let at = 0; at < text.length - 1; at++) {
     const mistyped = text.slice(0, at) + (text[at] === 'A' ? 'B' : 'A') + text.slice(at + 1)

@@ -10,6 +10,7 @@ import * as v from 'valibot'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson } from '../../base/schema.ts'
+import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { ChainPeer } from './blocks.ts'
 import { decodePeers, encodePeer, peerBytes } from './edge-urls.ts'
 
@@ -26,11 +27,15 @@ export interface Invitation {
   readonly authority: string
   /** A new edge gives this contact to the authority. It may be empty. */
   readonly contact: string
+  /** With these, a guest finds and verifies later edges. Release 0.3.0 neither writes nor reads them. */
+  readonly chain?: { readonly suffix: string; readonly genesis: string }
 }
 
 export const invitationPrefix = 'inxt1_'
 export const secretBytes = 16
 const edgesMax = 3
+/** Of the hash of block 0, an invitation has 0x and 16 bytes. */
+const genesisLength = 34
 const headBytes = 10 + secretBytes
 
 const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
@@ -43,7 +48,19 @@ export function invitationKey({ secret }: Pick<Invitation, 'secret'>): string {
   return `0x${toHex(sha256(concatBytes([utf8('inxt/invitation/1\0'), secret])))}`
 }
 
-export function formatInvitation({ role, chainId, secret, edges, authority, contact }: Invitation): string {
+export function chainOf({ suffix, builtIn }: Addresses): NonNullable<Invitation['chain']> {
+  return { suffix, genesis: builtIn!.genesis.slice(0, genesisLength) }
+}
+
+export function formatInvitation({
+  role,
+  chainId,
+  secret,
+  edges,
+  authority,
+  contact,
+  chain,
+}: Invitation): string {
   const named = edges.slice(0, edgesMax)
   const body = concatBytes([
     Uint8Array.of(roles.indexOf(role)),
@@ -51,7 +68,7 @@ export function formatInvitation({ role, chainId, secret, edges, authority, cont
     secret,
     Uint8Array.of(named.length),
     ...named.map(encodePeer),
-    utf8(JSON.stringify([authority, contact])),
+    utf8(JSON.stringify([authority, contact, ...(chain ? [chain.suffix, chain.genesis] : [])])),
   ])
   return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
 }
@@ -70,8 +87,13 @@ export function parseInvitation(text: string): Invitation {
     })
   }
   const edges = decodePeers(body.subarray(headBytes, settingsAt))
-  const settings = v.tuple([v.string(), v.string()])
-  const [authority, contact] = parseJson(
+  const settings = v.tuple([
+    v.string(),
+    v.string(),
+    v.optional(v.string()),
+    v.optional(v.pipe(v.string(), v.length(genesisLength))),
+  ])
+  const [authority, contact, suffix, genesis] = parseJson(
     settings,
     `${body.subarray(settingsAt)}`,
     'input/invalid',
@@ -85,5 +107,6 @@ export function parseInvitation(text: string): Invitation {
     edges,
     authority: authority!,
     contact: contact!,
+    ...(suffix !== undefined && genesis !== undefined && { chain: { suffix, genesis } }),
   }
 }

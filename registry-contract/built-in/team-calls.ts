@@ -31,6 +31,8 @@ const remove = selector('remove(address)')
 export const inheritanceMark = hashOf('INXT inheritance')
 /** It follows the arguments of `join`, and says that the new edge can verify the blocks of a team. */
 export const teamEdgeMark = hashOf('INXT edge of a team')
+/** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
+export const ghostMark = hashOf('INXT replaces an edge')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
 /** The view `edges` changes nothing. The claimant, the domain and the site follow. */
 const claimChange = selector('edges()') + hashOf('INXT change of an inherited claim')
@@ -42,6 +44,14 @@ export function claimChangeData({ owner, domain }: ClaimEntry, site?: string): s
 
 /** Returns whether a call moves or releases an inherited claim. */
 export const isClaimChange = (data: string): boolean => data.startsWith(claimChange)
+
+export const isJoinOfEdge = (data: string): boolean =>
+  data.startsWith(join) && numberAt(argumentsOf(data), 0) === roles.indexOf('edge')
+
+export function ghostIn(data: string): string | undefined {
+  const [, key] = new RegExp(`${ghostMark}(.{64})${teamEdgeMark}$`).exec(data) ?? []
+  return key && `0x${key}`
+}
 
 /** Returns the address of the invitation that has signed a call of `join`. */
 export function invitationIn(chainId: number, from: string, data: string): string | undefined {
@@ -90,7 +100,7 @@ function eventOfCall(
   }
   const values = argumentsOf(input)
   if (input.startsWith(join)) {
-    const [name, isEdge] = [textAt(values, 1), numberAt(values, 0) === roles.indexOf('edge')]
+    const [name, isEdge] = [textAt(values, 1), isJoinOfEdge(input)]
     return {
       block,
       kind: 'joined',

@@ -25,7 +25,7 @@ const askedMax = 5
 const answerMs = 10_000
 
 /** Returns the first answer of another edge. The request leaves from the address to be checked. */
-async function askForPorts(
+export async function askForPorts(
   settings: Settings,
   others: readonly EdgeEndpoint[],
   query: QueryOf<typeof edgeApi.ports>,

@@ -5,7 +5,9 @@ import { hostname } from 'node:os'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
+import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
+import { ghostText, takenPlace } from './ghost.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 
 export async function edgeJoin(
@@ -33,12 +35,14 @@ export async function edgeJoin(
   const edges = network === undefined ? [] : parseEdgeUrls(network.urls)
   const derived = await server.derive({ suffix: addresses.suffix, edges, authority, contact })
   const prepared = await server.prepare(derived, edges)
+  const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
-      network.join(server.keyFile, 'edge', options.as ?? hostname().slice(0, 64)),
+      network.join(server.keyFile, 'edge', options.as ?? hostname().slice(0, 64), place),
     ))
-  await server.finish(addresses, prepared, member?.isNew ?? false)
+  if (member?.ghost !== undefined) printWarning(ghostText(member.ghost))
+  await server.finish(addresses, prepared, member?.isNew ?? false, { fields: { ghost: member?.ghost } })
 }
 
 async function setUpAgain(options: SetupOptions): Promise<void> {

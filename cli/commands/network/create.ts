@@ -11,7 +11,7 @@ import { usualInvitation, usualUsesOf } from '../../../client/team/usual-invitat
 import { settingDefinitions } from '../../../config/all-settings.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
-import { formatInvitation } from '../../../registry-contract/built-in/invitation.ts'
+import { chainOf, formatInvitation } from '../../../registry-contract/built-in/invitation.ts'
 import { foundChain } from '../../../registry-contract/built-in/io/found-chain.ts'
 import { openKeyFile } from '../../../registry-contract/built-in/io/key-file.ts'
 import { newInvitation } from '../../../registry-contract/built-in/io/members.ts'
@@ -81,7 +81,13 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   })
   const [edge, publisher, administrator] = invitations.map(one => {
     const defaults = one.role === 'edge' ? edgeDefaultsOf(settings) : noEdgeDefaults
-    return formatInvitation({ ...one, ...defaults, chainId: addresses.chainId, edges: [place] })
+    return formatInvitation({
+      ...one,
+      ...defaults,
+      chainId: addresses.chainId,
+      chain: chainOf(addresses),
+      edges: [place],
+    })
   })
   await server.finish(addresses, prepared, true, {
     fields: { invitations: { edge, publisher, administrator } },

@@ -2,6 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { planInheritance } from '../../../client/plan-inheritance.ts'
+import { answeringEdges } from '../../../client/team/ghosts.ts'
 import { findMember, listMembers, requireAdministrator } from '../../../client/team/members.ts'
 import { grantSites, setRole } from '../../../client/team/roles.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
@@ -19,9 +20,14 @@ import { roleText, sitesText } from './role-text.ts'
 export async function networkMembers(options: NetworkOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
   const list = await listMembers(chain)
-  const { isTeam, sequencer, members } = list
+  const answering = await answeringEdges(chain)
+  const { isTeam, sequencer } = list
+  const members = list.members.map(member => ({
+    ...member,
+    isAnswering: member.peerKey === undefined ? undefined : answering.has(member.peerKey),
+  }))
   const invitations = list.invitations.map(({ key: _, ...terms }) => terms)
-  if (options.json) return printJson({ ...list, invitations })
+  if (options.json) return printJson({ ...list, members, invitations })
   const terminal = createTerminal()
   const inTeam = (...cells: string[]): string[] => (isTeam ? cells : [])
   terminal.line()
@@ -30,7 +36,8 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
     members.map(member => [
       member.name,
       member.account === sequencer ? 'edge, sequencer' : member.role,
-      member.address ?? (member.role === 'edge' ? 'not started' : ''),
+      (member.address ?? (member.role === 'edge' ? 'not started' : '')) +
+        (member.isAnswering === false ? ' (no answer)' : ''),
       member.account,
       ...inTeam(member.joinedAt === undefined ? '' : timeText(member.joinedAt), sitesText(member)),
     ]),

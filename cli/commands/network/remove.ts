@@ -3,6 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { checkDelegation } from '../../../client/checks/delegation.ts'
 import { planInheritance } from '../../../client/plan-inheritance.ts'
+import { findLeaver } from '../../../client/team/ghosts.ts'
 import {
   findMember,
   type ListedMember,
@@ -43,7 +44,7 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
     const { chain, wallet } = administration
     const list = await requireAdministrator(chain, wallet.address)
     if (options.keepKeys) requireRoles(list)
-    const gone = findMember(list.members, typed)
+    const gone = await findLeaver(chain, list.members, typed)
     if (gone.account === list.sequencer) {
       throw new Fault('input/invalid', `${gone.name} is the sequencer, and the sequencer cannot be removed`, {
         hint: 'Run `inxt network take-over` on another edge, and then this command again.',

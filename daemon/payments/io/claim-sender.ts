@@ -7,7 +7,7 @@ import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { parseQuantity } from '../../../registry-contract/sync/parse-answers.ts'
 import type { ChainPart } from '../../chain/chain.ts'
-import { operatorKey } from '../../chain/edge-registration.ts'
+import { operatorKey } from '../../chain/operator-key.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { Sender } from '../billing.ts'
 

@@ -13,7 +13,7 @@ import { type Call, type Reader, revertOf } from '../../io/wallet/contract-reade
 import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { inheritanceMark, teamEdgeMark } from '../team-calls.ts'
+import { ghostMark, inheritanceMark, teamEdgeMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -98,7 +98,14 @@ export class Members {
     return send(wallet, this.#call('revoke', key))
   }
 
-  join(wallet: Wallet, invitation: Pick<Invitation, 'secret'>, role: Role, name: string): Promise<Receipt> {
+  /** A new edge replaces the one with the peer key `ghost` (replace-ghost.ts). */
+  join(
+    wallet: Wallet,
+    invitation: Pick<Invitation, 'secret'>,
+    role: Role,
+    name: string,
+    ghost?: string,
+  ): Promise<Receipt> {
     const values = [this.#addresses.chainId, wallet.address, roles.indexOf(role), name]
     const digest = keccak256(
       AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values),
@@ -106,7 +113,8 @@ export class Members {
     const { serialized } = new SigningKey(invitationKey(invitation)).sign(digest)
     const hint = 'Ask for a new one: `inxt network invite` makes it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, serialized)
-    return send(wallet, { to: to!, data: role === 'edge' ? data + teamEdgeMark : data }, hint)
+    const marks = (ghost === undefined ? '' : ghostMark + ghost.slice(2)) + teamEdgeMark
+    return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }
 
   remove(wallet: Wallet, account: string): Promise<Receipt> {

@@ -194,6 +194,21 @@ export class Replica {
     throw this.#refusal(unconfirmed)
   }
 
+  /** Adds a transaction without waiting for a witness. It takes effect with the next confirmed block. */
+  async add(transaction: string, trial: Exclude<Trial, { refusal: unknown }>): Promise<RpcAnswer> {
+    if (!this.#copy.isSequencer || this.#doubt() !== undefined) throw this.#refusal('Nothing was changed')
+    const sealed = 'block' in trial ? trial.block : await this.#seal([transaction])
+    if (sealed === undefined) throw this.#refusal('Nothing was changed')
+    return typeof sealed === 'object' ? sealed : { result: trial.hash }
+  }
+
+  /** Asks an edge now. Returns whether it answers with its key, or still sends requests. */
+  async isRunning(peer: ChainPeer): Promise<boolean> {
+    if (peer.peerKey === this.#self) return true
+    const response = await this.#exchange.greet(peer).catch(withoutFault)
+    return response !== undefined || this.#exchange.isOneWay(peer.peerKey)
+  }
+
   /** Adds a block without a change if changes can be made, so that the newest block has the present time. */
   async renewTime(): Promise<void> {
     if (this.#copy.isSequencer && this.#ownObstacle() === undefined) await this.#seal([])

@@ -89,13 +89,10 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     await level(a, b, c)
     assert.deepEqual(a.copy.term, { number: a.copy.tip.terms[0]!.number + 1, sequencer: first.peerKey })
     assert.ok(await a.rpc.call('eth_getTransactionReceipt', [onlyOnSecond]))
-  })
 
-  test('a take-over that was cut short is finished', async () => {
-    b.times.goneMs = 60
-    await a.copy.promiseTo({ number: a.copy.term.number + 1, sequencer: b.peerKey })
-    await until('it is the sequencer', () => b.copy.isSequencer)
-    await change(a)
+    second.times.goneMs = 600
+    await first.copy.promiseTo({ number: a.copy.term.number + 1, sequencer: second.peerKey })
+    await until('a take-over that was cut short is finished', () => second.copy.isSequencer)
   })
 
   test('a new address is recorded, and a blocked port is no reason to remove an edge', async () => {
@@ -122,17 +119,32 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     for (const edge of edges) await hasText(edge, /both run.*open TCP port 80 of 192.0.2.21/)
   })
 
-  test('a take-over does not wait for an edge whose address has a new one', async () => {
-    const ghost = await network.addEdge(a)
-    await level(a, b, ghost)
+  test('a reinstalled server replaces the only witness, the sequencer, or one of three, but no edge that runs', async () => {
+    const reinstall = async (ghost: TestEdge, through: TestEdge) => {
+      await assert.rejects(network.addEdge(through, ghost.address, ghost.peerKey), /still runs/)
+      await ghost.stop()
+      const edge = await network.addEdge(through, ghost.address, ghost.peerKey)
+      await level(through, edge)
+      assert.equal(edge.copy.isEdge(ghost.peerKey), false)
+      // The removal has closed the invitation with which the ghost joined.
+      const [sequencer] = network.edges.filter(one => one.isRunning && one.copy.isSequencer)
+      const wallet = await sequencer!.wallet()
+      await network.members(wallet).invite(wallet, network.invitations.edge)
+      await level(through, edge)
+      return edge
+    }
+    const second = await reinstall(b, a)
+    const first = await reinstall(a, second)
+    const third = await network.addEdge(second)
+    await level(first, second, third)
+    const ghost = await reinstall(third, first)
+    assert.equal(second.copy.confirmed.edges.length, 3)
+
+    // Release 0.3.0 leaves the ghost registered. A take-over does not wait for it.
     await ghost.stop()
-    const successor = await network.addEdge(a, ghost.address)
-    await level(a, b, successor)
-    assert.ok((await successor.replica.takeOver([])).isConfirmed)
-    await level(a, b, successor)
-    await successor.stop()
-    await assert.rejects(b.replica.takeOver([]), /needs 192.0.2.3,/)
-    await successor.start()
-    assert.ok((await b.replica.takeOver([])).isConfirmed)
+    await assert.rejects(first.replica.takeOver([]), { message: new RegExp(`needs ${ghost.address},`) })
+    const successor = await network.addEdge(second, ghost.address)
+    await level(first, second, successor)
+    for (const edge of [first, successor]) assert.ok((await edge.replica.takeOver([])).isConfirmed)
   })
 })

@@ -21,6 +21,7 @@ import type { Transport } from './exchange.ts'
 import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
+import { replaceGhost } from './replace-ghost.ts'
 import { Replica } from './replica.ts'
 
 /** No message takes time here, so only the wait for an edge that is away is short. */
@@ -137,7 +138,10 @@ export class TestEdge implements ChainPeer {
   }
 
   async #send(transaction: string, mayForward: boolean): Promise<RpcAnswer> {
-    return this.replica.send(transaction, await this.ledger.attempt(transaction), mayForward)
+    const trial = await this.ledger.attempt(transaction)
+    const { copy, replica } = this
+    const parts = { copy, replica, addresses: this.#network.addresses, openWallet: () => this.wallet() }
+    return (await replaceGhost(parts, transaction, trial)) ?? replica.send(transaction, trial, mayForward)
   }
 
   #transport(): Transport {
@@ -194,11 +198,12 @@ export class TestNetwork implements AsyncDisposable {
     return network
   }
 
-  async addEdge(through: TestEdge, address?: string): Promise<TestEdge> {
+  /** `ghost` is the peer key of an edge that the new one replaces. */
+  async addEdge(through: TestEdge, address?: string, ghost?: string): Promise<TestEdge> {
     const edge = new TestEdge(this, this.edges.length + 1)
     edge.address = address ?? edge.address
     const wallet = await through.wallet(edge.privateKey)
-    await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address)
+    await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address, ghost)
     this.edges.push(edge)
     await edge.start()
     await this.register(edge, through)

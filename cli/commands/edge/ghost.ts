@@ -1,0 +1,32 @@
+// The part of `inxt edge join` for a reinstalled server, whose earlier edge is still registered.
+
+import type { Ghost } from '../../../client/io/join-network.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
+import { isSamePlace, type Place } from '../../../registry-contract/built-in/whereabouts.ts'
+import { printWarning } from '../../terminal.ts'
+import { askForPorts } from './check-ports.ts'
+
+/** Returns this server's place if an edge is registered there. Another edge must confirm it: `--address` may be a typo. */
+export async function takenPlace(
+  settings: Settings,
+  edges: readonly ChainPeer[],
+): Promise<Place | undefined> {
+  const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
+  const others = edges.filter(edge => !isSamePlace(edge, own))
+  if (others.length === edges.length) return undefined
+  const seen = (await askForPorts(settings, others, { tcp: [], dns: [] }))?.address.replace(/^::ffff:/, '')
+  if (seen === own.address) return own
+  printWarning(
+    `another edge is registered at ${own.address}, and stays: the network does not see this server at that address`,
+  )
+  return undefined
+}
+
+export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): string {
+  const ghost = `${name}, the earlier edge of this server,`
+  if (!isRemoved)
+    return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
+  const keys = endedKeys.length === 0 ? '' : ` (${endedKeys.join(', ')})`
+  return `${ghost} is removed. The invitations that it made or used have ended, and so have the keys that it made${keys}`
+}

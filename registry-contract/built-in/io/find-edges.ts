@@ -1,0 +1,115 @@
+// Finds edges of a private network through DNS, when none answers at a known address.
+//
+// DNS only gives addresses. An edge counts if it has a known key, or if the chain with the known first block names it.
+
+import { generateKeyPairSync, randomUUID } from 'node:crypto'
+import { Resolver } from 'node:dns/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { chainApi } from '../../../base/api/chain.ts'
+import { withoutFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
+import type { ChainPeer } from '../blocks.ts'
+import { parseEdgeUrls } from '../edge-urls.ts'
+import { peerKeyOf } from '../signatures.ts'
+import type { Place } from '../whereabouts.ts'
+
+export interface Search {
+  readonly suffix: string
+  readonly known: readonly ChainPeer[]
+  /** With the hash of block 0, or its start, other keys count too. Their proof executes the whole chain. */
+  readonly genesis?: string
+  readonly lookUp?: (name: string) => Promise<string[]>
+}
+
+const placesMax = 8
+const answerMs = 5000
+const proofMs = 180_000
+
+function addressesOf(name: string): Promise<string[]> {
+  return new Resolver({ timeout: 2000, tries: 2 }).resolve4(name).catch(() => [])
+}
+
+/** Returns candidates, whose answers the caller still checks by their keys. The list is empty if there is none. */
+export async function findEdges({
+  suffix,
+  known,
+  genesis,
+  lookUp = addressesOf,
+}: Search): Promise<ChainPeer[]> {
+  const ports = [...new Set(known.map(({ httpPort }) => httpPort))]
+  const named = suffix.includes('.') ? await lookUp(suffix) : []
+  const places = named.flatMap(address => ports.map(httpPort => ({ address, httpPort }))).slice(0, placesMax)
+  const found = (await Promise.all(places.map(place => greet(place).catch(withoutFault)))).flatMap(
+    one => one ?? [],
+  )
+  const moved = found.flatMap(({ peer }) =>
+    known.some(({ peerKey }) => peerKey === peer.peerKey) ? peer : [],
+  )
+  if (moved.length > 0 || genesis === undefined) return moved
+  for (const { peer, addresses } of found) {
+    if (!addresses.builtIn?.genesis.startsWith(genesis)) continue
+    const edges = await registeredEdges(peer, addresses).catch(withoutFault)
+    if (edges?.some(({ peerKey }) => peerKey === peer.peerKey)) return [peer]
+  }
+  return []
+}
+
+/** Returns what a server says of itself. An edge lists itself first. */
+async function greet(place: Place): Promise<{ peer: ChainPeer; addresses: Addresses }> {
+  const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
+  const { result, edges } = await callEdge(place, chainApi.rpc, { body, timeoutMs: answerMs })
+  const peer = { ...place, peerKey: parseEdgeUrls(edges)[0]!.peerKey }
+  return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
+}
+
+/** Verifies the chain of the peer as a new edge does, in a temporary folder. */
+async function registeredEdges(peer: ChainPeer, addresses: Addresses): Promise<readonly ChainPeer[]> {
+  const [{ ChainCopy }, { httpTransport }, { openLedger }, { Replica }] = await Promise.all([
+    import('./chain-copy.ts'),
+    import('./http-transport.ts'),
+    import('./open-ledger.ts'),
+    import('./replica.ts'),
+  ])
+  await using stack = new AsyncDisposableStack()
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-chain-'))
+  stack.defer(() => rm(folder, { recursive: true, force: true }))
+  const { chainId, builtIn, contracts } = addresses
+  const key = generateKeyPairSync('ed25519').privateKey
+  const { members, genesis } = builtIn!
+  const ledger = openLedger({
+    folder,
+    chainId,
+    members,
+    genesis,
+    edgeRegistry: contracts.EdgeRegistry.address,
+    key,
+  })
+  stack.defer(() => ledger.close())
+  const log = { info() {}, warn() {}, error() {} }
+  const roleFile = join(folder, 'role.json')
+  const copy = await ChainCopy.open({
+    ledger,
+    roleFile,
+    self: peerKeyOf(key),
+    bootstrap: [peer],
+    log,
+    onBlocks() {},
+  })
+  const place = { address: '0.0.0.0', httpPort: 0 }
+  const replica = new Replica({
+    copy,
+    ledger,
+    key,
+    place,
+    transport: httpTransport,
+    log,
+    possibleEdges: async () => [],
+  })
+  stack.defer(realClock.after(proofMs, () => void replica.stop()))
+  await replica.download()
+  return copy.tip.edges
+}

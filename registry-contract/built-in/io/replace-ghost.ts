@@ -1,0 +1,53 @@
+// Lets a reinstalled server take the place of its earlier edge, the ghost.
+//
+// The ghost may be the sequencer or the only witness, so the new server could not even join. Its join therefore names
+// the ghost, and the edge that gets it removes the ghost. An invitation for an edge gives that right anyway. The join
+// comes first, because a removal ends the invitations that the ghost made or used.
+
+import { Transaction } from 'ethers/transaction'
+import { Fault } from '../../../base/fault.ts'
+import type { Addresses } from '../../deployment/contract-addresses.ts'
+import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
+import type { Wallet } from '../../io/wallet/wallet.ts'
+import { ghostIn, isJoinOfEdge } from '../team-calls.ts'
+import type { ChainCopy } from './chain-copy.ts'
+import type { Trial } from './ledger.ts'
+import { Members } from './members.ts'
+import type { Replica } from './replica.ts'
+
+interface Parts {
+  readonly copy: ChainCopy
+  readonly replica: Replica
+  readonly addresses: Addresses
+  /** Returns the wallet of this edge. */
+  readonly openWallet: () => Promise<Wallet>
+}
+
+/** Returns undefined if the transaction is to be sent like any other. Throws Faults. */
+export async function replaceGhost(
+  parts: Parts,
+  transaction: string,
+  trial: Trial,
+): Promise<RpcAnswer | undefined> {
+  const { copy, replica, addresses } = parts
+  // Anybody can send a confirmed transaction again.
+  if ('refusal' in trial || ('block' in trial && trial.block <= copy.confirmed.number)) return undefined
+  const { to, data } = Transaction.from(transaction)
+  const ghost = copy.confirmed.edges.find(({ peerKey }) => peerKey === ghostIn(data))
+  if (ghost === undefined || to?.toLowerCase() !== addresses.builtIn!.members || !isJoinOfEdge(data))
+    return undefined
+  if (!copy.isSequencer && ghost.peerKey !== copy.term.sequencer) return undefined
+  if (await replica.isRunning(ghost))
+    throw new Fault('access/denied', `the edge that is registered at ${ghost.address} still runs`, {
+      meaning: 'Nothing was changed.',
+      hint: 'Check the address of this server. If that edge has moved, wait until it has registered its new one.',
+    })
+  const wallet = await parts.openWallet()
+  if (!copy.isSequencer || replica.obstacle() !== undefined) await replica.takeOver([ghost.address])
+  const hasWitness = copy.witnesses().some(({ peerKey }) => peerKey !== ghost.peerKey)
+  const answer = await (hasWitness
+    ? replica.send(transaction, trial, false)
+    : replica.add(transaction, trial))
+  if ('result' in answer) await new Members(wallet, addresses).remove(wallet, ghost.account)
+  return answer
+}
