@@ -189,6 +189,11 @@ export class BuiltIn implements Rpc {
     return this.#parts.replica.outdated() !== undefined
   }
 
+  /** As `Replica.isOutrun`. */
+  isOutrun(): boolean {
+    return this.#parts.replica.isOutrun()
+  }
+
   /** Returns whether neither the chain nor the parent zone knows of another edge. */
   async isOnlyEdge(): Promise<boolean> {
     const { copy, possibleEdges } = this.#parts

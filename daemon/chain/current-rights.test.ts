@@ -11,6 +11,7 @@ function createEdge() {
   const state = {
     isBehind: false,
     unheard: [] as ChainPeer[],
+    isOutrun: false,
     isStrict: true,
     answerMs: 0,
     sleptMs: 0,
@@ -24,6 +25,7 @@ function createEdge() {
         await new Promise<void>(resolve => clock.after(Math.min(answerMs, patienceMs), resolve))
       return { isBehind, unheard }
     },
+    isOutrun: () => state.isOutrun,
     isStrict: () => state.isStrict,
     clock,
     date: () => clock.now() + state.sleptMs,
@@ -44,6 +46,15 @@ test('after a start, a pause or a suspension, an edge accepts nothing until it h
     await rights.caughtUp()
     assert.equal(rights.holds(), true)
   }
+})
+
+test('the lease ends when an edge returns with later blocks', async () => {
+  const { state, rights } = createEdge()
+  await rights.caughtUp()
+  state.isOutrun = state.isBehind = true
+  await assert.rejects(rights.caughtUp(), { code: 'net/unreachable' })
+  state.isBehind = false
+  await rights.caughtUp()
 })
 
 test('steady use waits only at first, also while the other edges are silent, and asks once a second', async () => {

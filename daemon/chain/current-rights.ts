@@ -13,6 +13,8 @@ import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
 export interface CurrentRightsOptions {
   /** Resolves when what the other edges know is in force here, or says why it is not. */
   readonly compare: (patienceMs: number) => Promise<Comparison>
+  /** Whether another edge has said that it has later blocks. That ends the lease. */
+  readonly isOutrun: () => boolean
   /** Whether a change that spreads needs certainty. That is so on a private network with a team. */
   readonly isStrict: () => boolean
   readonly clock: Clock
@@ -42,6 +44,7 @@ export class CurrentRights {
 
   /** Fault net/unreachable, so that commands try the next edge. */
   async caughtUp(): Promise<void> {
+    if (this.#options.isOutrun() && (await this.#renew()).isBehind) throw behind()
     for (let tries = 0; this.#ageMs() >= leaseMs; tries++)
       if (tries === triesMax || (await this.#renew()).isBehind) throw behind()
     this.holds()

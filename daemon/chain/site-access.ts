@@ -304,6 +304,7 @@ export async function openSiteAccess(
     contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
     current: new CurrentRights({
       compare: patienceMs => compareChain(chain, access, patienceMs),
+      isOutrun: () => builtIn?.isOutrun() ?? false,
       // A private network has one team, whatever the owner.
       isStrict: () => builtIn !== undefined && chain.team().rosterOf('') !== undefined,
       clock: realClock,

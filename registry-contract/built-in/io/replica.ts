@@ -135,6 +135,11 @@ export class Replica {
     return this.#copy.peers().some(({ peerKey }) => this.#exchange.isAnswering(peerKey))
   }
 
+  /** Returns whether an edge that answers has later blocks. */
+  isOutrun(): boolean {
+    return this.#exchange.isAnyAhead()
+  }
+
   /** Returns why clients should ask another edge, which has the present chain. */
   outdated(): string | undefined {
     if (this.hasLostSplit()) return 'its chain has split from that of the network'
