@@ -29,7 +29,7 @@ const pinned: Readonly<Record<string, { readonly version: string } | undefined>>
 export const runtimeVersion = pinnedPackages['@cloudflare/workerd-linux-64'].version
 
 /** A service cannot read the home folder of root. Unlike the folder of the program, this one outlasts an upgrade. */
-const systemFolder = '/usr/local/lib/inxt'
+export const systemFolder = '/usr/local/lib/inxt'
 const userFolder = (): string => join(cacheFolder(), 'packages')
 const installMs = 600_000
 const npmFlags =

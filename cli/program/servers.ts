@@ -215,6 +215,18 @@ export function addEdge(program: Command): void {
     .option(...yesOption)
     .action(async options => (await import('../commands/edge/leave.ts')).edgeLeave(options))
 
+  example(withJson(edge.command('uninstall')), 'sudo inxt edge uninstall')
+    .description('leave the private network, and delete the service, its user, its settings and its data')
+    .option('--data <folder>', 'data folder of the edge', '/var/lib/inxt')
+    .option('--config <file>', 'its settings file (default: /etc/inxt/edge.json, or edge.json in --data)')
+    .option(
+      '--discard-copies',
+      'go on even if the edge cannot leave, or has the only copy of something',
+      false,
+    )
+    .option('--yes', 'go on without a prompt, unless something would be lost', false)
+    .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
+
   addBackup(edge)
   addStakeCommands(edge)
 }
@@ -251,7 +263,7 @@ function addBackup(edge: Command): void {
       '--config <file>',
       'settings file to write (default: /etc/inxt/edge.json, or edge.json in --data)',
     )
-    .option('--address <ip>', 'public IPv4 address, if this machine has another one')
+    .option('--address <ip>', 'new public IPv4 address (default in a private network: found automatically)')
     .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
     .option('--no-start', 'write the files, and do not start the service')

@@ -1,6 +1,6 @@
 // The networks that a user has added, one profile each in the user's settings folder, and the one in use.
 
-import { readdir } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -131,6 +131,15 @@ export function requireNetworkName(name: string): string {
 export function saveNetwork(name: string, network: OwnNetwork): Promise<void> {
   // The endpoint may contain the user's own key.
   return writeWhole(profileFile(name), ownProfileText(network), { file: 0o600 })
+}
+
+/** Removes the profiles that sign with this key, before it is deleted. */
+export async function forgetNetworksOf(walletFile: string): Promise<void> {
+  for (const name of await listNetworks()) {
+    if ((await findLocal(profileFile(name)).catch(withoutFault))?.walletFile !== walletFile) continue
+    if ((await currentNetwork()) === name) await rm(currentFile())
+    await rm(profileFile(name))
+  }
 }
 
 /** Returns the file with the user's key for a private network. A new network with the same suffix gets another. */

@@ -118,3 +118,12 @@ const rules = [backedUp, leftOut]
 export function isBackedUp(path: string): boolean | undefined {
   return temporary.test(path) ? false : rules.find(({ pattern }) => pattern.test(path))?.isBackedUp
 }
+
+/** Whether an edge writes a file or folder with this name directly in its data folder. */
+export function isEdgeFile(name: string): boolean {
+  const plain = name.replace(/\.sqlite-\w+$/, '.sqlite').replace(/(\.\d+)?\.(half|broken|damaged)$/, '')
+  return (
+    name !== 'lost+found' &&
+    (isBackedUp(plain) !== undefined || [...backedUp, ...leftOut].some(path => path.startsWith(`${name}/`)))
+  )
+}

@@ -56,18 +56,32 @@ export async function lockFolder(folder: string): Promise<Unlock> {
 
 /** Throws Fault state/locked if the owner of the lock is alive. */
 async function removeStaleLock(folder: string, file: string, inode: string): Promise<void> {
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined
-    throw error
-  })
+  const text = await readLock(file)
   if (text === undefined) return
-  const [pid = '', start = '', lockedInode = inode] = text.trim().split(' ')
   const waitsUntil = realClock.now() + endingMs
-  while (lockedInode === inode && (await isAlive(Number(pid), start))) {
+  for (let pid = await liveOwner(text, inode); pid !== undefined; pid = await liveOwner(text, inode)) {
     if (realClock.now() > waitsUntil) throw new Fault('state/locked', `${folder} is in use by process ${pid}`)
     await delay(50)
   }
   await rm(file, { force: true })
+}
+
+/** Returns the id of the process that uses the folder. */
+export async function lockOwner(folder: string): Promise<number | undefined> {
+  const text = await readLock(join(folder, 'lock'))
+  return text === undefined ? undefined : liveOwner(text, `${(await stat(folder, { bigint: true })).ino}`)
+}
+
+function readLock(file: string): Promise<string | undefined> {
+  return readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined
+    throw error
+  })
+}
+
+async function liveOwner(lock: string, inode: string): Promise<number | undefined> {
+  const [pid = '', start = '', lockedInode = inode] = lock.trim().split(' ')
+  return lockedInode === inode && (await isAlive(Number(pid), start)) ? Number(pid) : undefined
 }
 
 /** Writes a draft and links it into place, so that other processes never see a partial file. */

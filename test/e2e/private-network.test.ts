@@ -18,6 +18,7 @@ import { until } from './devnet.ts'
 const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
 const missing = testbedMissing() || toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig')
 const guide = (section: string): Promise<string[]> => commandsIn('operating/private-network.md', section)
+const recipe = (section: string): Promise<string[]> => commandsIn('operating/running-it.md', section)
 const money = /\b(ETH|INXT|Ethereum)\b|\b(ether|token|stake|rent|gas|provider|pass ?phrase)\b/
 
 describe('a private network, from its guide alone', { skip: missing }, () => {
@@ -119,6 +120,12 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     }
   })
 
+  test('an empty server does not found a rival network', async () => {
+    const text = await run(laptop, (await guide('Found the network'))[0]!, { code: 1 })
+    assert.match(text, /exists already.*inxt edge join INVITATION.*--found-anew/s)
+    await run(laptop, 'test ! -e /var/lib/inxt -a ! -e /etc/inxt')
+  })
+
   test('an administrator makes an invitation on a laptop, and root revokes it on any server', async () => {
     const [invite, members, revoke] = await guide('Invite')
     const made = await run(laptop, invite!)
@@ -213,5 +220,19 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     reading.abort()
     await reader
     assert.deepEqual([...new Set(pages)], ['two\n', 'three\n'])
+  })
+
+  test('a server listens at the IPv6 address that it has gained, and is then uninstalled', async () => {
+    await run(second, 'ip address add 2001:db8::2/128 dev lo; ip -6 route add default dev lo')
+    const [again] = await recipe('IPv6 and NAT')
+    assert.match(await run(second, `${again} --set edge.shutdownDelayMs=0`), /IN AAAA 2001:db8::2/)
+    await run(second, 'curl -fsg http://[2001:db8::2]/inxt/status')
+    const [uninstall] = await recipe('Uninstall')
+    assert.match(await run(third, `${uninstall} --yes`, { code: 1 }), /is the sequencer/)
+    await run(second, `${uninstall} --yes`)
+    assert.equal(records.size, 2)
+    const traces = '/etc/inxt /var/lib/inxt /etc/systemd/system/inxt* .config/inxt/networks/*'
+    assert.equal(await run(second, `ls -d ${traces} 2>/dev/null; grep ^inxt: /etc/passwd; ss -Hltn`), '')
+    assert.match(await run(third, `${uninstall} --yes`, { code: 1 }), /is the only edge.*--discard-copies/s)
   })
 })

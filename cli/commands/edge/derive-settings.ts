@@ -4,7 +4,6 @@
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
@@ -13,7 +12,6 @@ import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { renamedSettings } from '../../../config/renamed-settings.ts'
-import { overlayListenAddress } from '../../../daemon/edge-context.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,
@@ -26,6 +24,7 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
 import { identityIn } from './leave.ts'
 import { inspectMachine } from './own-addresses.ts'
+import { ownEndpoint } from './settings-file.ts'
 
 export interface SettingOptions {
   address?: string | undefined
@@ -72,11 +71,6 @@ export async function memberIn(data: string): Promise<ServerState['member']> {
   const peerKey = peerKeyOf((await identityIn(data)).key)
   const record = await readJson(join(data, lastChoiceName)).catch(withoutFault)
   return { peerKey, last: v.is(lastChoice, record) ? record : {} }
-}
-
-/** Commands on a server call its edge here, because address translation may have no way back in. */
-export function ownEndpoint(settings: Settings): EdgeEndpoint {
-  return { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
 }
 
 export function knownEdges(settings: Settings): ChainPeer[] {

@@ -26,7 +26,7 @@ import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type CopyOptions, requireOtherCopies } from './only-copies.ts'
-import { withUsualPaths } from './settings-file.ts'
+import { ownEndpoint, withUsualPaths } from './settings-file.ts'
 
 interface LeaveOptions extends EdgeOptions, CopyOptions {
   undo: boolean
@@ -49,8 +49,8 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (addresses.builtIn !== undefined) {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
-    if ((await chain.rpc.call('eth_coinbase', [])) === wallet.address.toLowerCase()) throw isSequencer()
-    await requireOtherCopies(chain, { peerKey, mustAnswer: true }, options)
+    await requireNotSequencer(chain, wallet)
+    await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, options)
     const { leaveNetwork } = await import('../network/remove.ts')
     return await leaveNetwork({ settings, chain, wallet }, options)
   }
@@ -72,10 +72,11 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   print(before, after, wallet.address, transaction)
 }
 
-function isSequencer(): Fault {
-  return new Fault('input/invalid', 'this edge is the sequencer, which cannot leave', {
+export async function requireNotSequencer({ rpc }: OpenChain, wallet: Wallet): Promise<void> {
+  if ((await rpc.call('eth_coinbase', [])) !== wallet.address.toLowerCase()) return
+  throw new Fault('input/invalid', 'this edge is the sequencer, which cannot leave', {
     meaning: 'Nothing was changed.',
-    hint: 'Run `inxt network take-over` on another edge, and then this command again.',
+    hint: 'Run `sudo inxt network take-over` on another edge, and then this command again.',
   })
 }
 

@@ -1,6 +1,7 @@
 // The step before an edge leaves or is removed: other edges take over what only it stores.
 
 import { Fault } from '../../../base/fault.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { awaitSharedValues, copiesAt, handOverCopies } from '../../../client/hand-over-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -11,20 +12,20 @@ export interface CopyOptions {
   discardCopies?: boolean
 }
 
-/** An edge that `mustAnswer` cannot leave while it is silent. Faults: content/missing, net/unreachable, chain/*. */
+/** The edge of this server is called at `own`, and cannot leave while it is silent. Faults: content/missing, net/unreachable, chain/*. */
 export async function requireOtherCopies(
   { rpc, addresses }: OpenChain,
-  { peerKey, mustAnswer }: { readonly peerKey?: string | undefined; readonly mustAnswer?: boolean },
+  { peerKey, own }: { readonly peerKey?: string | undefined; readonly own?: EdgeEndpoint },
   { json, discardCopies }: CopyOptions,
 ): Promise<void> {
   if (discardCopies) return
   const edges = (await edgesOn(rpc, addresses)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
-  const leaving = edges.find(edge => edge.peerKey === peerKey)
+  const leaving = own ? { peerKey: peerKey!, ...own } : edges.find(edge => edge.peerKey === peerKey)
   if (leaving === undefined) return
   const copies = await copiesAt(leaving)
   if (copies === undefined) {
     const silence = `${leaving.address} does not answer`
-    if (!mustAnswer)
+    if (own === undefined)
       return printWarning(`${silence}, so what only it stores is lost. \`inxt status\` names such sites`)
     throw new Fault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
@@ -32,7 +33,7 @@ export async function requireOtherCopies(
     })
   }
   const terminal = json ? quiet : createTerminal()
-  const others = edges.filter(edge => edge !== leaving)
+  const others = edges.filter(edge => edge.peerKey !== peerKey)
   if (copies.length > 0)
     await terminal.step(`other edges store every version that ${leaving.address} has`, () =>
       handOverCopies({ copies, others }),

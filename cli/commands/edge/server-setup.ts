@@ -25,14 +25,13 @@ import {
   deriveSettings,
   knownEdges,
   memberIn,
-  ownEndpoint,
   type SettingOptions,
   type Surroundings,
   withOwnEdge,
 } from './derive-settings.ts'
 import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
-import { readSettingsFile, type SettingsFile, service, withUsualPaths } from './settings-file.ts'
+import { ownEndpoint, readSettingsFile, type SettingsFile, service, withUsualPaths } from './settings-file.ts'
 import { type Additions, awaitServing, reportSetup } from './setup-report.ts'
 import { prepareService, requireSystemd, type ServicePaths, startService } from './systemd-service.ts'
 

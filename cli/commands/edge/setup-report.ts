@@ -11,7 +11,8 @@ import type { Addresses } from '../../../registry-contract/deployment/contract-a
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { warnOfSandbox } from './check-sandbox.ts'
-import { type DerivedSettings, ownEndpoint } from './derive-settings.ts'
+import type { DerivedSettings } from './derive-settings.ts'
+import { ownEndpoint } from './settings-file.ts'
 import { logHint, type ServicePaths } from './systemd-service.ts'
 
 /** What a command adds to the report of the setup. */

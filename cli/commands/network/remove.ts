@@ -1,7 +1,6 @@
 // `inxt network remove`, and `inxt edge leave` on a private network.
 
 import { Fault } from '../../../base/fault.ts'
-import { checkDelegation } from '../../../client/checks/delegation.ts'
 import { planInheritance } from '../../../client/plan-inheritance.ts'
 import { findLeaver } from '../../../client/team/ghosts.ts'
 import {
@@ -22,9 +21,9 @@ import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed } from '../publication-options.ts'
 import { type Administration, type AdministrationOptions, administer } from './administration.ts'
-import { printDelegation } from './delegation.ts'
 import { endingServices } from './ending-services.ts'
 import { confirmInheritance, requireTransfersKept } from './inheritance-text.ts'
+import { findRecordChanges, printRecordChanges } from './record-changes.ts'
 import { confirmRemoval } from './removal-text.ts'
 
 interface RemoveOptions extends AdministrationOptions {
@@ -128,6 +127,12 @@ async function removeOwner(
 }
 
 export async function leaveNetwork(edge: Administration, options: RemoveOptions): Promise<void> {
+  const own = await removeOwnEdge(edge, options)
+  if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
+  await reportRemoval(edge, own, { names: [] }, options)
+}
+
+export async function removeOwnEdge(edge: Administration, options: RemoveOptions): Promise<ListedMember> {
   const { chain, wallet } = edge
   const { isTeam, members } = await listMembers(chain)
   const own = findMember(members, wallet.address)
@@ -137,8 +142,7 @@ export async function leaveNetwork(edge: Administration, options: RemoveOptions)
   if (isTeam)
     await confirmRemoval({ ...(await planRemoval(chain, own)), services: [], unreadSites: [] }, {}, options)
   await new Members(chain.reader, chain.addresses).remove(wallet, own.account)
-  if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
-  await reportRemoval(edge, own, { names: [] }, options)
+  return own
 }
 
 async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
@@ -161,15 +165,14 @@ async function reportRemoval(
   { json }: RemoveOptions,
 ): Promise<void> {
   const { suffix } = chain.addresses
-  const roots = settings['domains.roots'].split(',')
-  const delegation =
+  const records =
     gone.address === undefined
       ? undefined
-      : await checkDelegation(suffix, await edgesOn(chain.rpc, chain.addresses), roots)
+      : await findRecordChanges(chain, await edgesOn(chain.rpc, chain.addresses), settings)
   const invitations = (await listMembers(chain)).invitations.map(({ id }) => id)
-  if (json) return printJson({ removed: gone.account, ...outcome, delegation, invitations })
+  if (json) return printJson({ removed: gone.account, ...outcome, ...records, invitations })
   const terminal = createTerminal()
-  if (delegation !== undefined) printDelegation(terminal, suffix, delegation)
+  if (records !== undefined) printRecordChanges(terminal, suffix, records)
   if (invitations.length > 0)
     terminal.line(`\n  Open invitations: ${invitations.join(', ')}. Revoke those that ${gone.name} may know.`)
   terminal.line()

@@ -1,0 +1,53 @@
+// Removes from the system what the set-up and the schedule of backups have added.
+
+import { spawnSync } from 'node:child_process'
+import { readdir, rm, rmdir } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { readOptionalText } from '../../../base/io/file.ts'
+import { systemFolder } from '../../../base/io/optional-packages.ts'
+import { printWarning } from '../../terminal.ts'
+import { service } from './settings-file.ts'
+import { quoted, run } from './systemd-service.ts'
+
+const unitFolder = '/etc/systemd/system'
+const profileFolder = '/etc/apparmor.d'
+/** The units of the resolver and of renewals are not the edge's. */
+const ownName = /^inxt-(edge|backup)\b/
+const cacheFolder = '/var/cache/inxt'
+
+const ownNamesIn = async (folder: string): Promise<string[]> =>
+  (await readdir(folder).catch(() => [])).filter(name => ownName.test(name)).sort()
+
+/** A machine may also run an edge in another folder, without the service. */
+export async function isServiceOf(data: string): Promise<boolean> {
+  const unit = await readOptionalText(join(unitFolder, 'inxt-edge.service'))
+  return unit === undefined ? data === service.data : unit.includes(` --data ${quoted(data)} `)
+}
+
+/** Stops the edge and its timers, and returns the deleted paths. Faults: config/invalid, tool/missing. */
+export async function removeUnits(): Promise<string[]> {
+  const names = await ownNamesIn(unitFolder)
+  // A timer or a socket would start a stopped service again.
+  for (const kind of ['timer', 'socket', 'service'])
+    for (const unit of names.filter(name => name.endsWith(`.${kind}`) && !name.includes('@.')))
+      run('systemctl', 'disable', '--now', unit)
+  const units = names.map(name => join(unitFolder, name))
+  for (const path of units) await rm(path, { recursive: true, force: true })
+  if (units.length > 0) run('systemctl', 'daemon-reload')
+  const profiles = (await ownNamesIn(profileFolder)).map(name => join(profileFolder, name))
+  for (const path of profiles) {
+    // It fails for a profile that is not loaded.
+    spawnSync('apparmor_parser', ['--remove', path])
+    await rm(path, { force: true })
+  }
+  return [...units, ...profiles]
+}
+
+/** Call it when the data and the settings are gone. Other files of the operator keep their folder. */
+export async function removeUser(): Promise<void> {
+  for (const folder of [cacheFolder, systemFolder]) await rm(folder, { recursive: true, force: true })
+  await rmdir(dirname(service.config)).catch(() => {})
+  if (spawnSync('id', [service.user]).status !== 0) return
+  const { status, stderr } = spawnSync('userdel', [service.user], { encoding: 'utf8' })
+  if (status !== 0) printWarning(`the user ${service.user} stays: ${stderr?.trim() ?? 'userdel is missing'}`)
+}

@@ -1,0 +1,167 @@
+// `inxt edge uninstall`: leaves the network, and removes the edge with its keys and its data from this machine.
+
+import { readdir, rm, rmdir } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { delay, realClock } from '../../../base/io/clock.ts'
+import { forgetNetworksOf } from '../../../client/io/network-list.ts'
+import { listMembers } from '../../../client/team/members.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
+import { lockOwner } from '../../../daemon/io/folder-lock.ts'
+import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { canAsk } from '../../command-caller.ts'
+import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
+import { openChainFor } from '../../open-chain.ts'
+import { edgeAccount } from '../../read-edge-settings.ts'
+import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
+import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
+import { removeOwnEdge } from '../network/remove.ts'
+import { identityIn, requireNotSequencer } from './leave.ts'
+import { requireOtherCopies } from './only-copies.ts'
+import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
+import { keyFileIn } from './server-files.ts'
+import { ownEndpoint, readSettingsFile, service, withUsualPaths } from './settings-file.ts'
+
+interface UninstallOptions {
+  data: string
+  config?: string
+  yes: boolean
+  discardCopies: boolean
+  json: boolean
+}
+
+interface OwnEdge {
+  readonly data: string
+  readonly settings: Settings
+  readonly addresses: Addresses
+}
+
+/** An edge hands data over and drains its connections, for as long as its unit allows. */
+const stopMs = 150_000
+
+export async function edgeUninstall(options: UninstallOptions): Promise<void> {
+  const data = resolve(options.data)
+  const isService = await isServiceOf(data)
+  if (isService && process.getuid?.() !== 0)
+    throw new Fault('config/invalid', 'only root can remove the service', {
+      hint: 'Run the command with sudo.',
+    })
+  if (!isService) await identityIn(data)
+  const found = withUsualPaths({ ...options, data, preset: 'internet', set: [] }).config
+  const config = resolve(found ?? (isService ? service.config : join(data, 'edge.json')))
+  const { settings } = await readSettingsFile(config)
+  const addresses = await readAddresses(settings['chain.addresses'] || join(data, 'contracts.json'))
+  const parts = isService ? `the service inxt-edge, the user ${service.user}, ` : ''
+  createTerminal(process.stderr).line(`\n  This deletes ${parts}${config} and the edge's files in ${data}.\n`)
+  await requireConsent(options.yes)
+  const edge = addresses && { data, settings, addresses }
+  const records = edge && (await leaveOrAsk(edge, options))
+  const terminal = resultTerminal(options)
+  const units = await terminal.step('the edge has stopped', async () => {
+    const paths = isService ? await removeUnits() : []
+    await stopProcess(data)
+    return paths
+  })
+  const kept = await terminal.step('its files are deleted', async () => {
+    await forgetNetworksOf(keyFileIn(data))
+    if (!config.startsWith(`${data}/`)) await rm(config, { force: true })
+    const others = await deleteData(data, config)
+    if (isService) await removeUser()
+    return others
+  })
+  if (options.json)
+    return printJson({ data, config, units, kept, hasLeft: records !== undefined, ...records })
+  if (kept.length > 0) terminal.line(`\n  These are not the edge's, and stay in ${data}: ${kept.join(', ')}`)
+  if (records !== undefined) printRecordChanges(terminal, addresses!.suffix, records)
+  else if (addresses?.builtIn !== undefined) {
+    terminal.line(
+      `\n  If the network has other edges, run \`sudo inxt network remove ${settings['edge.address']}\` on one.` +
+        `\n  If not, remove the name servers of ${addresses.suffix} from its parent zone, and those of its domains.`,
+    )
+  }
+  terminal.line()
+}
+
+/** Returns undefined if the edge could not leave, and the operator gives up what only this server has. */
+async function leaveOrAsk(edge: OwnEdge, options: UninstallOptions): Promise<RecordChanges | undefined> {
+  const volumes = await readdir(join(edge.data, 'hosting', 'volumes')).catch(() => [])
+  if (volumes.some(name => !name.startsWith('.'))) {
+    const doubt = new Fault('content/missing', 'this server may have the only copy of a volume', {
+      hint: 'Make a backup with `sudo inxt edge backup FILE`.',
+    })
+    await requireDiscarding(doubt, options)
+  }
+  try {
+    return await leave(edge, options)
+  } catch (error) {
+    if (!isFault(error) || error.code === 'input/declined') throw error
+    await requireDiscarding(error, options)
+    return undefined
+  }
+}
+
+/** --yes does not answer this question, because the loss cannot be undone. */
+async function requireDiscarding(cause: Fault, { discardCopies }: UninstallOptions): Promise<void> {
+  if (discardCopies) return printWarning(cause.message)
+  const [, , hint = ''] = cause.lines()
+  if (canAsk()) {
+    createTerminal(process.stderr).line(`\n  ${cause.message}\n  ${hint}\n`)
+    if (await askYesOrNo('  What only this server has would be lost for good. Delete it anyway?')) return
+  }
+  throw new Fault('input/declined', cause.message, {
+    meaning: 'What only this server has would be lost for good. Nothing was deleted.',
+    hint: hint.includes('--discard-copies') ? hint : `${hint} --discard-copies deletes it anyway.`,
+  })
+}
+
+async function leave(
+  { data, settings, addresses }: OwnEdge,
+  options: UninstallOptions,
+): Promise<RecordChanges> {
+  if (addresses.builtIn === undefined) {
+    throw new Fault('input/invalid', `${data} may have the only key to a stake or to earnings`, {
+      hint: 'Take them out first, with `sudo inxt edge leave` and `inxt earnings claim`.',
+    })
+  }
+  const peerKey = peerKeyOf((await identityIn(data)).key)
+  await using chain = await openChainFor(edgeAccount(data, settings))
+  const others = (await edgesOn(chain.rpc, addresses)).filter(edge => edge.peerKey !== peerKey)
+  if (others.length === 0) {
+    const what = `this is the only edge of ${addresses.suffix}, with all its sites, records, secrets and stores`
+    throw new Fault('content/missing', what, { hint: 'Make a backup with `sudo inxt edge backup FILE`.' })
+  }
+  const wallet = await chain.openWallet()
+  await requireNotSequencer(chain, wallet)
+  await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, options)
+  const { members } = await listMembers(chain)
+  if (members.some(({ account }) => account.toLowerCase() === wallet.address.toLowerCase()))
+    await resultTerminal(options).step(`this edge has left ${addresses.suffix}`, () =>
+      removeOwnEdge({ chain, wallet, settings }, options),
+    )
+  return await findRecordChanges(chain, others, settings)
+}
+
+/** Ends an edge that runs without the service. Fault state/locked. */
+async function stopProcess(data: string): Promise<void> {
+  const pid = await lockOwner(data)
+  if (pid === undefined) return
+  process.kill(pid, 'SIGTERM')
+  for (const endsAt = realClock.now() + stopMs; (await lockOwner(data)) !== undefined; await delay(200))
+    if (realClock.now() > endsAt) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
+}
+
+/** Returns the names that stay. The folder of --data may have other files, and any folder may be a mount point. */
+async function deleteData(data: string, config: string): Promise<string[]> {
+  const names = await readdir(data).catch(() => [])
+  const isOwn = (name: string): boolean =>
+    data === service.data || isEdgeFile(name) || join(data, name) === config
+  // With the identity in place, the command can continue after an interruption.
+  const own = names.filter(isOwn).sort((a, b) => Number(a === 'identity.pem') - Number(b === 'identity.pem'))
+  for (const name of own) await rm(join(data, name), { recursive: true, force: true })
+  await rmdir(data).catch(() => {})
+  return names.filter(name => !isOwn(name))
+}
