@@ -10,7 +10,7 @@ const restrictionFile = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns'
 const installHint = 'Run `sudo apt-get install bubblewrap` on this machine. Restart an edge afterwards.'
 const namespacesHint = 'Allow user namespaces on this machine. Restart an edge afterwards.'
 const appArmorHint =
-  'AppArmor restricts user namespaces. On this server of a private network, `sudo inxt edge join` installs a profile. ' +
+  'AppArmor restricts user namespaces. In a private network, run `sudo inxt edge join` on this server. ' +
   'For other cases, see "Supported systems" in docs/operating/running-it.md.'
 
 /** With these arguments, a process has no network, no capabilities and no view of other processes. */

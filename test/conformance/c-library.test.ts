@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { toolsMissing } from '../../test/tools.ts'
-import { cLibrary, requireGlibc } from './c-library.ts'
-import { findProgram, optionalPackages } from './optional-packages.ts'
+import { cLibrary, requireGlibc } from '../../base/io/c-library.ts'
+import { findProgram, optionalPackages } from '../../base/io/optional-packages.ts'
+import { toolsMissing } from '../tools.ts'
 
 test('musl and an old glibc are refused by name', () => {
   assert.throws(() => requireGlibc('the chain', 35, 'musl'), /the chain needs glibc 2\.35 .* has musl/)

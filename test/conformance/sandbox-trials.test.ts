@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { pino } from 'pino'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import { toolsMissing } from '../../test/tools.ts'
-import { Problems } from './problems.ts'
-import { watchSandboxes } from './try-sandboxes.ts'
+import { Problems } from '../../daemon/health/problems.ts'
+import { watchSandboxes } from '../../daemon/health/try-sandboxes.ts'
+import { toolsMissing } from '../tools.ts'
 
 async function trial(values: object = {}) {
   const [log, stack] = [pino({ level: 'silent' }), new AsyncDisposableStack()]
