@@ -309,7 +309,7 @@ function reportStatus(
     isPrivate: chain.builtIn !== undefined,
     network,
     problems: health.problems,
-    certificates: () => naming.certificates?.ends() ?? [],
+    certificates: naming.certificates,
     signatures: () => [...zoneEnds(naming.ownerZones.status()), ...naming.domainZones.signatureEnds()],
     domains: naming.domains,
     checkSuffix,

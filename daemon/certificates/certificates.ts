@@ -112,6 +112,7 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
     ends: () => [],
+    lacking: () => [],
     status: () => ({ held: 0, problems: [], letters: [] }),
   }
 }
@@ -125,6 +126,8 @@ export interface CertificatePart extends Certificates {
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
   ends(): End[]
+  /** Returns the hosts whose first certificate cannot be had. */
+  lacking(): string[]
 }
 
 /** The wait is longer than that of a handshake, and shorter than the time limit of a response. */
@@ -186,6 +189,7 @@ async function openAuthority(
       problems: manager.problems(problemsMax),
       letters: transfers.shared(),
     }),
+    lacking: () => manager.lacking(),
     // A renewal begins when about a third of the validity is left.
     ends: () =>
       manager.inUse().map(({ host, notBefore, notAfter }) => ({

@@ -58,9 +58,9 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   certificate: {
-    effect: 'browsers refuse an expired certificate',
+    effect: 'browsers refuse a host without a valid certificate',
     hint: '`inxt status` shows why its orders fail.',
-    end: 'no certificate is near its end',
+    end: 'no certificate is missing or near its end',
     isWarning: true,
   },
   signature: {

@@ -54,7 +54,12 @@ export function zoneEnds(zones: readonly ZoneStatus[]): End[] {
   return zones.flatMap(({ zone, label, endsAt, freshness }) => {
     if (zone === undefined || endsAt === undefined) return []
     const isNear = freshness !== 'fresh' && freshness !== 'early'
-    return { name: zone.replace(/\.$/, ''), endsAt, isNear, hint: `Run \`inxt zone keep\` for ${label}.` }
+    return {
+      name: zone.replace(/\.$/, ''),
+      endsAt,
+      isNear,
+      hint: `Run \`inxt zone keep FILE ${label}\` with the zone file.`,
+    }
   })
 }
 

@@ -8,6 +8,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
+import type { CertificatePart } from '../certificates/certificates.ts'
 import { withAddresses } from '../domains/claimed-domains.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -28,7 +29,7 @@ export interface WatchSources {
   readonly isPrivate: boolean
   readonly network: Network
   readonly problems: Problems
-  readonly certificates: () => readonly End[]
+  readonly certificates: Pick<CertificatePart, 'ends' | 'lacking'> | undefined
   readonly signatures: () => readonly End[]
   readonly domains: Pick<Domains, 'wrongDelegations'>
   readonly checkSuffix: CheckSuffix | undefined
@@ -37,6 +38,7 @@ export interface WatchSources {
 const lookMs = 10_000
 /** This applies to the checks whose work grows with the number of sites. */
 const slowLookMs = 30_000
+const renewalLookMs = 3000
 const suffixMs = { right: 300_000, wrong: 60_000 }
 /** A shorter absence is a restart. */
 const awayMs = 20_000
@@ -69,13 +71,17 @@ export class Watch {
   start(wrongDomains: () => readonly string[]): void {
     const { stack, log } = this.#context
     const onError = (err: unknown): void => log.error({ err }, 'looking for problems failed')
-    const every = (pauseMs: number, check: () => Promise<void>): void => {
+    const every = (pauseMs: number | (() => number), check: () => Promise<void>): void => {
       stack.defer(startInterval(pauseMs, check, onError))
     }
     this.#checkEnds()
     this.#checkSpace().catch(onError)
     every(lookMs, () => this.#checkSpace())
-    every(slowLookMs, async () => this.#checkEnds())
+    const { problems } = this.#sources
+    // `inxt doctor` fails while one has expired, so it must see a renewal soon.
+    const endsMs = (): number =>
+      problems.has('certificate') || problems.has('signature') ? renewalLookMs : slowLookMs
+    every(endsMs, async () => this.#checkEnds())
     if (!this.#sources.isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     every(slowLookMs, async () => this.#checkSites())
@@ -94,12 +100,16 @@ export class Watch {
 
   #checkEnds(): void {
     const { problems, isPrivate } = this.#sources
-    const [certificates, signatures] = [this.#sources.certificates(), this.#sources.signatures()]
+    const [certificates, signatures] = [this.#sources.certificates?.ends() ?? [], this.#sources.signatures()]
     this.#ends = { certificates: soonestOf(certificates), signatures: soonestOf(signatures) }
     if (!isPrivate) return
     const findings = (noun: string, ends: readonly End[]): Finding[] =>
       ends.flatMap(end => endFinding(noun, end, Date.now()) ?? [])
-    problems.setAll('certificate', findings('the certificate', certificates))
+    const lacking = this.#sources.certificates?.lacking() ?? []
+    problems.setAll('certificate', [
+      ...findings('the certificate', certificates),
+      ...lacking.map(host => ({ subject: host, cause: `${host} gets no certificate` })),
+    ])
     problems.setAll('signature', findings('a DNSSEC signature', signatures))
   }
 

@@ -101,6 +101,22 @@ describe('the certificate manager', () => {
     assert.deepEqual([ordered, forgotten], [['*.example', 'a.example', '*.example'], ['a.example']])
   })
 
+  test('a served name lacks its certificate after the second failed order', async () => {
+    const { certificates, served, pass } = world({
+      async obtain(_host, _old, begin) {
+        begin()
+        throw new Fault('certificate/refused', 'no')
+      },
+    })
+    for (const lacking of [[], ['a.example']]) {
+      await certificates.find('a.example')
+      assert.deepEqual(certificates.lacking(), lacking)
+      pass(dayMs)
+    }
+    served.clear()
+    assert.deepEqual(certificates.lacking(), [])
+  })
+
   test('a client without a server name gets any current certificate', async () => {
     const { certificates, ordered } = world()
     assert.equal(certificates.find(undefined), undefined)

@@ -177,15 +177,13 @@ export class CertificateManager implements Certificates {
 
   /** Renews certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
   reconcile(): void {
-    const { isServed, calendarNow: date, now } = this.#options
+    const { calendarNow: date, now } = this.#options
     const due: [string, ManagedHost][] = []
     for (const [host, managed] of this.#hosts) {
       if (managed.running !== undefined) continue
       const { certificate } = managed
       const isHeld = certificate !== undefined && this.#isCurrent(certificate)
-      const wildcard = wildcardFor(host)
-      const isCovered = wildcard !== host && isServed(wildcard) && this.#held(wildcard) !== undefined
-      if (isServed(host) && !isCovered) {
+      if (this.#needsOwn(host)) {
         const isDue = certificate ? managed.renewAt <= date() : managed.wantedAt > now() - wantedMs
         if (isDue && nextAttemptAt(managed) <= now()) due.push([host, managed])
         else if (certificate && managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
@@ -225,13 +223,24 @@ export class CertificateManager implements Certificates {
 
   /** Returns the certificates that readers depend on: their hosts are served, and no wildcard replaces them. */
   inUse(): StoredCertificate[] {
+    return [...this.#hosts].flatMap(([host, { certificate }]) =>
+      certificate !== undefined && this.#needsOwn(host) ? certificate : [],
+    )
+  }
+
+  /** Returns the hosts that have never had a certificate, despite several orders. Names replace a missing wildcard. */
+  lacking(): string[] {
+    return [...this.#hosts].flatMap(([host, { certificate, failedOrders }]) =>
+      certificate === undefined && failedOrders > 1 && !host.startsWith('*.') && this.#needsOwn(host)
+        ? host
+        : [],
+    )
+  }
+
+  #needsOwn(host: string): boolean {
     const { isServed } = this.#options
-    return [...this.#hosts].flatMap(([host, { certificate }]) => {
-      if (certificate === undefined) return []
-      const wildcard = wildcardFor(host)
-      const isCovered = wildcard !== host && this.#held(wildcard) !== undefined && isServed(wildcard)
-      return !isCovered && isServed(host) ? certificate : []
-    })
+    const wildcard = wildcardFor(host)
+    return isServed(host) && !(wildcard !== host && isServed(wildcard) && this.#held(wildcard) !== undefined)
   }
 
   #held(host: string): StoredCertificate | undefined {

@@ -1,6 +1,6 @@
 // The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
 
-import { type EdgeStatus, edgeApi } from '../../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
@@ -45,7 +45,7 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
     if (status?.serving.includes(settings['edge.address']) && (await isRegistered()))
       return warnOfSandbox(status)
   }
-  const [problem] = status?.problems ?? []
+  const problem = status?.problems?.find(isFailing)
   throw new Fault(
     'net/unreachable',
     problem?.what ??
