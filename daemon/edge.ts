@@ -54,6 +54,7 @@ import { receiptRoute } from './http/receipt-route.ts'
 import { createCidSubdomains } from './http/roots-with-subdomain.ts'
 import { selectionRoutes } from './http/selection-routes.ts'
 import { markFolder } from './io/folder-format.ts'
+import { holdSockets, receiveSockets } from './io/held-sockets.ts'
 import { createLoadMeter } from './io/measure-load.ts'
 import { openPortMapping } from './io/port-mapping.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
@@ -107,6 +108,7 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
   const reloaded: (() => void)[] = []
   const handovers: Parameters<ServiceContext['beforeLeaving']>[0][] = []
   const lifecycle: Lifecycle = { phase: 'starting', status: undefined }
+  const closeUnusedSockets = receiveSockets(settings)
   try {
     await makeFolder(options.folder)
     await markFolder(options.folder, options.log)
@@ -129,6 +131,8 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
         const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
         await Promise.allSettled(handovers.map(action => action(signal)))
         await leaveDns(leaving, settings['edge.shutdownDelayMs'], hurry)
+        // With other edges, a refusal sends readers there at once.
+        if (!leaving.hasOthers()) holdSockets(settings, options.log)
         await stack.disposeAsync()
       },
       reload(given) {
@@ -145,6 +149,8 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
   } catch (error) {
     await stack.disposeAsync()
     throw error
+  } finally {
+    closeUnusedSockets()
   }
 }
 
@@ -381,6 +387,8 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
   const zones = gateway ? memoize(parts.zones, others => [...others, ...gateway.zones]) : parts.zones
   const own = await createDnsResponder(context, { ...parts, zones, withRefusalHook: domains.withRefusalHook })
   const respond = services.dns?.wrap(own) ?? own
+  // DNS answers until the last HTTP response has ended.
+  const dnsStack = context.stack.use(new AsyncDisposableStack())
   await openHttp(context, {
     ...parts,
     routes: {
@@ -405,7 +413,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     changeBlocks: chain.changeBlocks,
     sign: signerFor(context, chain, network.overlay),
   })
-  await openDns(context, respond, clients, parts.domainZones.protocols)
+  await openDns({ ...context, stack: dnsStack }, respond, clients, parts.domainZones.protocols)
   gateway?.start()
   const isMapped = await openPortMapping(context)
   openReverseConnections(context, network, content, () => isMapped && !reachability.own().includes('HTTP'))

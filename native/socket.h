@@ -56,8 +56,12 @@ struct Worker {
   /** JavaScript posts it when the batch belongs to the thread again. */
   uv_sem_t turn;
   std::atomic<bool> is_stopping;
+  /** An eventfd that ends the wait for datagrams. */
+  int stop;
   /** This many datagrams wait for JavaScript. */
   std::atomic<int> received;
+  /** This many answers wait for the thread. */
+  std::atomic<int> answered;
 };
 
 struct Socket {
@@ -108,10 +112,10 @@ void KeepLocalAddress(Peer* peer, const msghdr& header) {
   }
 }
 
-/** Receives up to 64 datagrams; with `MSG_WAITFORONE` it waits for the first. Returns 0 or less without any. */
-int Receive(Socket* socket, int flags) {
+/** Receives up to 64 datagrams. Returns 0 or less without any. */
+int Receive(Socket* socket) {
   Batch* batch = &socket->batch;
-  int count = recvmmsg(socket->fd, batch->received, kSlots, flags, nullptr);
+  int count = recvmmsg(socket->fd, batch->received, kSlots, MSG_DONTWAIT, nullptr);
   for (int i = 0; i < count; i++) {
     batch->lengths[i] = static_cast<int32_t>(batch->received[i].msg_len);
     KeepLocalAddress(&batch->peers[i], batch->received[i].msg_hdr);
@@ -120,14 +124,14 @@ int Receive(Socket* socket, int flags) {
   return count;
 }
 
-/** Opens and binds a socket. Returns its descriptor, or a negative error number. */
-int Bind(const char* address, int port, int receive_bytes, bool has_thread, bool* is_any_address) {
+/** Opens and binds a socket, unless `bound` is one. Returns its descriptor, or a negative error number. */
+int Bind(const char* address, int port, int bound, int receive_bytes, bool has_thread, bool* is_any_address) {
   sockaddr_storage name = {};
   bool is_ipv6 = strchr(address, ':') != nullptr;
   int result = is_ipv6 ? uv_ip6_addr(address, port, reinterpret_cast<sockaddr_in6*>(&name))
                        : uv_ip4_addr(address, port, reinterpret_cast<sockaddr_in*>(&name));
   if (result != 0) return result;
-  int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  int fd = bound >= 0 ? bound : socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return -errno;
   const int on = 1;
   if (is_ipv6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
@@ -144,7 +148,8 @@ int Bind(const char* address, int port, int receive_bytes, bool has_thread, bool
     setsockopt(fd, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, is_ipv6 ? IPV6_RECVPKTINFO : IP_PKTINFO, &on, sizeof(on));
   // A sandbox may lack the call. An empty one finds out.
   if (recvmmsg(fd, nullptr, 0, MSG_DONTWAIT, nullptr) >= 0 &&
-      bind(fd, reinterpret_cast<sockaddr*>(&name), is_ipv6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in)) == 0)
+      (bound >= 0 ||
+       bind(fd, reinterpret_cast<sockaddr*>(&name), is_ipv6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in)) == 0))
     return fd;
   result = -errno;
   close(fd);

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "held-sockets.h"
 #include "module.h"
 
 namespace {
@@ -249,4 +250,10 @@ napi_value ReadFiles(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-NAPI_MODULE_INIT() { return Export(env, exports, {{"sendFiles", SendFiles}, {"readFiles", ReadFiles}}); }
+NAPI_MODULE_INIT() {
+  return Export(env, exports,
+                {{"sendFiles", SendFiles},
+                 {"readFiles", ReadFiles},
+                 {"describeListener", DescribeListener},
+                 {"sendDescriptor", SendDescriptor}});
+}

@@ -49,7 +49,9 @@ void OnWake(uv_async_t* handle) {
   const int count = socket->worker.received.exchange(0);
   if (count == 0 || socket->fd < 0) return;
   Deliver(socket, count);
-  if (socket->fd >= 0) uv_sem_post(&socket->worker.turn);
+  if (socket->fd < 0) return;
+  socket->worker.answered = count;
+  uv_sem_post(&socket->worker.turn);
 }
 
 constexpr uint64_t kCountEveryNs = kSecondNs / 10;
@@ -88,7 +90,7 @@ void OnReadable(uv_poll_t* handle, int status, int) {
     return;
   }
   for (int batch = 0; batch < kBatchesPerTurn; batch++) {
-    int count = Receive(socket, MSG_DONTWAIT);
+    int count = Receive(socket);
     if (count <= 0) return;
     if (Repeat(socket, count) > 0 && socket->fd >= 0) Deliver(socket, count);
     if (socket->fd < 0) return;
@@ -111,25 +113,26 @@ void Start(Socket* socket, bool has_thread) {
 }
 
 /**
- * open(address, port, receiveBytes, hasThread, onBatch, input, output, peers, lengths, repeated) returns a socket.
- * Those with threads share their port. `repeated` may be undefined.
+ * open(address, port, receiveBytes, hasThread, onBatch, input, output, peers, lengths, repeated, bound) returns a
+ * socket. Those with threads share their port. `repeated` and `bound`, a descriptor, may be undefined.
  */
 napi_value Open(napi_env env, napi_callback_info info) {
-  size_t count = 10;
-  napi_value arguments[10];
+  size_t count = 11;
+  napi_value arguments[11];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
   char address[80] = "";
-  int32_t port = 0, receive_bytes = 0;
+  int32_t port = 0, receive_bytes = 0, bound = -1;
   bool has_thread = false;
   napi_get_value_string_utf8(env, arguments[0], address, sizeof(address), nullptr);
   napi_get_value_int32(env, arguments[1], &port);
   napi_get_value_int32(env, arguments[2], &receive_bytes);
   napi_get_value_bool(env, arguments[3], &has_thread);
+  napi_get_value_int32(env, arguments[10], &bound);
 
   Socket* socket = static_cast<Socket*>(calloc(1, sizeof(Socket)));
   if (socket == nullptr) return Throw(env, "open", ENOMEM);
   socket->env = env;
-  socket->fd = Bind(address, port, receive_bytes, has_thread, &socket->is_any_address);
+  socket->fd = Bind(address, port, bound, receive_bytes, has_thread, &socket->is_any_address);
   if (socket->fd < 0) {
     int error = -socket->fd;
     free(socket);
@@ -203,9 +206,16 @@ napi_value Send(napi_env env, napi_callback_info info) {
   return result;
 }
 
-/** close(socket) */
+/** close(socket) first answers the batch that the thread has received. */
 napi_value CloseSocket(napi_env env, napi_callback_info info) {
-  Close(SocketOf(env, ArgumentOf(env, info)));
+  Socket* socket = SocketOf(env, ArgumentOf(env, info));
+  if (socket->fd >= 0 && socket->has_worker) {
+    StopWorker(socket);
+    const int count = socket->worker.received.exchange(0);
+    if (count > 0) Deliver(socket, count);
+    if (count > 0 && socket->fd >= 0) SendAnswers(socket, count);
+  }
+  Close(socket);
   return nullptr;
 }
 

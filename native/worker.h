@@ -6,6 +6,7 @@
 #pragma once
 
 #include <sched.h>
+#include <sys/eventfd.h>
 
 #include "send.h"
 
@@ -26,35 +27,41 @@ void Run(void* data) {
   Worker& worker = socket->worker;
   uv_sem_wait(&worker.turn);
   while (!worker.is_stopping) {
-    const int count = Receive(socket, MSG_WAITFORONE);
+    const int count = Receive(socket);
     if (count <= 0) {
-      // The usual cause is a signal. The kernel may also be short of memory for a moment.
-      if (!worker.is_stopping && errno != EINTR) uv_sleep(kSendWaitMs);
+      pollfd events[] = {{socket->fd, POLLIN, 0}, {worker.stop, POLLIN, 0}};
+      // The kernel may be short of memory for a moment.
+      if (errno != EAGAIN || poll(events, 2, -1) < 0) uv_sleep(kSendWaitMs);
       continue;
     }
     worker.received = count;
     uv_async_send(&socket->wake);
     uv_sem_wait(&worker.turn);
-    if (!worker.is_stopping) SendAnswers(socket, count);
+    if (worker.answered.exchange(0) > 0) SendAnswers(socket, count);
   }
 }
 
 /** Returns false if the kernel has no thread for it. The thread begins when it gets its first turn. */
 bool StartWorker(Socket* socket) {
+  socket->worker.stop = eventfd(0, EFD_CLOEXEC);
+  if (socket->worker.stop < 0) return false;
   uv_sem_init(&socket->worker.turn, 0);
   socket->has_worker = uv_thread_create(&socket->worker.thread, Run, socket) == 0;
-  if (!socket->has_worker) uv_sem_destroy(&socket->worker.turn);
-  return socket->has_worker;
+  if (socket->has_worker) return true;
+  uv_sem_destroy(&socket->worker.turn);
+  close(socket->worker.stop);
+  return false;
 }
 
-/** The thread waits for datagrams, which `shutdown` ends, or for its turn. */
+/** The thread waits for datagrams or for its turn. `shutdown` would also end the socket for the next process. */
 void StopWorker(Socket* socket) {
   Worker& worker = socket->worker;
-  worker.is_stopping = true;
+  if (worker.is_stopping.exchange(true)) return;
   uv_sem_post(&worker.turn);
-  shutdown(socket->fd, SHUT_RDWR);
+  eventfd_write(worker.stop, 1);
   uv_thread_join(&worker.thread);
   uv_sem_destroy(&worker.turn);
+  close(worker.stop);
 }
 
 }  // namespace

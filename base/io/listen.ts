@@ -5,6 +5,7 @@
 
 import type { AddressInfo, Server } from 'node:net'
 import { Fault } from '../fault.ts'
+import { takeSockets } from './inherited-sockets.ts'
 
 export interface Listener {
   /** This is the requested port, or the kernel's choice if 0 was requested. */
@@ -20,7 +21,12 @@ export interface ListenAddress {
   readonly port: number
   /** Other threads listen on the same port, and the kernel spreads connections over them (SO_REUSEPORT). */
   readonly isSharedPort?: boolean
+  /** This socket is already bound to the address. */
+  readonly descriptor?: number | undefined
 }
+
+/** A server that stops waits this long after accepting a connection for its first request. */
+export const firstRequestMs = 1000
 
 /** `192.0.2.1:53` or `[2001:db8::1]:53`. */
 export function listenAddressText({ address, port }: ListenAddress): string {
@@ -33,10 +39,14 @@ export async function listenTcp(server: Server, protocol: string, at: ListenAddr
     const fail = (error: Error): void => reject(bindFault(error, protocol, at))
     server.once('error', fail)
     const { address: host, port, isSharedPort: reusePort = false } = at
-    server.listen({ host, port, ipv6Only: true, exclusive: true, reusePort }, () => {
-      server.off('error', fail)
-      resolve()
-    })
+    const fd = at.descriptor ?? takeSockets('tcp', at)[0]
+    server.listen(
+      fd === undefined ? { host, port, ipv6Only: true, exclusive: true, reusePort } : { fd },
+      () => {
+        server.off('error', fail)
+        resolve()
+      },
+    )
   })
   return (server.address() as AddressInfo).port
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect as connectH2 } from 'node:http2'
+import { text } from 'node:stream/consumers'
 import { afterEach, test } from 'node:test'
 import { createTestIngress } from '../transcripts/testing-sites.ts'
 import { address, bodyOf, copies, dial, get, start, stopAll } from './testing-server.ts'
@@ -43,6 +44,18 @@ test('HTTP/2 streams finish after GOAWAY, and the server does not wait for clien
   let got = 0
   for await (const part of stream) got += (part as Buffer).length
   assert.equal(got, 8 * 64 * 1024)
+  await closed
+})
+
+test('a connection that was accepted just before the stop gets its first response', async () => {
+  const server = await start(createTestIngress())
+  const [late, early] = [dial(server.port), dial(server.port)]
+  // Connections are accepted in their order.
+  early.write(get('/letters.txt'))
+  await once(early, 'data')
+  const closed = server.close(600_000)
+  late.write(get('/letters.txt'))
+  assert.match(await text(late), /^HTTP\/1.1 200 /)
   await closed
 })
 

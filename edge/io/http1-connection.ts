@@ -63,6 +63,10 @@ export class Http1Connection implements Receiver {
     this.#endsAt = now + context.limits.lifetimeMs
   }
 
+  get hasHadRequest(): boolean {
+    return this.#requests > 0
+  }
+
   drain(): void {
     if (this.#current === undefined && this.#state === 'open') void this.#close()
   }

@@ -1,4 +1,4 @@
-// The add-on of native/tcp.cc, which sends and reads the files of large responses.
+// The add-on of native/tcp.cc, which sends and reads the files of large responses, and passes sockets on.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, the same bytes are sent for more
 // CPU time.
@@ -20,6 +20,10 @@ export interface NativeTcp {
     paths: readonly string[],
     numbers: Float64Array,
   ): Promise<readonly [readBytes: number, result: number]>
+  /** Returns a text such as `udp 192.0.2.1 53` for a socket that listens or is not connected. */
+  describeListener(descriptor: number): string | undefined
+  /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */
+  sendDescriptor(path: string, text: string, descriptor: number): number
 }
 
 /** The last two arguments for these files. */

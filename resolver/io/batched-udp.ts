@@ -3,6 +3,7 @@
 // A query and its client lie in buffers that the next batch overwrites. An answer that comes later keeps the copy of
 // its client.
 
+import { takeSockets } from '../../base/io/inherited-sockets.ts'
 import type { Listener } from '../../base/io/listen.ts'
 import { addressText } from '../../base/ip-address.ts'
 import type { ClientAddress } from '../authoritative/read-query.ts'
@@ -51,14 +52,17 @@ class SlotClient implements ClientAddress {
 /** Throws the system's error. */
 export function serveBatches(native: NativeUdp, options: ServeOptions, receiveBytes: number): Listener {
   const { workers = 1 } = options
-  const first = openSocket(native, options, receiveBytes, false)
-  if (workers === 1) return first
-  // Sockets that share a port would also share it with another server, so the first one finds out that it is free.
-  void first.close()
-  const shared = { ...options, port: first.port }
-  const sockets = Array.from({ length: workers }, () => openSocket(native, shared, receiveBytes, true))
+  const inherited = takeSockets('udp', options, workers)
+  if (workers === 1) return openSocket(native, options, receiveBytes, false, inherited[0])
+  // Sockets that share a port would also share it with another server, so a first one finds out that it is free.
+  const first = inherited.length > 0 ? undefined : openSocket(native, options, receiveBytes, false)
+  void first?.close()
+  const shared = { ...options, port: first?.port ?? options.port }
+  const sockets = Array.from({ length: workers }, (_, at) =>
+    openSocket(native, shared, receiveBytes, true, inherited[at]),
+  )
   return {
-    port: first.port,
+    port: shared.port,
     async close() {
       await Promise.all(sockets.map(socket => socket.close()))
     },
@@ -70,6 +74,7 @@ function openSocket(
   { address, port, respond, repeated, meter }: ServeOptions,
   receiveBytes: number,
   hasThread: boolean,
+  descriptor?: number,
 ): Listener {
   const input = Buffer.alloc(slots * slotBytes)
   const output = Buffer.alloc(slots * slotBytes)
@@ -126,6 +131,7 @@ function openSocket(
     peers,
     lengths,
     repeated?.native,
+    descriptor,
   )
   return {
     port: native.port(socket),

@@ -34,6 +34,7 @@ export interface NativeUdp {
     peers: Uint8Array,
     lengths: Int32Array,
     repeated: NativeTable | undefined,
+    boundDescriptor?: number,
   ): NativeSocket
   port(socket: NativeSocket): number
   /** `peer` is a copy of an entry of `peers`. Returns whether the kernel took the datagram. */

@@ -1,10 +1,10 @@
 // DNS over TCP (RFC 7766). Answers are ready within the turn of the event loop that brought the query, so there is no
 // queue.
 
-import { createServer } from 'node:net'
-import { realClock } from '../../base/io/clock.ts'
+import { createServer, type Socket } from 'node:net'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { ConnectionLimiter } from '../../base/io/connection-limits.ts'
-import { type Listener, listenTcp } from '../../base/io/listen.ts'
+import { firstRequestMs, type Listener, listenTcp } from '../../base/io/listen.ts'
 import type { ServeOptions } from './serve-options.ts'
 import { defaultStreamLimits, type StreamLimits, serveStream, type Transfer } from './stream.ts'
 
@@ -25,9 +25,14 @@ export async function serveTcp(options: ServeTcpOptions): Promise<Listener> {
   const { respond, transfer, meter, log, pendingBytesMax = 256 * 1024 } = options
   const limits = { ...defaultStreamLimits, ...options }
   const connections = dnsConnections('tcp', options)
+  /** The values are the times at which these connections were accepted. */
+  const unused = new Map<Socket, number>()
+  let onUsed = (): void => {}
   const server = createServer({ noDelay: true, highWaterMark: pendingBytesMax }, socket => {
     let usedAt = realClock.now()
     if (!connections.admit(socket, () => usedAt)) return
+    const used = (): void => void (unused.delete(socket) && onUsed())
+    unused.set(socket.once('close', used), usedAt)
     serveStream(socket, {
       ...limits,
       client: { address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 },
@@ -37,6 +42,7 @@ export async function serveTcp(options: ServeTcpOptions): Promise<Listener> {
       meter,
       onQuery() {
         usedAt = realClock.now()
+        used()
       },
     })
   })
@@ -47,11 +53,17 @@ export async function serveTcp(options: ServeTcpOptions): Promise<Listener> {
   })
   return {
     port,
-    close: () =>
-      new Promise(resolve => {
-        server.close(() => resolve())
-        connections.closeAll()
-      }),
+    async close() {
+      const closed = new Promise(resolve => server.close(resolve))
+      const lastAt = [...unused.values()].at(-1)
+      if (lastAt !== undefined) {
+        const allUsed = new AbortController()
+        onUsed = () => void (unused.size === 0 && allUsed.abort())
+        await delay(Math.max(0, lastAt + firstRequestMs - realClock.now()), allUsed.signal)
+      }
+      connections.closeAll()
+      await closed
+    },
   }
 }
 

@@ -6,6 +6,7 @@
 
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
+import { takeSockets } from '../../base/io/inherited-sockets.ts'
 import { bindFault, type Listener } from '../../base/io/listen.ts'
 import type { Log } from '../../base/io/log.ts'
 import { serveBatches } from './batched-udp.ts'
@@ -38,7 +39,8 @@ async function serveDatagrams(options: ServeOptions): Promise<Listener> {
   })
   await new Promise<void>((resolve, reject) => {
     socket.once('error', error => reject(bindFault(error, 'DNS over UDP', options)))
-    socket.bind({ address, port, exclusive: true }, resolve)
+    const [fd] = takeSockets('udp', options)
+    socket.bind({ ...(fd === undefined ? { address, port } : { fd }), exclusive: true }, resolve)
   })
   socket.removeAllListeners('error')
   socket.on('error', error => {

@@ -1,7 +1,7 @@
 // `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and the registries of
 // npm and conda-forge.
 //
-//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [arm64] [kubernetes]
+//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [restart] [arm64] [kubernetes]
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -32,6 +32,7 @@ const preparations: Record<string, () => void> = {
     run('npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts', '--legacy-peer-deps', ...packages)
   },
   systemd: () => bundle(process.arch),
+  restart: () => bundle(process.arch),
   arm64: () => bundle('arm64'),
   kubernetes() {
     if (values.reuse && existsSync(clusterPrograms)) return

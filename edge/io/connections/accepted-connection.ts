@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { firstRequestMs } from '../../../base/io/listen.ts'
 import { preface } from '../../http2/frames.ts'
 import { clientOf, type Remote, type ServerContext } from '../client-limits.ts'
 import { Http1Connection } from '../http1-connection.ts'
@@ -17,6 +18,7 @@ export class AcceptedConnection implements OpenConnection {
   readonly #socket: Socket
   readonly #acceptedAt: number
   #connection: HttpConnection | undefined
+  #http1: Http1Connection | undefined
   #awaitsFirstBytes = false
 
   constructor(context: ServerContext, socket: Socket, remote: Remote) {
@@ -50,7 +52,8 @@ export class AcceptedConnection implements OpenConnection {
     if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, client)
     else {
       const socket = new ClientSocket(stream)
-      socket.receiver = new Http1Connection(this.#context, socket, client)
+      this.#http1 = new Http1Connection(this.#context, socket, client)
+      socket.receiver = this.#http1
       this.#connection = socket
     }
   }
@@ -59,7 +62,20 @@ export class AcceptedConnection implements OpenConnection {
     return this.#connection === undefined ? this.#acceptedAt : this.#connection.idleSince
   }
 
+  /** Clients repeat a request that fails on a used connection, but not the first one. */
   drain(): void {
+    const { clock } = this.#context
+    const isUnused = this.#connection === undefined || this.#http1?.hasHadRequest === false
+    const leftMs = this.#acceptedAt + firstRequestMs - clock.now()
+    if (isUnused && leftMs > 0)
+      this.#socket.once(
+        'close',
+        clock.after(leftMs, () => this.#drainNow()),
+      )
+    else this.#drainNow()
+  }
+
+  #drainNow(): void {
     if (this.#connection === undefined) this.#socket.destroy()
     else this.#connection.drain()
   }

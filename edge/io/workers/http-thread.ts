@@ -83,12 +83,13 @@ function secureOptions({ server, rates, limits }: ListenRequest): SecureOptions 
 }
 
 async function listen(request: ListenRequest): Promise<void> {
-  const { server, address, port, limits, rates, isSecure } = request
+  const { server, address, port, descriptor, limits, rates, isSecure } = request
   const { requestsPerClientPerS, requestsPerClientBurst } = limits
   try {
     const opened = await serveHttp({
       address,
       port,
+      descriptor,
       limits,
       clock,
       isSharedPort: true,

@@ -8,7 +8,8 @@ import { randomInt } from 'node:crypto'
 import { createServer } from 'node:net'
 import type { Worker } from 'node:worker_threads'
 import { realClock } from '../../../base/io/clock.ts'
-import { listenTcp } from '../../../base/io/listen.ts'
+import { takeSockets } from '../../../base/io/inherited-sockets.ts'
+import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
 import { createSharedRates } from '../../../base/limits/concurrent-rate-limiter.ts'
 import { defaultLimits, type HttpLimits } from '../http-limits.ts'
 import type { HttpServer, ServeOptions } from '../server.ts'
@@ -82,10 +83,8 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
     threads: () => [...threads.keys()],
     changed: () => void Atomics.add(version, 0, 1),
     async serve({ address, port, secure, limits: changed }) {
-      // A shared port would also be shared with another program, so this finds out that it is free.
-      const probe = createServer()
-      const free = await listenTcp(probe, secure ? 'HTTPS' : 'HTTP', { address, port })
-      await new Promise(resolve => probe.close(resolve))
+      const inherited = takeSockets('tcp', { address, port }, threads.size || count)
+      const free = inherited.length > 0 ? port : await freePort(secure ? 'HTTPS' : 'HTTP', { address, port })
       const server = serversCount++
       const rates = {
         requests: createSharedRates(randomInt(2 ** 32)),
@@ -103,7 +102,11 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
       servers.set(server, { request: request(), secure })
       if (threads.size === 0) for (let i = 0; i < count; i++) start()
       try {
-        await Promise.all([...threads.values()].map(thread => thread.listen(request())))
+        await Promise.all(
+          [...threads.values()].map((thread, at) =>
+            thread.listen({ ...request(), descriptor: inherited[at] }),
+          ),
+        )
       } catch (error) {
         await close(server, 0)
         throw error
@@ -120,6 +123,14 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
       }
     },
   }
+}
+
+/** A shared port would also be shared with another program, so this finds out that it is free. */
+async function freePort(protocol: string, at: ListenAddress): Promise<number> {
+  const probe = createServer()
+  const port = await listenTcp(probe, protocol, at)
+  await new Promise(resolve => probe.close(resolve))
+  return port
 }
 
 /** The system spreads connections evenly. */

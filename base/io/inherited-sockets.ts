@@ -1,0 +1,53 @@
+// Listening sockets that this process got from the one before it. Clients wait in their queues until a listener with
+// the same address takes them.
+
+import { closeSync } from 'node:fs'
+import { SocketAddress } from 'node:net'
+
+export interface OpenSocket {
+  readonly descriptor: number
+  readonly transport: 'tcp' | 'udp'
+  /** It has the form of inet_ntop(3). */
+  readonly address: string
+  readonly port: number
+}
+
+const waiting = new Set<OpenSocket>()
+const wildcards = ['0.0.0.0', '::']
+
+export function inheritSockets(sockets: readonly OpenSocket[]): void {
+  for (const socket of sockets) waiting.add(socket)
+}
+
+/**
+ * Returns `count` descriptors, one for each thread, which the caller then owns. Returns none if the address or the
+ * number of threads has changed: the caller binds the port, and the sockets that would prevent that are closed.
+ */
+export function takeSockets(
+  transport: OpenSocket['transport'],
+  at: Pick<OpenSocket, 'address' | 'port'>,
+  count = 1,
+): number[] {
+  const ofPort = [...waiting].filter(one => one.transport === transport && one.port === at.port)
+  if (ofPort.length === 0) return []
+  const isIpv6 = at.address.includes(':')
+  const { address } = new SocketAddress({ address: at.address, family: isIpv6 ? 'ipv6' : 'ipv4' })
+  const same = ofPort.filter(one => one.address === address)
+  if (same.length === count) {
+    for (const socket of same) waiting.delete(socket)
+    return same.map(socket => socket.descriptor)
+  }
+  const overlaps = (other: string): boolean =>
+    other.includes(':') === isIpv6 &&
+    (other === address || [other, address].some(one => wildcards.includes(one)))
+  closeInheritedSockets(socket => ofPort.includes(socket) && overlaps(socket.address))
+  return []
+}
+
+/** Closes sockets that no listener has taken, so that their clients are refused and do not wait. */
+export function closeInheritedSockets(matches: (socket: OpenSocket) => boolean = () => true): void {
+  for (const socket of [...waiting].filter(matches)) {
+    waiting.delete(socket)
+    closeSync(socket.descriptor)
+  }
+}

@@ -1,0 +1,145 @@
+// Restarts and upgrades edges under a real systemd, with the release archive. A reader counts what is refused, lost or
+// answered wrongly, and measures its longest wait. It needs Debian's systemd-container and bubblewrap.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { copyFile, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, type TestContext, test } from 'node:test'
+import type { Settings } from '../../config/all-settings.ts'
+import { withSettings } from '../../config/edit-settings.ts'
+import { until } from '../e2e/devnet.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { bootMachine, type Machine } from './container.ts'
+import { archiveFor, releaseName } from './downloads.ts'
+import { readAll, readDuring, type Target } from './steady-reader.ts'
+
+enterPrivateNetwork()
+
+describe('a restart under systemd', () => {
+  const stack = new AsyncDisposableStack()
+  const release = releaseName(process.arch)
+  const restart = 'systemctl restart inxt-edge'
+  const laptop = 'XDG_CONFIG_HOME=/shared/laptop inxt'
+  const target: Target = { address: '127.0.0.4', host: 'mysite.cdn.example.org', httpPort: 80 }
+  let folder: string
+  let first: Machine
+  let second: Machine
+  let invitations: { edge: string; publisher: string }
+
+  async function boot(name: string): Promise<Machine> {
+    const machine = stack.use(await bootMachine(join(folder, name), join(folder, 'shared')))
+    await machine.run(`mkdir /opt/inxt; ln -s /shared/old/${release} /opt/inxt/current`)
+    await machine.run('ln -s /opt/inxt/current/bin/inxt /usr/local/bin/inxt')
+    return machine
+  }
+
+  const outcomes = async (at = target): Promise<string> => [...new Set(await readAll(at))].join()
+  const serves = (at = target) =>
+    until(`${at.address} serves`, 20_000, async () => {
+      assert.equal(await outcomes(at), 'right')
+      return true
+    })
+
+  async function configure(values: Partial<Settings>): Promise<void> {
+    const text = withSettings(await first.run('cat /etc/inxt/edge.json'), values)
+    await writeFile(join(folder, 'shared', 'edge.json'), text)
+    await first.run('cat edge.json >/etc/inxt/edge.json')
+  }
+
+  async function losesNothing(t: TestContext, command: string, at = target): Promise<void> {
+    const counts = await readDuring(at, () => first.run(command))
+    for (const { kind, ...count } of counts) t.diagnostic(`${kind}: ${JSON.stringify(count)}`)
+    assert.deepEqual(
+      counts.filter(({ outcomes }) => Object.keys(outcomes).join() !== 'right'),
+      [],
+    )
+  }
+
+  before(async () => {
+    assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
+    // DNS at a wildcard listens only on the addresses of interfaces.
+    execFileSync('ip', ['address', 'add', `${target.address}/32`, 'dev', 'lo'])
+    folder = await mkdtemp(join(tmpdir(), 'inxt-restart-'))
+    stack.defer(() => removeFolder(folder))
+    const shared = (path: string): string => join(folder, 'shared', path)
+    await mkdir(shared('site/functions'), { recursive: true })
+    await copyFile(archiveFor(process.arch), shared('inxt.tar.gz'))
+    await writeFile(shared('site/index.html'), 'hello')
+    await writeFile(shared('site/_functions.json'), '{}')
+    await writeFile(
+      shared('site/functions/hello.js'),
+      "export default { fetch: () => new Response('hello') }",
+    )
+    first = await boot('first')
+    await first.run('mkdir old; tar -xzf inxt.tar.gz -C old; cp -al old new')
+    const create = `inxt network create --domain cdn.example.org --address ${target.address} --authority local --json`
+    invitations = JSON.parse(await first.run(`${create} --set edge.shutdownDelayMs=2s`)).invitations
+    await first.run(`${laptop} network join ${invitations.publisher}; ${laptop} publish site mysite`)
+    await serves()
+  })
+  after(() => stack.disposeAsync())
+
+  test('the only edge loses nothing in a restart', t => losesNothing(t, restart))
+
+  test('the only edge loses nothing in an upgrade', t =>
+    losesNothing(t, `ln -sfn /shared/new/${release} /opt/inxt/current; systemctl daemon-reload; ${restart}`))
+
+  test('threads, addresses and ports can change, and threads lose nothing', async t => {
+    await configure({ 'http.workers': 3, 'dns.workers': 2, 'http.port': 8080, 'edge.listen': '0.0.0.0' })
+    await first.run(restart)
+    await serves({ ...target, httpPort: 8080 })
+    assert.equal(await first.run('ss -Hltn sport = :80'), '')
+    await losesNothing(t, restart, { ...target, httpPort: 8080 })
+    await configure({ 'http.workers': 1, 'dns.workers': 1, 'http.port': 80, 'edge.listen': target.address })
+    await first.run(restart)
+    await serves()
+  })
+
+  test('a stopped edge refuses readers, and stays stopped', async () => {
+    await first.run('systemctl stop inxt-edge')
+    await until('it refuses', 5000, async () => (await outcomes()) === 'ECONNREFUSED' || undefined)
+    assert.equal((await first.attempt('systemctl is-active inxt-edge')).stdout, 'inactive\n')
+    await first.run('systemctl start inxt-edge')
+  })
+
+  test('a program that cannot start leaves nobody waiting', async () => {
+    await first.run('cp -p /etc/inxt/edge.json /var/tmp; echo broken >/etc/inxt/edge.json')
+    assert.notEqual((await first.attempt(restart)).code, 0)
+    assert.equal(await first.run('ss -Hlntu "( sport = :53 or sport = :80 or sport = :443 )"'), '')
+    await first.run(`cp -p /var/tmp/edge.json /etc/inxt; ${restart}`)
+    await serves()
+  })
+
+  test('a unit without a descriptor store works', async () => {
+    const unit = '/etc/systemd/system/inxt-edge.service'
+    await first.run(
+      `sed -i.new '/^FileDescriptorStoreMax\\|^ExecStopPost/d' ${unit}; systemctl daemon-reload`,
+    )
+    await first.run(restart)
+    await serves()
+    await first.run(`mv ${unit}.new ${unit}; systemctl daemon-reload`)
+  })
+
+  test('one of two edges refuses its readers while it restarts, and lets none wait', async () => {
+    await first.run(`echo later >site/later.txt; ${laptop} publish site mysite`)
+    second = await boot('second')
+    const join = `inxt edge join ${invitations.edge} --address 127.0.0.5 --as second`
+    assert.match(await second.run(`${join} --authority local`), /need both/)
+    await serves({ ...target, address: '127.0.0.5' })
+    const counts = await readDuring(target, () => first.run(restart))
+    const http = counts.find(({ kind }) => kind === 'HTTP')!
+    assert.ok(http.outcomes['ECONNREFUSED']! > 0 && http.outcomes['lost'] === undefined, JSON.stringify(http))
+  })
+
+  test('the second server has the earlier versions after the loss of the first', async () => {
+    await first.run('systemctl kill -s KILL inxt-edge; systemctl stop inxt-edge')
+    await second.run(`inxt network take-over --without ${target.address}`)
+    await second.run(`inxt network remove ${target.address} --yes --discard-copies`)
+    await second.run(`${laptop} rollback mysite --yes`)
+    const later = `curl -s -o /dev/null -w '%{http_code}' -H 'Host: ${target.host}' http://127.0.0.5/later.txt`
+    assert.equal(await second.run(later), '404')
+  })
+})
