@@ -10,6 +10,11 @@ import { readInvitation } from '../network/read-invitation.ts'
 import { ghostText, takenPlace } from './ghost.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 
+const secondServerNote = `
+  This is the second server. Sites and DNS will work while one of the two is down.
+  Changes and key-value stores will need both. With a third server, any one may be down.
+`
+
 export async function edgeJoin(
   typed: string | undefined,
   options: SetupOptions & { as?: string },
@@ -36,6 +41,12 @@ export async function edgeJoin(
   const derived = await server.derive({ suffix: addresses.suffix, edges, authority, contact })
   const prepared = await server.prepare(derived, edges)
   const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
+  if (
+    joined === undefined &&
+    network?.edges.length === 1 &&
+    network.edges[0]!.address !== prepared.settings['edge.address']
+  )
+    server.terminal.line(secondServerNote)
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
