@@ -7,6 +7,7 @@
 
 #include <sched.h>
 #include <sys/eventfd.h>
+#include <sys/prctl.h>
 
 #include "send.h"
 
@@ -17,6 +18,8 @@ namespace {
  * jobs they wait until the other one has nothing left to do or has used its time.
  */
 void WaitForOthers() {
+  // The SystemCallFilter of the service ends the process for this call.
+  if (prctl(PR_GET_SECCOMP) != 0) return;
   const sched_param none = {};
   sched_setscheduler(0, SCHED_BATCH, &none);
 }
