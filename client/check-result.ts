@@ -1,5 +1,7 @@
 // One line of `inxt doctor`.
 
+export type Affected = 'readers' | 'changes'
+
 export interface CheckResult {
   readonly name: string
   /** With `warning`, the edge works but has a limitation. */
@@ -7,6 +9,8 @@ export interface CheckResult {
   readonly what: string
   /** The hint says what to do. It is empty for `ok`. */
   readonly hint: string
+  /** With `failed`, this part fails. With `warning`, the check could not find out whether it works. */
+  readonly affects?: Affected
 }
 
 export const ok = (name: string, what: string): CheckResult => ({ name, state: 'ok', what, hint: '' })

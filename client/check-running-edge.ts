@@ -1,6 +1,6 @@
 // The checks of `inxt doctor` that need nothing but the status of an edge. Browsers load this file too.
 
-import type { EdgeStatus } from '../base/api/edge.ts'
+import { type EdgeStatus, isFailing } from '../base/api/edge.ts'
 import { printableText } from '../base/text/printable-text.ts'
 import { removedHint } from '../registry-contract/built-in/removed-hint.ts'
 import { type CheckResult, failed, ok, warning } from './check-result.ts'
@@ -41,8 +41,12 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResul
     healthy
       ? ok('chain', `block ${height}`)
       : warning('chain', `not followed since block ${height}`, 'The edge serves the names that it knows.'),
-    ...problems.map(({ kind, what, hint }) =>
-      (kind === 'stale' ? warning : failed)(kind, printableText(what), printableText(hint)),
+    ...problems.map(one =>
+      (isFailing(one) ? failed : warning)(
+        printableText(one.kind),
+        printableText(one.what),
+        printableText(one.hint),
+      ),
     ),
     ...checkNamed(status, isPrivate),
     ...checkStore(status),

@@ -323,6 +323,7 @@ function reportStatus(
   const status = createStatus(context, network, content, {
     rulesHeight: () => Math.min(access.height, chain.teamHeight()),
     hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
+    changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     sandbox: watchSandboxes(context, health.problems),
@@ -398,7 +399,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
         reputationOf: parts.reputation.of,
       }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
-      ...domainRoutes(domains, parts.domainZones.exchange),
+      ...domainRoutes(domains, parts.domainZones.exchange, context.settings['edge.suffix']),
       ...parts.health.routes,
       ...routes,
       ...profileRoute(context.settings, chain),

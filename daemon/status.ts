@@ -18,6 +18,8 @@ import type { Network } from './live-network.ts'
 export interface PartStatus {
   readonly rulesHeight: () => number
   readonly hasOldChain: () => boolean | undefined
+  /** It is undefined on an open network. */
+  readonly changes: () => Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
@@ -58,6 +60,7 @@ export function createStatus(
         height,
         rulesHeight: parts.rulesHeight(),
         isOld: parts.hasOldChain(),
+        ...parts.changes(),
         healthy,
         behindMs: Number.isFinite(behindMs) ? Math.round(behindMs) : null,
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),

@@ -58,7 +58,7 @@ export const domainApi = defineRoutes({
   delegation: {
     method: 'GET',
     path: '/inxt/domains/<domain>/delegation',
-    summary: 'Looks up a claimed domain at its parent zone.',
+    summary: 'Looks up a claimed domain or the suffix at its parent zone.',
     caller: 'anybody',
     rate: { perS: 1, burst: 20 },
     response: v.object({

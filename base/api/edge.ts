@@ -124,6 +124,11 @@ const edgeStatus = v.object({
       v.optional(v.boolean()),
       'The edge cannot take the last blocks of the built-in chain, so DNS does not name it.',
     ),
+    sequencer: about(v.optional(v.string()), 'The address of the sequencer of the built-in chain.'),
+    obstacle: about(
+      v.optional(v.object({ what: v.string(), hint: v.string() })),
+      'Why this edge could not take a change to the built-in chain at this moment.',
+    ),
     healthy: v.boolean(),
     behindMs: about(
       v.nullable(v.number()),

@@ -1,58 +1,86 @@
-// `inxt doctor`: checks an edge and its machine, or a site, and says what to do about each problem.
+// `inxt doctor`: checks a network, the edge of this machine, or a site, and says what to do about each problem.
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import type { CheckResult } from '../../client/check-result.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { checkNetwork } from '../../client/checks/check-network.ts'
+import { checkSite } from '../../client/checks/check-site.ts'
+import { affecting, asWarning, hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
+import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { markFailed } from '../command-caller.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import { findEdges } from '../open-chain.ts'
+import { printChecks, printVerdict } from '../print-checks.ts'
 import { siteLabel } from '../project.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
-import { createTerminal, printJson, type Terminal } from '../terminal.ts'
-import { checkSite, checkSiteWithoutChain } from './check-site.ts'
+import { createTerminal, printJson } from '../terminal.ts'
+import { endpointsFrom, openForChecks, tryChain, viewpointOf } from '../viewpoint.ts'
 import { MachineCheck } from './edge/check-machine.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
   json: boolean
   network?: string
+  roots?: string
 }
 
-/** Checks a site, or without a name an edge. */
+/** Checks a site. Without a name it checks the network, and on a server also its edge. */
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
-  const results =
-    site === undefined ? await checkSettings(withUsualPaths(options)) : await checkSiteOf(site, options)
-  if (results.some(({ state }) => state === 'failed')) markFailed()
-  if (options.json) return printJson({ checks: results })
-  printChecks(createTerminal(), results)
+  const checks = await checksFor(site, options)
+  const verdict = verdictOf(checks)
+  if (hasFailed(verdict)) markFailed()
+  if (options.json) return printJson({ verdict, checks })
+  const terminal = createTerminal()
+  printVerdict(terminal, verdict)
+  printChecks(terminal, checks)
 }
 
-async function checkSiteOf(typed: string, options: DoctorOptions): Promise<CheckResult[]> {
-  const [name, network] = await Promise.all([siteLabel(typed), findEdges(options)])
+async function checksFor(site: string | undefined, options: DoctorOptions): Promise<readonly CheckResult[]> {
+  const ofServer = options.network === undefined ? withUsualPaths(options) : options
+  if (site === undefined && (ofServer.data ?? ofServer.config) !== undefined) return checkServer(ofServer)
+  const name = site && (await siteLabel(site))
   await using stack = new AsyncDisposableStack()
-  const chain = await tryChain(options, stack)
-  return await (isFault(chain)
-    ? checkSiteWithoutChain(chain, network, name)
-    : checkSite(chain, network, name))
+  const opened = await openForChecks(options, stack)
+  return name === undefined ? (await checkNetwork(opened)).checks : checkSite(opened, name)
 }
 
-/** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */
-async function tryChain(options: AccountOptions, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {
-  try {
-    return stack.use(await openChainFor(options))
-  } catch (error) {
-    if (isFault(error) && error.code.startsWith('chain/')) return error
-    throw error
-  }
+/** Faults in these checks stop changes, and all others stop readers. */
+const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
+
+async function checkServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>): Promise<CheckResult[]> {
+  await using stack = new AsyncDisposableStack()
+  const { machine, hasStarted, ...opened } = await openServer(options, stack)
+  const [own, network] = await Promise.all([machine.run(), hasStarted ? checkNetwork(opened) : undefined])
+  const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
+  // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
+  if (network !== undefined && isEdgeUrls(opened.network.rpc))
+    return [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
+  return [
+    ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
+    ...others,
+  ]
 }
 
-/** Faults: config/invalid, config/unreadable. */
+/** The edge words a problem as the network's checks do. */
+function isAmong(checks: readonly CheckResult[], { state, what }: CheckResult): boolean {
+  return (
+    state !== 'ok' &&
+    checks.some(one => one.state === 'failed' && (what.startsWith(one.what) || one.what.endsWith(what)))
+  )
+}
+
+/** Checks only the machine. Faults: config/invalid, config/unreadable. */
 export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]> {
+  await using stack = new AsyncDisposableStack()
+  return await (await openServer(options, stack)).machine.run()
+}
+
+async function openServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>, stack: AsyncDisposableStack) {
   const { data, settings } = await edgeSettings(options)
-  const account = edgeAccount(data, settings)
+  const viewpoint = viewpointOf(settings, options.roots)
+  const account = { ...edgeAccount(data, settings), rpc: endpointsFrom(viewpoint, settings['chain.rpc']) }
   const address = settings['edge.address']
   const own = {
     number: 1,
@@ -63,9 +91,8 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
     overlayPort: settings['overlay.port'],
     pid: 0,
   }
-  await using stack = new AsyncDisposableStack()
   // A running edge knows the others without the chain.
-  const [chain, { edges }] = await Promise.all([
+  const [chain, network] = await Promise.all([
     tryChain(account, stack),
     findEdges({ ...account, knownEdges: [own] }),
   ])
@@ -73,25 +100,13 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
     .then(async found => found ?? (isFault(chain) ? undefined : (await chain.openWallet()).address))
     .catch(withoutFault)
   const identity = await readIdentity(join(data, 'identity.pem'))
-  return await new MachineCheck({
+  const machine = new MachineCheck({
     settings,
     folder: data,
     chain,
     operator,
     peerKey: identity && `0x${toHex(identity.publicKey)}`,
-    others: edges.filter(edge => edge.address !== address),
-  }).run()
-}
-
-const marks = { ok: ['green', '✔'], warning: ['yellow', '!'], failed: ['red', '✖'] } as const
-
-export function printChecks(terminal: Terminal, results: readonly CheckResult[]): void {
-  terminal.line()
-  for (const { name, state, what, hint } of results) {
-    const [colour, mark] = marks[state]
-    terminal.line(`  ${terminal.paint(colour, mark)} ${name.padEnd(13)} ${what}`)
-    for (const line of hint === '' ? [] : hint.split('\n'))
-      terminal.line(`    ${' '.repeat(13)} ${terminal.paint('dim', line)}`)
-  }
-  terminal.line()
+    others: network.edges.filter(edge => edge.address !== address),
+  })
+  return { machine, hasStarted: identity !== undefined, network, chain, viewpoint }
 }

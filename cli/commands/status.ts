@@ -5,14 +5,16 @@ import { sizeText } from '../../base/bytes.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { checkNetwork } from '../../client/checks/check-network.ts'
+import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { type EdgeReport, edgeReports } from '../../client/status.ts'
-import { settingDefinitions } from '../../config/all-settings.ts'
+import type { EdgeReport } from '../../client/status.ts'
 import { markFailed } from '../command-caller.ts'
 import { edgeByOption } from '../edge-option.ts'
-import { findEdges, type NetworkOptions } from '../open-chain.ts'
+import type { NetworkOptions } from '../open-chain.ts'
+import { printVerdict } from '../print-checks.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
-import { delegationOf } from './edge/check-delegation.ts'
+import { openForChecks } from '../viewpoint.ts'
 import { printDelegation } from './network/delegation.ts'
 import { counted } from './publication-options.ts'
 
@@ -25,8 +27,11 @@ interface StatusOptions extends NetworkOptions {
 
 /** Fault config/invalid for an unknown edge. */
 export async function status(options: StatusOptions): Promise<void> {
-  const network = await findEdges(options)
-  const reports = await edgeReports(network)
+  await using stack = new AsyncDisposableStack()
+  const opened = await openForChecks(options, stack)
+  const { network } = opened
+  const { checks, reports, delegation } = await checkNetwork(opened)
+  const verdict = verdictOf(checks)
   const chosen = chooseEdge(reports, options.edge)
   const isSplit = reports.some(({ status }) => status?.problems?.some(({ kind }) => kind === 'split'))
   if (isSplit || reports.every(({ status }) => status === undefined)) markFailed()
@@ -37,15 +42,15 @@ export async function status(options: StatusOptions): Promise<void> {
       members: [],
       ...status,
     }))
-    return printJson({ rpc: withoutKeys(network.rpc), edges })
+    return printJson({ verdict, rpc: withoutKeys(network.rpc), edges })
   }
   const terminal = createTerminal()
+  printVerdict(terminal, verdict)
+  if (hasFailed(verdict)) terminal.line(`  ${terminal.paint('dim', '`inxt doctor` says what to do.')}`)
   terminal.line()
   printEdges(terminal, reports)
   if (network.addresses?.builtIn === undefined)
     terminal.line(`\n  Ethereum endpoint: ${withoutKeys(network.rpc)}`)
-  if (chosen === undefined)
-    terminal.line('  No edge answers. Check that they run. `inxt devnet` starts those of a devnet.')
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
   printProblems(terminal, reports, 'names', expiryWarnings)
   printProblems(terminal, reports, 'add-ons', ({ missingAddOns = [] }) =>
@@ -70,8 +75,6 @@ export async function status(options: StatusOptions): Promise<void> {
     certificates.problems.map(({ host, what }) => `${host}: ${what}`),
   )
   printSharedKeys(terminal, reports)
-  const roots = options.roots ?? settingDefinitions['domains.roots'].default
-  const delegation = chosen && (await delegationOf(network.suffix, chosen.edge, roots))
   if (delegation !== undefined) printDelegation(terminal, network.suffix, delegation)
   terminal.line()
 }

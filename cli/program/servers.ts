@@ -133,9 +133,10 @@ export function addServe(program: Command): void {
 
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
-    .description('check an edge and its machine, or a site: name, edges, storage and start page')
-    .argument('[site]', 'name of a site (default: the edge in --data, or the service of this machine)')
-    .option('--network <name>', 'network of the site')
+    .description('check whether readers are served and changes can be made, and on a server also its edge')
+    .argument('[site]', 'name of a site (default: a sample of the sites, and the edge of this machine)')
+    .option('--network <name>', 'network to check')
+    .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
     .action(async (site, options) => (await import('../commands/doctor.ts')).doctor(site, options))
 }
 

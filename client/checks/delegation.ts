@@ -101,7 +101,12 @@ export function delegationResult(
     return warning(name, what, 'Check that this machine can reach other name servers at port 53.')
   }
   if (missing.length + outdated.length === 0) return ok(name, `the zone above ${suffix} names the edges`)
-  const changes = missing.map(record => `add ${record}`).concat(outdated.map(record => `remove ${record}`))
+  const removals = outdated.map(record =>
+    / IN NS /.test(record) && !record.endsWith(`.${suffix}.`)
+      ? `remove ${record} unless that is a secondary server of the edges`
+      : `remove ${record}`,
+  )
+  const changes = missing.map(record => `add ${record}`).concat(removals)
   if (isCutOff) return failed(name, `the zone above ${suffix} names no edge`, changes.join('\n'))
   // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
   const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))

@@ -6,10 +6,9 @@ import { dataOfEntry, type RecordSet } from '../../resolver/changes/record-sets.
 import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
+import { caaObstacle, usualAuthority } from './caa.ts'
 import { hostOf } from './guard-domain.ts'
 
-/** Most networks order their certificates from this authority. */
-const usualAuthority = 'letsencrypt.org'
 const aliasesMax = 8
 
 export function zoneWarnings(domain: string, sets: readonly RecordSet[]): string[] {
@@ -105,16 +104,14 @@ function policyWarnings(domain: string, { name, entries }: RecordSet): string[] 
   )
 }
 
-/** RFC 8659 §4.3: `issuewild` decides for wildcards if there is one, and else `issue`. */
 function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {
-  return ['issue', 'issuewild'].flatMap(tag => {
-    const issuers = entries.flatMap(
-      ({ data }) => new RegExp(`^\\d+ ${tag} "\\s*([^\\s;"]*)`, 'i').exec(data)?.[1] ?? [],
-    )
-    if (issuers.length === 0 || issuers.includes(usualAuthority)) return []
-    const kind = tag === 'issue' ? 'certificates' : 'wildcard certificates'
+  const records = entries.map(({ data }) => data)
+  const hasWildcardRule = records.some(record => /^\d+ issuewild /i.test(record))
+  return (['issue', 'issuewild'] as const).flatMap(tag => {
+    const obstacle = caaObstacle(records, tag, usualAuthority)
+    // The record for `issue` mends wildcards too, unless they have a rule of their own.
+    if (obstacle === undefined || (tag === 'issuewild' && !hasWildcardRule)) return []
     const fix = `inxt dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
-    const what = `the CAA records of ${hostOf(name, domain)} allow no ${kind} from ${usualAuthority}`
-    return `${what}; if the edges use it: ${fix}`
+    return `the CAA records of ${hostOf(name, domain)} ${obstacle}; if the edges use it: ${fix}`
   })
 }

@@ -1,6 +1,6 @@
 // Requests a page of a site from one edge, as a visitor would.
 
-import { createHttpClient } from '../../base/io/http-client.ts'
+import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { edgeOrigin } from '../edge-origin.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
@@ -28,11 +28,12 @@ export async function requestStartPage(
   host: string,
   path = '/',
   cookie = '',
+  options: Pick<HttpRequestOptions, 'stream' | 'connectMs' | 'totalMs'> = {},
 ): Promise<StartPage> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
     const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
-    const request = { headers: sent, bytesMax, totalMs }
+    const request = { headers: sent, bytesMax, totalMs, ...options }
     const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
     const text = body?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()

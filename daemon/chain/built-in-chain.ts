@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../base/api/chain.ts'
+import type { EdgeStatus } from '../../base/api/edge.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -192,6 +193,13 @@ export class BuiltIn implements Rpc {
   /** As `Replica.isOutrun`. */
   isOutrun(): boolean {
     return this.#parts.replica.isOutrun()
+  }
+
+  /** Returns the address of the sequencer, and why no change could be made through this edge now. */
+  changes(): Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> {
+    const { copy, replica } = this.#parts
+    const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered
+    return { sequencer: copy.addressOf(copy.term.sequencer), obstacle }
   }
 
   /** Returns whether neither the chain nor the parent zone knows of another edge. */

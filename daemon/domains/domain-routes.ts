@@ -13,7 +13,7 @@ import type { LogExchange } from './log-exchange.ts'
 const lookupsMax = 16
 const hostsMax = 8
 
-export function domainRoutes(domains: Domains, exchange: LogExchange): Routes {
+export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: string): Routes {
   const { logs, resolver } = domains
   let running = 0
   const lookUp = async (domain: string) => {
@@ -41,7 +41,7 @@ export function domainRoutes(domains: Domains, exchange: LogExchange): Routes {
       return { ids: log.ids() }
     }),
     ...serve(domainApi.delegation, async ({ params: { domain } }) => {
-      if (domains.statusOf(domain) === undefined)
+      if (domain !== suffix && domains.statusOf(domain) === undefined)
         throw new Fault('name/invalid', `${domain} is not claimed`, {
           meaning: 'The edge knows no such claim.',
         })

@@ -24,6 +24,8 @@ export interface DnsQuery {
   /** The type is a number of `types`. */
   readonly type: number
   readonly timeoutMs: number
+  /** The query requests signatures. */
+  readonly dnssecOk?: boolean
 }
 
 const sendsMax = 3
@@ -37,8 +39,8 @@ export async function queryDns(options: DnsQuery): Promise<Message> {
   return (answer.flags & flagBits.TC) === 0 ? answer : queryTcp(options, query, deadline)
 }
 
-function queryFor({ name, type }: DnsQuery): Message {
-  const edns = { udpBytesMax, version: 0, dnssecOk: false, rcodeHigh: 0, options: [] }
+function queryFor({ name, type, dnssecOk = false }: DnsQuery): Message {
+  const edns = { udpBytesMax, version: 0, dnssecOk, rcodeHigh: 0, options: [] }
   return {
     id: randomInt(0x1_0000),
     flags: 0,

@@ -13,11 +13,10 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
 import { checkRunning } from '../../../client/check-running-edge.ts'
-import { delegationResult } from '../../../client/checks/delegation.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
-import { listenAddresses } from '../../../daemon/edge-context.ts'
+import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
@@ -33,7 +32,6 @@ import { estimateCommit, estimateGas, guessGas } from '../../../registry-contrac
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
-import { delegationOf } from './check-delegation.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
 import { isLocalAddress, ownAddresses } from './own-addresses.ts'
@@ -55,6 +53,8 @@ export interface CheckedEdge {
 /** Only a clock that is behind the chain can be detected, because the newest block of an idle chain is old. */
 const behindChainMsMax = 60_000
 
+const movedHint = 'If its address has changed, run `sudo inxt edge join` on this server.'
+
 export class MachineCheck {
   readonly #edge: CheckedEdge
 
@@ -65,19 +65,16 @@ export class MachineCheck {
   /** Runs all checks, in the order in which an operator would fix their problems. */
   async run(): Promise<CheckResult[]> {
     const { settings, others } = this.#edge
-    const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
-    const status = await callEdge(own, edgeApi.status, { timeoutMs: 2000 }).catch(() => undefined)
-    const suffix = settings['edge.suffix']
-    const delegation = status && (await delegationOf(suffix, own, settings['domains.roots']))
+    const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+    const status = await callEdge(own, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)
     const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
     return [
-      this.#checkAddress(),
+      await this.#checkAddress(),
       ...(status === undefined
         ? await checkPorts(settings, others)
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']))),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
-      ...(delegation === undefined ? [] : [delegationResult(suffix, delegation)]),
       ...(await this.#checkChain()),
       checkAddOns(status),
       ...(await checkSandbox(settings, status)),
@@ -85,17 +82,29 @@ export class MachineCheck {
     ]
   }
 
-  #checkAddress(): CheckResult {
-    const { settings } = this.#edge
+  async #checkAddress(): Promise<CheckResult> {
+    const { settings, others, peerKey } = this.#edge
     const name = 'address'
     const address = settings['edge.address']
     const local = ownAddresses()
+    const isMember = peerKey !== undefined && isEdgeUrls(settings['chain.rpc'])
     const missing = listenAddresses(settings).find(
       one => one !== '0.0.0.0' && one !== '::' && !local.includes(one),
     )
     if (missing !== undefined && !missing.startsWith('127.')) {
-      const hint = `Behind address translation, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
+      const hint = isMember
+        ? movedHint
+        : `Behind address translation, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
       return failed(name, `this machine does not have the address ${missing}`, hint)
+    }
+    // Behind address translation, only other machines know the public address.
+    const isTranslated = !local.includes(address) && !address.startsWith('127.')
+    const ask = async (edge: EdgeEndpoint): Promise<string> =>
+      (await callEdge(edge, edgeApi.ports, { query: {}, timeoutMs: 2000 })).address.replace(/^::ffff:/, '')
+    const seen = isTranslated ? await Promise.any(others.slice(0, 3).map(ask)).catch(() => address) : address
+    if (seen !== address && !local.includes(seen)) {
+      const what = `other edges see this machine at ${printableText(seen)}, and not at ${address}`
+      return warning(name, what, isMember ? movedHint : 'If its address has changed, correct edge.address.')
     }
     if (!isLocalAddress(address)) return ok(name, address)
     return warning(
@@ -226,13 +235,15 @@ export class MachineCheck {
   }
 
   async #checkChain(): Promise<CheckResult[]> {
-    const { chain } = this.#edge
+    const { chain, settings } = this.#edge
     if (isFault(chain, 'chain/unreachable'))
       return [
         failed(
           'endpoint',
           chain.message,
-          'Check chain.rpc. An edge serves the names that it knows meanwhile.',
+          isEdgeUrls(settings['chain.rpc'])
+            ? chain.hint
+            : 'Check chain.rpc. An edge serves the names that it knows meanwhile.',
         ),
       ]
     if (isFault(chain)) return [failed('endpoint', chain.message, chain.hint)]

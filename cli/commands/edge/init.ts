@@ -26,8 +26,9 @@ import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts
 import { markFailed } from '../../command-caller.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
+import { printChecks } from '../../print-checks.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { checkSettings, printChecks } from '../doctor.ts'
+import { checkSettings } from '../doctor.ts'
 import { ownAddresses } from './own-addresses.ts'
 import { readSettingsFile, writeSettings } from './settings-file.ts'
 

@@ -1,25 +1,43 @@
-// `inxt doctor NAME`: checks a name and its site as readers meet them: on chain, in the DNS of each edge, and by HTTP.
+// Checks a name and its site: on chain, in the stores of the edges, and along the reader's path.
 
 import { edgeApi } from '../../base/api/edge.ts'
-import { type Fault, withoutFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
-import type { CheckResult } from '../../client/check-result.ts'
-import { failed, ok, warning } from '../../client/check-result.ts'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
-import { liveVersion } from '../../client/publish/follow-source.ts'
-import { followsText } from '../../client/publish/point-name.ts'
-import { collectReceipts } from '../../client/publish/receipts.ts'
-import { requestStartPage } from '../../client/publish/start-page.ts'
-import { copiesNeeded } from '../../client/publish/store-copies.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { listed } from './publication-options.ts'
+import type { CheckResult } from '../check-result.ts'
+import { failed, ok, warning } from '../check-result.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { liveVersion } from '../publish/follow-source.ts'
+import { followsText } from '../publish/point-name.ts'
+import { collectReceipts } from '../publish/receipts.ts'
+import { copiesNeeded } from '../publish/store-copies.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
+import { affecting } from './verdict.ts'
+import { reachedAt } from './zone-path.ts'
 
 const dayMs = 86_400_000
 const refusalHint = "The site is on the operator's deny list there. Only the operator can change that."
 
-export async function checkSite(chain: OpenChain, network: Network, name: string): Promise<CheckResult[]> {
+export async function checkSite(options: NetworkCheckOptions, site: string): Promise<CheckResult[]> {
+  const { network, chain, viewpoint } = options
+  const edges = network.edges.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
+  const [own, { checks }] = await Promise.all([
+    isFault(chain) ? [] : checkName(chain, edges, site),
+    checkNetwork({ ...options, site }),
+  ])
+  // Without a version, the reader's path would only repeat that.
+  const hasFailed = own.some(({ state }) => state === 'failed')
+  const shown = checks.filter(({ name }) => !hasFailed || ['edges', 'changes', 'chain'].includes(name))
+  return [...own.map(result => affecting('readers', result)), ...shown]
+}
+
+async function checkName(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+): Promise<CheckResult[]> {
   const { expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   const days = Math.floor((expiresAt - (await chain.reader.now()) * 1000) / dayMs)
   const publish = `inxt publish FOLDER ${name}`
@@ -28,7 +46,7 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
   if (days < 0) return [failed('name', `the registration of ${name} has ended`, renew)]
   const term = `${name} is registered${neverExpires(expiresAt) ? '' : ` for ${days} more days`}`
   const results = [days * dayMs < renewalMs ? warning('name', term, renew) : ok('name', term)]
-  const root = await liveVersion(network.edges, name, contenthash)
+  const root = await liveVersion(edges, name, contenthash)
   if (root === undefined) {
     const what =
       contenthash === '0x' || followsText(contenthash)
@@ -36,7 +54,6 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
         : `${name} points to content that edges do not serve`
     return [...results, failed('version', what, publish)]
   }
-  const { edges } = network
   const { withoutReceipt, refusedBy } = await collectReceipts(edges, name, root)
   const live = edges.filter(({ address }) => !withoutReceipt.includes(address))
   const willing = edges.filter(({ address }) => !refusedBy.includes(address))
@@ -46,36 +63,7 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
   if (willing.length > 0)
     results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
   if (live.length === 0) return results
-  results.push(await storageResult(live, root, name, copiesNeeded(edges.length)))
-  return [...results, await pageResult(live, `${name}.${network.suffix}`)]
-}
-
-/** The name and its version cannot be compared with the chain then, but the edges may still serve it. */
-export async function checkSiteWithoutChain(
-  { message }: Fault,
-  { edges, suffix }: Network,
-  name: string,
-): Promise<CheckResult[]> {
-  const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
-  return [failed('chain', message, hint), await pageResult(edges, `${name}.${suffix}`)]
-}
-
-async function pageResult(edges: readonly NetworkEdge[], host: string): Promise<CheckResult> {
-  const pages = await Promise.all(
-    edges.map(async edge => ({ ...edge, ...(await requestStartPage(edge, host)) })),
-  )
-  const failing = pages.filter(({ status }) => status === null || status >= 400)
-  const hint = [...new Set(failing.map(({ status }) => pageHint(status)))].join(' ')
-  const addresses = failing.map(({ address }) => address)
-  return edgesResult('page', edges, addresses, 'send the start page', hint)
-}
-
-function pageHint(status: number | null): string {
-  if (status === null) return 'An edge did not answer: inxt status'
-  if (status === 404) return 'Does the site have an index.html?'
-  if (status === 451)
-    return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
-  return `The start page has status ${status}. Open it to read the reason.`
+  return [...results, await storageResult(live, root, name, copiesNeeded(edges.length))]
 }
 
 /** Some edges may fail: readers are sent to the others. */
@@ -88,7 +76,11 @@ function edgesResult(
 ): CheckResult {
   const what = `${edges.length - failing.length} of ${edges.length} edges ${does}`
   if (failing.length === 0) return ok(name, what)
-  return (failing.length === edges.length ? failed : warning)(name, `${what}; not ${listed(failing)}`, hint)
+  return (failing.length === edges.length ? failed : warning)(
+    name,
+    `${what}; not ${failing.slice(0, 8).join(', ')}`,
+    hint,
+  )
 }
 
 async function storageResult(

@@ -1,0 +1,103 @@
+// Finds out whether readers are served and changes can be made, for `inxt doctor` and `inxt status`.
+
+import { type Fault, isFault } from '../../base/fault.ts'
+import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import type { CheckResult } from '../check-result.ts'
+import { isDevnet, type Network } from '../network-profile.ts'
+import { type EdgeReport, edgeReports } from '../status.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts } from './choose-hosts.ts'
+import { type DelegationCheck, isDelegable } from './delegation.ts'
+import { checkChanges, checkEdges } from './edges.ts'
+import { ReaderPath } from './reader-path.ts'
+import { changesFail, unknown } from './verdict.ts'
+import { reachedAt, type Viewpoint, ZonePath } from './zone-path.ts'
+
+export interface NetworkCheckOptions {
+  readonly network: Network
+  /** It is the Fault if the chain could not be opened. Edges serve readers without it. */
+  readonly chain: OpenChain | Fault
+  readonly viewpoint: Viewpoint
+  /** By default, a sample of the sites is checked. */
+  readonly site?: string | undefined
+}
+
+export interface NetworkCheck {
+  readonly checks: readonly CheckResult[]
+  readonly reports: readonly EdgeReport[]
+  /** It is undefined for a suffix that no zone can delegate, and if no edge answers. */
+  readonly delegation: DelegationCheck | undefined
+}
+
+/** Fault config/invalid for the address of a root server. */
+export async function checkNetwork(options: NetworkCheckOptions): Promise<NetworkCheck> {
+  const { network, chain, viewpoint, site } = options
+  const { suffix, edges } = network
+  using path = new ZonePath(viewpoint)
+  const reporting = reportsFrom(viewpoint, network)
+  const helping = reporting.then(reports => {
+    const live = reports.filter(({ status }) => status !== undefined)
+    const { edge } = live.find(({ edge, status }) => status!.serving.includes(edge.address)) ?? live[0] ?? {}
+    return edge && { ...edge, address: reachedAt(viewpoint, edge.address) }
+  })
+  const [reports, helper, parent, hosts] = await Promise.all([
+    reporting,
+    helping,
+    isDelegable(suffix, edges) ? path.parentOf(suffix, helping) : undefined,
+    reporting.then(reports => chooseHosts(options, reports)),
+  ])
+  const serving = reports.flatMap(({ status }) => status?.serving ?? [])
+  const needsPage = site !== undefined
+  const reader = new ReaderPath({ suffix, edges, serving, helper, viewpoint, path, needsPage })
+  const { checks, delegation } = await reader.check(isFault(hosts) ? withOnly(site) : hosts, parent)
+  const isPrivate = isEdgeUrls(network.rpc)
+  const unlisted =
+    isFault(hosts) && isPrivate && helper !== undefined
+      ? [unknown('readers', 'sites', `could not be listed: ${hosts.message}`, hosts.hint)]
+      : []
+  const changes = checkChanges(reports, isPrivate)
+  const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
+  const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
+  return {
+    checks: [
+      ...checkEdges(reports, isDevnet(network), site === undefined ? viewpoint.own?.address : undefined),
+      ...checks,
+      ...unlisted,
+      isCutOff ? changesFail('chain', chain.message, hint) : changes,
+    ],
+    reports,
+    delegation,
+  }
+}
+
+const withOnly = (site: string | undefined): ChosenHosts => ({ ...noHosts, sites: site ? [site] : [] })
+
+async function reportsFrom(viewpoint: Viewpoint, { edges }: Network): Promise<EdgeReport[]> {
+  const ask = async (asked: Network['edges']): Promise<EdgeReport[]> => {
+    const reached = asked.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
+    return (await edgeReports({ edges: reached })).map(({ status }, i) => ({ edge: asked[i]!, status }))
+  }
+  const first = await ask(edges)
+  const live = first.flatMap(({ edge, status }) => (status === undefined ? [] : edge))
+  if (live.length === edges.length) return first
+  // The others may have noticed the silent edge while it was awaited.
+  const later = await ask(live)
+  return first.map(report => later.find(({ edge, status }) => edge === report.edge && status) ?? report)
+}
+
+async function chooseHosts(
+  { chain, site }: NetworkCheckOptions,
+  reports: readonly EdgeReport[],
+): Promise<ChosenHosts | Fault> {
+  if (isFault(chain)) return chain
+  const suspects = reports.flatMap(({ status }) => [
+    ...(status?.certificates.problems.map(({ host }) => host) ?? []),
+    ...(status?.domains.problems.map(({ domain }) => domain) ?? []),
+  ])
+  try {
+    return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
+  } catch (error) {
+    if (isFault(error)) return error
+    throw error
+  }
+}

@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { challengeCertificate } from '../../edge/acme/x509.ts'
+import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-signed-internet.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { caaObstacle } from '../domains/caa.ts'
+import type { EdgeReport } from '../status.ts'
+import { sample } from './choose-hosts.ts'
+import { checkSignatures } from './dnssec.ts'
+import { checkChanges, checkEdges } from './edges.ts'
+import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
+import { checkCertificate, checkPage, visitHost } from './visit-host.ts'
+
+const edgeAt = (address: string, httpsPort = 0) => ({
+  number: 1,
+  address,
+  dnsPort: 53,
+  httpPort: 80,
+  httpsPort,
+  overlayPort: 4001,
+  pid: 0,
+})
+
+test('signatures are judged as a validating resolver does', () => {
+  const world = createSignedWorld()
+  const ask = (server: string, name: string, type: number) =>
+    world.answer({ server, name: parseName(name), type })!
+  const check = (zone: string, n: number, nowS = worldAt / 1000) => {
+    const { answers } = ask('192.0.2.1', zone, types.DS)
+    const ds = answers.filter(({ type }) => type === types.DS).map(({ data }) => dataOctets(data))
+    const server = `203.0.113.${n}`
+    return checkSignatures(
+      zone,
+      ds,
+      [ask(server, zone, types.DNSKEY), ask(server, `www.${zone}`, types.A)],
+      nowS,
+    )
+  }
+  assert.equal(check('signed.test', 1).state, 'ok')
+  const rows = [
+    ['forged.test', 4, /does not match/],
+    ['expired.test', 5, /has expired/],
+    ['early.test', 6, /not valid yet/],
+    ['wrongds.test', 7, /matches the DS record/],
+  ] as const
+  for (const [zone, n, says] of rows) {
+    assert.partialDeepStrictEqual(check(zone, n), { state: 'failed', affects: 'readers' })
+    assert.match(check(zone, n).what, says)
+  }
+  const nearEnd = check('expired.test', 5, worldAt / 1000 - 2 * 86_400)
+  assert.deepEqual([nearEnd.state, nearEnd.what], ['warning', 'signatures of expired.test end in 24 h'])
+})
+
+test('CAA records are read with their parameters', () => {
+  const rows = [
+    [['0 iodef "mailto:a@example.org"'], 'issue', undefined],
+    [['0 issue "ca.example"', '0 issue "other.example"'], 'issuewild', undefined],
+    [['0 issue "other.example"'], 'issue', /no certificates from ca.example$/],
+    [['0 issue "ca.example"', '0 issuewild ";"'], 'issuewild', /no wildcard/],
+    [['0 issue "ca.example; validationmethods=dns-01"'], 'issue', /by tls-alpn-01 or http-01/],
+    [['0 issue "ca.example; validationmethods=dns-01,http-01"'], 'issue', undefined],
+    [['0 issue "ca.example; validationmethods=http-01"'], 'issuewild', /by dns-01/],
+    [['0 issue "ca.example; accounturi=https://ca.example/1"'], 'issue', /accounturi/],
+    [['0 issue "ca.example; accounturi=https://ca.example/1"', '0 issue "ca.example"'], 'issue', undefined],
+    [['128 future "x"'], 'issue', /critical property future/],
+  ] as const
+  for (const [records, tag, says] of rows)
+    assert.match(`${caaObstacle(records, tag, 'ca.example')}`, says ?? /^undefined$/, records.join())
+  assert.equal(caaObstacle(['0 issue "other.example"'], 'issue', undefined), undefined)
+  assert.equal(caaObstacle(['0 issue ";"'], 'issue', undefined), 'allow no certificates')
+})
+
+test('a visit judges the certificate and the page that the server sends', async t => {
+  const host = 'a.cdn.example'
+  const { chain, key } = await challengeCertificate({ host, keyAuthorization: 'x' }, Date.now())
+  let status = 200
+  const server = createServer({ cert: chain, key }, (_, response) => response.writeHead(status).end())
+  t.after(() => server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edge = edgeAt('192.0.2.1', (server.address() as AddressInfo).port)
+  const visit = (name = host) => visitHost(name, edge, '127.0.0.1')
+  const states = () => [false, true].map(needsPage => checkPage(seen, needsPage)[0]!.state)
+  let seen = await visit()
+  assert.match(seen.certificate!.what, /does not trust the issuer/)
+  assert.deepEqual([seen.certificate!.state, ...states()], ['warning', 'ok', 'ok'])
+  for (const [sent, ...expected] of [
+    [403, 'ok', 'ok'],
+    [404, 'ok', 'failed'],
+    [502, 'failed', 'failed'],
+  ] as const) {
+    status = sent
+    seen = await visit()
+    assert.deepEqual(states(), expected)
+  }
+  assert.match((await visit('b.cdn.example')).certificate!.what, /is for other hosts/)
+
+  const leaf = new X509Certificate(chain)
+  const [from, to] = [+leaf.validFromDate, +leaf.validToDate]
+  assert.deepEqual(
+    [from - 1, from, to - 1000, to + 1].map(
+      now => checkCertificate(host, edge.address, leaf, undefined, now).state,
+    ),
+    ['failed', 'ok', 'warning', 'failed'],
+  )
+  await once(server.close(), 'close')
+  assert.match(checkPage(await visit(), false)[0]!.what, /DNS names 192.0.2.1, which does not answer/)
+})
+
+/** Edge 1 is the sequencer. `null` stands for an edge that does not answer, and that the others have missed. */
+function reportsOf(
+  ...edges: ({ obstacle?: string; problem?: string; isEarlier?: true } | null)[]
+): EdgeReport[] {
+  const serving = edges.flatMap((edge, i) => (edge === null ? [] : `192.0.2.${i + 1}`))
+  return edges.map((edge, i) => {
+    const address = `192.0.2.${i + 1}`
+    const obstacle = edge?.obstacle && { what: edge.obstacle, hint: 'Wait.' }
+    const status = edge && {
+      address,
+      serving,
+      members: serving.map(host => ({ host, standing: 'alive' })),
+      problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
+      chain: edge.isEarlier ? {} : { sequencer: '192.0.2.1', obstacle },
+    }
+    return { edge: edgeAt(address), status: (status ?? undefined) as EdgeStatus | undefined }
+  })
+}
+
+test('changes fail exactly if no edge could take one', () => {
+  const rows = [
+    [[{}], 'ok'],
+    [[{}, {}, null], 'ok'],
+    [[{}, {}, { obstacle: 'cut off' }], 'ok'],
+    [[{}, {}, { problem: 'disk' }], 'ok'],
+    [[null, {}, {}], 'the sequencer 192.0.2.1 does not answer'],
+    [[{ obstacle: 'no witness' }, {}], 'no witness'],
+    [[{}, null], '1 of 2 edges can store a new version, and a publication needs 2'],
+    [[{ problem: 'disk' }], '0 of 1 edges can store a new version, and a publication needs 1'],
+    [[{}, {}, { problem: 'split' }], 'split'],
+    [[null, { isEarlier: true, problem: 'changes' }], 'changes'],
+    [[null], 'no edge takes changes'],
+  ] as const
+  for (const [edges, expected] of rows) {
+    const { changes } = verdictOf([checkChanges(reportsOf(...edges), true)])
+    assert.equal(changes.state === 'ok' ? 'ok' : changes.what, expected)
+  }
+})
+
+test('a dead follower is a warning, and only a devnet hears of devnets', () => {
+  const checks = checkEdges(reportsOf({}, {}, null), false)
+  assert.partialDeepStrictEqual(checks, [{ state: 'warning', what: '2 of 3 edges answer; not 192.0.2.3' }])
+  assert.equal(verdictOf(checks).readers.state, 'ok')
+  assert.equal(verdictOf(checkEdges(reportsOf(null), false)).readers.state, 'failed')
+  assert.deepEqual(
+    [false, true].map(isDevnet => checkEdges(reportsOf(null), isDevnet)[0]!.hint.includes('devnet')),
+    [false, true],
+  )
+})
+
+test('a long list is cut without losing its failure, and a large network is sampled', () => {
+  const doubts = Array.from({ length: 20 }, (_, i) => unknown('readers', 'page', `${i} is late`, ''))
+  assert.equal(verdictOf(doubts).readers.state, 'unknown')
+  const shown = summarise('page', [...doubts, readersFail('page', 'broken', '')], '')
+  assert.deepEqual([shown.length, verdictOf(shown).readers], [5, { state: 'failed', what: 'broken' }])
+  const sites = Array.from({ length: 1000 }, (_, i) => `site${i}`)
+  const chosen = sample(sites, 8, site => site === 'site777')
+  assert.deepEqual([chosen.length, chosen[0]], [8, 'site777'])
+})

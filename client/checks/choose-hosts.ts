@@ -1,0 +1,90 @@
+// Chooses the sites and domains whose path is checked. A large network gets a sample, so that the check stays quick.
+
+import { withoutFault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { listClaims } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+export interface ChosenDomain {
+  readonly domain: string
+  /** The name servers of a claim have its token. */
+  readonly claims: readonly (Pick<ClaimEntry, 'token'> & { readonly site: string | undefined })[]
+}
+
+export interface ChosenHosts {
+  /** The names of sites with a version. */
+  readonly sites: readonly string[]
+  readonly domains: readonly ChosenDomain[]
+  /** The network has so many domains, of which `domains` may be a sample. */
+  readonly domainCount: number
+}
+
+export const noHosts: ChosenHosts = { sites: [], domains: [], domainCount: 0 }
+
+const sitesMax = 8
+/** An edge looks up so many domains for a caller at once. */
+const domainsMax = 16
+
+/** The sites of an open network belong to strangers, so none is chosen there. Faults of the chain. */
+export async function sampleHosts(chain: OpenChain, suspects: readonly string[]): Promise<ChosenHosts> {
+  const team = await readTeam(chain.rpc, chain.addresses)
+  if (team === undefined) return noHosts
+  const isSuspect = (host: string): boolean => suspects.includes(host)
+  const labels = sample(team.labels(), 2 * sitesMax, label => isSuspect(`${label}.${chain.addresses.suffix}`))
+  const claims = Map.groupBy(team.claims(), ({ name }) => name)
+  const names = sample([...claims.keys()], domainsMax, isSuspect)
+  const ofDomains = names.flatMap(name => claims.get(name)!.flatMap(({ site }) => team.labelOf(site) ?? []))
+  const published = await publishedAmong(chain, [...labels, ...ofDomains])
+  const domains = names.map(domain => ({
+    domain,
+    claims: claims.get(domain)!.map(({ token, site }) => ({
+      token,
+      site: published.find(label => label === team.labelOf(site)),
+    })),
+  }))
+  const sites = labels.filter(label => published.includes(label)).slice(0, sitesMax)
+  return { sites, domains, domainCount: claims.size }
+}
+
+/** Returns one site with its domains, as far as the endpoint lists them. Faults of the chain. */
+export async function hostsOfSite(chain: OpenChain, site: string): Promise<ChosenHosts> {
+  const { rpc, reader, addresses } = chain
+  const [{ node, owner }, team] = await Promise.all([
+    readName(reader, addresses, site),
+    readTeam(rpc, addresses),
+  ])
+  const claimsOfOwner = async (): Promise<ClaimEntry[]> => {
+    const names = (await domainsClaimedBy(rpc, addresses, owner)).slice(0, 4 * domainsMax)
+    return (await Promise.all(names.map(name => listClaims(chain, name)))).flat().map(({ claim }) => claim)
+  }
+  const all = team?.claims() ?? (await claimsOfOwner().catch(withoutFault)) ?? []
+  const own = all.filter(claim => claim.site === node)
+  const domains = own
+    .slice(0, domainsMax)
+    .map(({ name, token }) => ({ domain: name, claims: [{ token, site }] }))
+  return { sites: [site], domains, domainCount: own.length }
+}
+
+async function publishedAmong(
+  { reader, addresses }: OpenChain,
+  labels: readonly string[],
+): Promise<string[]> {
+  const read = [...new Set(labels)].map(async label => {
+    const { contenthash, expiresAt } = await readName(reader, addresses, label)
+    return contenthash !== '0x' && expiresAt > Date.now() ? label : []
+  })
+  return (await Promise.all(read)).flat()
+}
+
+/** Suspects come first. The others are taken at even steps, so that two runs check the same ones. */
+export function sample(all: readonly string[], count: number, isSuspect: (one: string) => boolean): string[] {
+  const sorted = all.toSorted()
+  const step = Math.ceil(sorted.length / count)
+  return [...new Set([...sorted.filter(isSuspect), ...sorted.filter((_, i) => i % step === 0)])].slice(
+    0,
+    count,
+  )
+}

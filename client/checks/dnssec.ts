@@ -1,0 +1,55 @@
+// Validates the answers of one name server as a resolver does (RFC 4035 §5), from the DS records of the parent.
+
+import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
+import { readDnskey } from '../../resolver/dnssec/dnskey.ts'
+import { lifeLeftS, readSignature } from '../../resolver/dnssec/rrsig.ts'
+import { checkSet, newEffort, signerOf } from '../../resolver/recursive/verify-signatures.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import type { Message } from '../../resolver/wire/message.ts'
+import { foldCase, parseName } from '../../resolver/wire/name.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { type Rrset, rrsetsOf } from '../../resolver/zone/rrset.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import { readersFail } from './verdict.ts'
+
+const name = 'DNSSEC'
+/** Signers renew a signature long before only this share of its life is left. */
+const lastShare = 0.1
+
+/** `messages` include the answer for DNSKEY. `ds` is the parent's RDATA, and not empty. */
+export function checkSignatures(
+  zone: string,
+  ds: readonly Uint8Array[],
+  messages: readonly Message[],
+  nowS: number,
+): CheckResult {
+  const apex = parseName(zone)
+  const isOwn = (set: Rrset): boolean => foldCase(set.name) === apex || signerOf(set) === apex
+  const sets = messages.flatMap(({ answers }) => rrsetsOf(answers.slice(0, 100))).filter(isOwn)
+  const keySet = sets.find(({ type }) => type === types.DNSKEY)
+  const keys = keySet?.data.map(dataOctets) ?? []
+  const entries = keys.filter(key => securityOf(apex, ds, [key]) === 'secure')
+  if (entries.length === 0) {
+    const hint =
+      keys.length === 0
+        ? 'The zone is not signed. Sign it, or remove the DS record at the registrar.'
+        : 'Give the registrar the DS record of the present key.'
+    return readersFail(name, `no key of ${zone} matches the DS record of its parent`, hint)
+  }
+  const parsed = (octets: Uint8Array[]) => octets.flatMap(key => readDnskey(apex, key) ?? [])
+  // Resolvers treat a zone with an unknown algorithm as unsigned (RFC 4035 §5.2).
+  if (parsed(entries).length === 0) return ok(name, zone)
+  const hint = `Check the clocks of the edges. If you sign ${zone} yourself, sign it again and publish it.`
+  for (const set of sets) {
+    const outcome = checkSet(set, parsed(set === keySet ? entries : keys), nowS, newEffort())
+    if ('text' in outcome)
+      return readersFail(name, `validating resolvers reject ${zone}: ${outcome.text}`, hint)
+  }
+  for (const { signatures } of sets) {
+    const latest = signatures.map(readSignature).sort((a, b) => lifeLeftS(b, nowS) - lifeLeftS(a, nowS))[0]!
+    const leftS = lifeLeftS(latest, nowS)
+    if (leftS < lastShare * lifeLeftS(latest, latest.inceptionAtS))
+      return warning(name, `signatures of ${zone} end in ${Math.ceil(leftS / 3600)} h`, hint)
+  }
+  return ok(name, zone)
+}

@@ -1,0 +1,112 @@
+// Judges what the edges report: whether they answer, and whether a change could be made now. No change is made.
+
+import { type EdgeStatus, isFailing } from '../../base/api/edge.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import { copiesNeeded } from '../publish/store-copies.ts'
+import type { EdgeReport } from '../status.ts'
+import { changesFail, readersFail, summarise } from './verdict.ts'
+
+/** An edge knows all its certificates and zones, of which the reader's path takes only a sample. */
+const kindsForReaders = ['certificate', 'signature']
+/** Other checks cover these kinds of problems. */
+const coveredKinds = ['changes', 'split', 'edge', 'delegation']
+
+export const doctorHint = (address: string): string => `Run \`sudo inxt doctor\` on ${address}.`
+
+export function startHint(address: string, isDevnet: boolean): string {
+  if (isDevnet) return '`inxt devnet` starts its edges again.'
+  return `Run \`sudo systemctl start inxt-edge\` on ${address}. If it runs, \`sudo inxt doctor\` there finds the cause.`
+}
+
+const statusesOf = (reports: readonly EdgeReport[]): EdgeStatus[] =>
+  reports.flatMap(({ status }) => status ?? [])
+
+/** The warnings of the edge at `ownAddress` are left out, because the checks of its machine have them. */
+export function checkEdges(
+  reports: readonly EdgeReport[],
+  isDevnet: boolean,
+  ownAddress?: string,
+): CheckResult[] {
+  const name = 'edges'
+  const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
+  if (silent.length === reports.length)
+    return [readersFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
+  const results = statusesOf(reports).flatMap(status => {
+    const found = problemsOf(status)
+    return status.address === ownAddress ? found.filter(({ state }) => state === 'failed') : found
+  })
+  const answering = `${reports.length - silent.length} of ${reports.length} edges answer`
+  const first =
+    silent.length === 0
+      ? ok(name, answering)
+      : warning(name, `${answering}; not ${silent.slice(0, 8).join(', ')}`, startHint(silent[0]!, isDevnet))
+  return [first, ...summarise(name, results, '')]
+}
+
+function problemsOf({ address, serving, problems = [] }: EdgeStatus): CheckResult[] {
+  const isServing = serving.includes(address)
+  const results = problems
+    .filter(({ kind }) => !coveredKinds.includes(kind))
+    .map(problem => {
+      const isFatal = isServing && isFailing(problem) && kindsForReaders.includes(problem.kind)
+      const [kind, what, hint] = [problem.kind, `${address}: ${problem.what}`, problem.hint]
+      return (isFatal ? readersFail : warning)(printableText(kind), printableText(what), printableText(hint))
+    })
+  if (isServing || results.length > 0) return results
+  return [warning('edges', `DNS does not name ${address}`, doctorHint(address))]
+}
+
+/** On an open network, the caller checks that it can reach the chain. */
+export function checkChanges(reports: readonly EdgeReport[], isPrivate: boolean): CheckResult {
+  const name = 'changes'
+  const live = statusesOf(reports)
+  if (live.length === 0) return changesFail(name, 'no edge takes changes', 'Start the edges first.')
+  const obstacle = isPrivate ? chainObstacle(live) : followerObstacle(live)
+  const { what, hint } = obstacle ?? storageObstacle(live, reports) ?? {}
+  if (what === undefined) return ok(name, 'a publication would be stored and confirmed')
+  return changesFail(name, printableText(what), printableText(hint!))
+}
+
+type Obstacle = { readonly what: string; readonly hint: string }
+
+const problemOf = ({ problems }: EdgeStatus, kind: string) => problems?.find(one => one.kind === kind)
+
+function followerObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
+  if (live.some(({ chain }) => chain.healthy)) return undefined
+  return { what: 'no edge follows the chain', hint: 'Check the endpoints in chain.rpc on the servers.' }
+}
+
+function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
+  const split = live.map(status => problemOf(status, 'split')).find(Boolean)
+  if (split !== undefined) return split
+  const obstacleAt = (status: EdgeStatus): Obstacle | undefined => {
+    const { sequencer, obstacle } = status.chain
+    // Edges of release 0.3.0 name only an obstacle that has lasted.
+    if (sequencer === undefined) return problemOf(status, 'changes')
+    if (obstacle !== undefined) return obstacle
+    // An edge takes longer to give up its request to a dead sequencer than to miss it as a member.
+    const isAlive = status.members.some(({ host, standing }) => host === sequencer && standing === 'alive')
+    const own = live.find(({ address }) => address === sequencer)
+    if (own === undefined && !isAlive)
+      return { what: `the sequencer ${sequencer} does not answer`, hint: startHint(sequencer, false) }
+    return own?.chain.obstacle
+  }
+  // The sequencer knows best.
+  const isSequencer = ({ address, chain }: EdgeStatus): number => Number(chain.sequencer === address)
+  const obstacles = live.toSorted((a, b) => isSequencer(b) - isSequencer(a)).map(obstacleAt)
+  return obstacles.every(Boolean) ? obstacles[0] : undefined
+}
+
+function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeReport[]): Obstacle | undefined {
+  const needed = copiesNeeded(reports.length)
+  const full = live.filter(status => problemOf(status, 'disk')).map(({ address }) => address)
+  // Edges also copy to those that this machine cannot reach.
+  const storing = new Set(live.flatMap(({ address, serving }) => [address, ...serving]))
+  for (const address of full) storing.delete(address)
+  if (storing.size >= needed) return undefined
+  const what = `${storing.size} of ${reports.length} edges can store a new version, and a publication needs ${needed}`
+  if (full.length > 0) return { what, hint: `Free some space on ${full.join(', ')}.` }
+  const silent = reports.find(({ status }) => status === undefined)
+  return { what, hint: startHint(silent?.edge.address ?? 'the other servers', (silent?.edge.pid ?? 0) !== 0) }
+}

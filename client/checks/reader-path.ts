@@ -1,0 +1,239 @@
+// Takes the reader's path to the suffix and to domains: DNS (zone-path.ts), then each edge that DNS names
+// (visit-host.ts).
+
+import { Resolver } from 'node:dns/promises'
+import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import { rcodes } from '../../resolver/wire/codes.ts'
+import { labelsOf } from '../../resolver/wire/name.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import { caaObstacle, usualAuthority } from '../domains/caa.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
+import { compareDelegation, type DelegationCheck, delegationResult } from './delegation.ts'
+import { doctorHint } from './edges.ts'
+import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
+import { checkPage, type Visit, visitHost } from './visit-host.ts'
+import {
+  type NameServerAddress,
+  reachedAt,
+  type Viewpoint,
+  type ZoneAnswers,
+  type ZonePath,
+} from './zone-path.ts'
+
+export interface ReaderPathOptions {
+  readonly suffix: string
+  readonly edges: readonly NetworkEdge[]
+  /** The edges that DNS names have these addresses. */
+  readonly serving: readonly string[]
+  /** This edge has answered. */
+  readonly helper: EdgeEndpoint | undefined
+  readonly viewpoint: Viewpoint
+  readonly path: ZonePath
+  /** One site is checked, which should have a start page. */
+  readonly needsPage: boolean
+}
+
+/** A host, and the name of the site that it shows. */
+type Target = { readonly host: string; readonly site?: string | undefined }
+
+const edgesMax = 8
+/** With these reasons, DNS names an edge to other readers or at other times. */
+const namedElsewhere = ['farther', 'takes turns', 'overloaded']
+
+export class ReaderPath {
+  readonly #options: ReaderPathOptions
+  readonly #results: CheckResult[] = []
+  readonly #visits: Visit[] = []
+  #delegation: DelegationCheck | undefined
+
+  constructor(options: ReaderPathOptions) {
+    this.#options = options
+  }
+
+  /** `parent` is undefined for a suffix that no zone can delegate. */
+  async check(
+    { sites, domains, domainCount }: ChosenHosts,
+    parent: LookupResult | undefined,
+  ): Promise<{ checks: CheckResult[]; delegation: DelegationCheck | undefined }> {
+    const { suffix, edges, needsPage } = this.#options
+    const isPublic = edges.some(({ dnsPort }) => dnsPort === 53)
+    await Promise.all([
+      this.#checkSuffix(sites, parent),
+      ...(isPublic ? domains.map(domain => this.#checkDomain(domain)) : []),
+    ])
+    const visits = this.#visits.toSorted((a, b) =>
+      `${a.host} ${a.edge.address}`.localeCompare(`${b.host} ${b.edge.address}`),
+    )
+    const pages = visits.flatMap(visit => checkPage(visit, needsPage && visit.host.endsWith(`.${suffix}`)))
+    const certificates = visits.flatMap(({ certificate }) => certificate ?? [])
+    const all = [...this.#results, ...certificates, ...pages]
+    const named = (name: string): CheckResult[] => all.filter(result => result.name === name)
+    const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
+    const edgeCount = new Set(visits.map(({ edge }) => edge.address)).size
+    const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
+    const works = {
+      delegation: named('delegation')[0]?.what ?? '',
+      domains: `the parent zones name the edges for ${subjects('domains')}${sample}`,
+      'name servers': `all answer for ${subjects('name servers')}`,
+      DNSSEC: `valid for ${subjects('DNSSEC')}`,
+      CAA: 'no record forbids the certificates',
+      certificate: `valid at each edge; the first ends at ${certificates.map(({ what }) => what).sort()[0]}`,
+      page: `${edgeCount} of ${edges.length} edges send the start page of ${subjects('page')}`,
+    }
+    const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
+    return { checks, delegation: this.#delegation }
+  }
+
+  async #checkSuffix(sites: readonly string[], parent: LookupResult | undefined): Promise<void> {
+    const { suffix, path, edges, needsPage } = this.#options
+    const targets: Target[] = sites.map(site => ({ host: `${site}.${suffix}`, site }))
+    if (!needsPage && suffix.includes('.')) targets.push({ host: suffix })
+    const [servers, registered] = await Promise.all([
+      parent?.kind === 'delegated' ? path.serversOf(parent, edges) : this.#edgesAsServers(),
+      parent && this.#registeredEdges(),
+    ])
+    const result = parent && registered && (await this.#checkDelegation(parent, registered))
+    if (result !== undefined) this.#results.push(result)
+    // A handshake would make an edge order a certificate that no authority can validate.
+    if (result?.state === 'failed') return
+    await this.#checkZone(suffix, targets, servers, parent)
+  }
+
+  async #registeredEdges(): Promise<readonly RegisteredEdge[] | undefined> {
+    const { helper } = this.#options
+    const found = helper && (await callEdge(helper, edgeApi.edges, { timeoutMs: 3000 }).catch(withoutFault))
+    return found?.edges.length ? found.edges : undefined
+  }
+
+  async #checkDelegation(parent: LookupResult, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
+    const { suffix, edges } = this.#options
+    this.#delegation = compareDelegation(suffix, registered, parent)
+    const result = delegationResult(suffix, this.#delegation)
+    if (parent.kind === 'unclear') return unknown('readers', result.name, result.what, result.hint)
+    if (result.state !== 'failed') return result
+    // The resolvers of a company may send the suffix to the edges, without any public record.
+    const found = await new Resolver({ timeout: 1000, tries: 1 }).resolve4(suffix).catch((): string[] => [])
+    const isInternal = parent.kind === 'undelegated' && edges.some(({ address }) => found.includes(address))
+    if (!isInternal) return affecting('readers', result)
+    return { ...asWarning(result), what: `${result.what}, but the resolver of this machine finds them` }
+  }
+
+  async #checkDomain({ domain, claims }: ChosenDomain): Promise<void> {
+    const { path, helper, edges } = this.#options
+    const name = 'domains'
+    const parent = await path.parentOf(domain, Promise.resolve(helper))
+    const hint = `\`inxt domain show ${domain}\` prints the records for its registrar.`
+    if (parent.kind === 'unclear') {
+      const what = `the zone above ${domain} could not be read: ${parent.why}`
+      return void this.#results.push(unknown('readers', name, what, 'Run this command again later.'))
+    }
+    const labels = parent.kind === 'delegated' ? parent.hosts.flatMap(host => labelsOf(host.name)) : []
+    const claim = claims.find(({ token }) => labels.includes(token))
+    // Its readers may still be with another provider.
+    if (claim === undefined)
+      return void this.#results.push(warning(name, `${domain} is not delegated to the edges`, hint))
+    this.#results.push(ok(name, domain))
+    const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
+    await this.#checkZone(domain, targets, await path.serversOf(parent, edges), parent, hint)
+  }
+
+  /** `recordsHint` says where the owner of a domain finds its records. */
+  async #checkZone(
+    zone: string,
+    targets: readonly Target[],
+    servers: readonly NameServerAddress[],
+    parent: LookupResult | undefined,
+    recordsHint?: string,
+  ): Promise<void> {
+    const { path, edges, helper, viewpoint } = this.#options
+    const ds = (parent?.kind === 'delegated' && parent.ds) || []
+    const hosts = targets.map(({ host }) => host)
+    const [answers, above] = await Promise.all([
+      path.ask(zone, hosts, servers, ds, edges),
+      parent && path.caaAbove(zone),
+    ])
+    const withRecords = (result: CheckResult): CheckResult =>
+      recordsHint && /parent zone|registrar/.test(result.hint)
+        ? { ...result, hint: `${result.hint} ${recordsHint}` }
+        : result
+    if (answers.isServed || path.reachesRoots || helper === undefined || viewpoint.own !== undefined)
+      this.#results.push(...[...answers.servers, ...answers.dnssec].map(withRecords))
+    else {
+      const what = 'this machine reaches no name server, and not the root servers either'
+      const hint = 'Its network may block port 53. Run this command elsewhere.'
+      this.#results.push(unknown('readers', 'name servers', what, hint))
+    }
+    const visits = (await Promise.all(targets.map(target => this.#visit(target, answers)))).flat()
+    this.#visits.push(...visits)
+    const caa = answers.caa.length > 0 ? { owner: zone, records: answers.caa } : above
+    if (parent !== undefined && visits.some(({ edge }) => edge.httpsPort !== 0) && (caa || path.reachesRoots))
+      this.#results.push(checkCaa(caa, zone === this.#options.suffix, visits))
+  }
+
+  async #visit({ host, site }: Target, zone: ZoneAnswers): Promise<Visit[]> {
+    const { edges, serving, helper, viewpoint, needsPage, suffix } = this.#options
+    const call = { query: { name: site ? `${site}.${suffix}` : host }, timeoutMs: 2000 }
+    const { candidates = [] } =
+      (helper && (await callEdge(helper, edgeApi.why, call).catch(withoutFault))) ?? {}
+    const willing = candidates.filter(({ isChosen, reason }) => isChosen || namedElsewhere.includes(reason))
+    const isRefused = willing.length === 0 && candidates.some(({ reason }) => reason.startsWith('refused'))
+    if (isRefused && !needsPage) return []
+    const answers = zone.hosts.get(host)!
+    const named = answers.flatMap(({ addresses }) => addresses)
+    const denier = answers.find(({ rcode }) => rcode === rcodes.NXDOMAIN)
+    const name = 'name servers'
+    if (denier !== undefined) {
+      const what = `the name server ${denier.server} says that ${host} does not exist`
+      this.#results.push(readersFail(name, what, doctorHint(denier.server)))
+    } else if (zone.isServed && !answers.some(({ rcode }) => rcode === rcodes.NOERROR)) {
+      const hint = site ? `\`inxt why ${site}\` gives the reason for each edge.` : doctorHint('the servers')
+      this.#results.push(readersFail(name, `DNS names no edge for ${host}`, hint))
+    }
+    const at = (addresses: readonly string[]) => edges.filter(({ address }) => addresses.includes(address))
+    // The owner may have given the host to another server.
+    const isWanted = at(named).length > 0 || (host.endsWith(`.${suffix}`) && (needsPage || !zone.isServed))
+    if (!isWanted) return []
+    const chosen = [...new Set([...at(named), ...at(willing.map(({ address }) => address))])]
+    const visited = (chosen.length > 0 ? chosen : at(serving)).slice(0, edgesMax)
+    return Promise.all(visited.map(edge => visitHost(host, edge, reachedAt(viewpoint, edge.address))))
+  }
+
+  #edgesAsServers(): NameServerAddress[] {
+    const { edges, serving } = this.#options
+    const named = edges.filter(({ address }) => serving.includes(address))
+    return (named.length > 0 ? named : edges)
+      .slice(0, edgesMax)
+      .map(({ address, dnsPort }) => ({ address, port: dnsPort }))
+  }
+}
+
+/** Readers notice such a record only when a certificate ends, so it is a warning. */
+function checkCaa(
+  caa: { readonly owner: string; readonly records: readonly string[] } | undefined,
+  hasWildcards: boolean,
+  visits: readonly Visit[],
+): CheckResult {
+  const issuers = visits.flatMap(({ issuer }) => issuer ?? [])
+  const isUsual = issuers.length === 0 || issuers.some(issuer => issuer.includes("Let's Encrypt"))
+  const authority = isUsual ? usualAuthority : undefined
+  for (const tag of hasWildcards ? (['issue', 'issuewild'] as const) : (['issue'] as const)) {
+    const obstacle = caa && caaObstacle(caa.records, tag, authority)
+    if (obstacle === undefined) continue
+    const record = `${caa!.owner}. IN CAA 0 ${tag} "${authority ?? 'AUTHORITY'}"`
+    return warning(
+      'CAA',
+      `the CAA records of ${caa!.owner} ${obstacle}`,
+      `If the edges use that authority, add ${record}`,
+    )
+  }
+  return ok('CAA', '')
+}
+
+function listed(texts: readonly string[]): string {
+  const all = [...new Set(texts)].sort()
+  return all.length <= 2 ? all.join(' and ') : `${all[0]} and ${all.length - 1} more`
+}

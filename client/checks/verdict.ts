@@ -1,0 +1,64 @@
+// What a list of checks means for readers and for changes. `inxt doctor` and `inxt status` begin with it.
+
+import { type Affected, type CheckResult, ok, warning } from '../check-result.ts'
+
+export interface Judgement {
+  /** It is `unknown` if a check could not be made from this machine. */
+  readonly state: 'ok' | 'failed' | 'unknown'
+  readonly what: string
+}
+
+export type Verdict = Readonly<Record<Affected, Judgement>>
+
+export function verdictOf(checks: readonly CheckResult[]): Verdict {
+  const judge = (part: Affected, works: string): Judgement => {
+    const own = checks.filter(({ affects }) => affects === part)
+    const failure = own.find(({ state }) => state === 'failed')
+    if (failure !== undefined) return { state: 'failed', what: failure.what }
+    const doubt = own.find(({ state }) => state === 'warning')
+    return doubt === undefined ? { state: 'ok', what: works } : { state: 'unknown', what: doubt.what }
+  }
+  return { readers: judge('readers', 'are served'), changes: judge('changes', 'can be made') }
+}
+
+export function hasFailed({ readers, changes }: Verdict): boolean {
+  return readers.state === 'failed' || changes.state === 'failed'
+}
+
+/** A failure makes `part` fail. Other results stay as they are. */
+export function affecting(part: Affected, result: CheckResult): CheckResult {
+  return result.state === 'failed' ? { ...result, affects: part } : result
+}
+
+/** The check could not be made, so nobody can say whether `part` works. */
+export function unknown(part: Affected, name: string, what: string, hint: string): CheckResult {
+  return { name, state: 'warning', what, hint, affects: part }
+}
+
+/** Use it for a fault that other edges make up for. */
+export function asWarning(result: CheckResult): CheckResult {
+  const { name, state, what, hint } = result
+  return state === 'failed' ? warning(name, what, hint) : result
+}
+
+const shownMax = 5
+
+/** Returns the first few distinct faults, the worst first. Without any, it returns one line that says `works`. */
+export function summarise(name: string, results: readonly CheckResult[], works: string): CheckResult[] {
+  const rank = ({ state, affects }: CheckResult): number => (state === 'failed' ? 0 : affects ? 1 : 2)
+  const faults = results.filter(({ state }) => state !== 'ok').sort((a, b) => rank(a) - rank(b))
+  const distinct = faults.filter((one, i) => faults.findIndex(({ what }) => what === one.what) === i)
+  if (distinct.length === 0) return results.length === 0 ? [] : [ok(name, works)]
+  if (distinct.length <= shownMax) return distinct
+  const last = distinct[shownMax - 1]!
+  const what = `${last.what} (and ${distinct.length - shownMax} more)`
+  return [...distinct.slice(0, shownMax - 1), { ...last, what }]
+}
+
+export function readersFail(name: string, what: string, hint: string): CheckResult {
+  return { name, state: 'failed', what, hint, affects: 'readers' }
+}
+
+export function changesFail(name: string, what: string, hint: string): CheckResult {
+  return { name, state: 'failed', what, hint, affects: 'changes' }
+}

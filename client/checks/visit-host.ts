@@ -1,0 +1,151 @@
+// Visits a host at one edge as a browser does: the handshake, the certificate, and the start page.
+
+import type { X509Certificate } from 'node:crypto'
+import { connect, type TLSSocket } from 'node:tls'
+import { printableText } from '../../base/text/printable-text.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { requestStartPage, type StartPage } from '../publish/start-page.ts'
+import { doctorHint, startHint } from './edges.ts'
+import { readersFail, unknown } from './verdict.ts'
+
+export interface Visit {
+  readonly host: string
+  readonly edge: NetworkEdge
+  /** It is absent if the edge has no HTTPS, or refused the connection. */
+  readonly certificate?: CheckResult
+  /** The common name and organisation of the certificate's issuer. */
+  readonly issuer?: string
+  /** It is absent if the handshake failed. */
+  readonly page?: StartPage & { readonly isLate: boolean }
+}
+
+const connectMs = 2000
+/** An edge holds the first handshake of a host for up to 8 s, while it orders the certificate. */
+const handshakeMs = 9000
+const pageMs = 5000
+/** Edges renew a certificate when a third of its life is left. */
+const lastShare = 1 / 6
+
+/** `address` is where this machine reaches the edge. Never throws. */
+export async function visitHost(host: string, edge: NetworkEdge, address = edge.address): Promise<Visit> {
+  const request = async (stream?: TLSSocket) => {
+    const startedAt = performance.now()
+    const limits = { stream, totalMs: pageMs, connectMs }
+    const page = await requestStartPage({ ...edge, address }, host, '/', '', limits)
+    return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * pageMs }
+  }
+  if (edge.httpsPort === 0) return { host, edge, page: await request() }
+  const opened = await shakeHands(host, address, edge.httpsPort)
+  if ('why' in opened) {
+    if (!opened.isConnected) return { host, edge, page: { status: null, about: opened.why, isLate: false } }
+    const what = `HTTPS fails for ${host} at ${edge.address}, which has no certificate for it (${opened.why})`
+    return { host, edge, certificate: readersFail('certificate', what, orderHint) }
+  }
+  try {
+    const leaf = opened.getPeerX509Certificate()!
+    const distrust = opened.authorized ? undefined : `${opened.authorizationError}`
+    const certificate = checkCertificate(host, edge.address, leaf, distrust, Date.now())
+    return { host, edge, certificate, issuer: issuerOf(leaf), page: await request(opened) }
+  } finally {
+    opened.destroy()
+  }
+}
+
+function shakeHands(
+  servername: string,
+  host: string,
+  port: number,
+): Promise<TLSSocket | { why: string; isConnected: boolean }> {
+  return new Promise(resolve => {
+    // The certificate is judged afterwards, so that the result can say what is wrong with it.
+    const socket = connect({ host, port, servername, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false })
+    let isConnected = false
+    const fail = (why: string): void => {
+      clearTimeout(timer)
+      socket.destroy()
+      resolve({ why, isConnected })
+    }
+    let timer = setTimeout(fail, connectMs, 'no answer')
+    socket.on('error', ({ code = 'the connection ended' }: NodeJS.ErrnoException) => fail(code))
+    socket.once('connect', () => {
+      isConnected = true
+      clearTimeout(timer)
+      timer = setTimeout(fail, handshakeMs, 'the handshake did not end')
+    })
+    socket.once('secureConnect', () => {
+      clearTimeout(timer)
+      resolve(socket)
+    })
+  })
+}
+
+const orderHint = 'Edges order it again by themselves. `inxt status` shows why their last order failed.'
+
+function issuerOf({ issuer = '' }: X509Certificate): string {
+  const parts = issuer.split('\n').flatMap(part => /^(?:O|CN)=(.*)/.exec(part)?.[1] ?? [])
+  return printableText(parts.join(' ').slice(0, 80))
+}
+
+const timeText = (date: Date): string => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`
+
+/** `distrust` is the reason for which this machine rejects the chain. Readers may have other roots. */
+export function checkCertificate(
+  host: string,
+  address: string,
+  leaf: X509Certificate,
+  distrust: string | undefined,
+  now: number,
+): CheckResult {
+  const name = 'certificate'
+  const subject = `the certificate of ${host} at ${address}`
+  const [from, to] = [leaf.validFromDate, leaf.validToDate]
+  if (leaf.checkHost(host) === undefined) return readersFail(name, `${subject} is for other hosts`, orderHint)
+  if (now > +to) return readersFail(name, `${subject} expired at ${timeText(to)}`, orderHint)
+  if (now < +from)
+    return readersFail(
+      name,
+      `${subject} begins only at ${timeText(from)}`,
+      'Check the clocks here and there.',
+    )
+  if (+to - now < lastShare * (+to - +from))
+    return warning(name, `${subject} ends at ${timeText(to)}, and was not renewed`, orderHint)
+  if (distrust === undefined) return ok(name, timeText(to))
+  const hint =
+    'Browsers need the root certificate of that authority. NODE_EXTRA_CA_CERTS gives it to this command.'
+  return warning(name, `this machine does not trust the issuer "${issuerOf(leaf)}"`, hint)
+}
+
+/** A status from 400 to 499 is the choice of the site, unless the caller `needsPage`. */
+export function checkPage({ host, edge, page }: Visit, needsPage: boolean): CheckResult[] {
+  if (page === undefined) return []
+  const name = 'page'
+  const { status, isLate } = page
+  const about = printableText(page.about)
+  const { address } = edge
+  if (isLate) {
+    const hint = 'Its application may be starting. Run this command again.'
+    return [unknown('readers', name, `${host} sends no page at ${address} within ${pageMs / 1000} s`, hint)]
+  }
+  if (status === null)
+    return [
+      readersFail(
+        name,
+        `DNS names ${address}, which does not answer (${about})`,
+        startHint(address, edge.pid !== 0),
+      ),
+    ]
+  if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
+  const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
+  return [readersFail(name, what, pageHint(status, address))]
+}
+
+/** The access rules of a site send these statuses. */
+const keepsOut = [401, 403, 429]
+
+function pageHint(status: number, address: string): string {
+  if (status === 404) return 'Does the site have an index.html?'
+  if (status === 451)
+    return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
+  return `Open the page to read the reason. If other edges serve it: ${doctorHint(address)}`
+}

@@ -1,0 +1,226 @@
+// Takes a resolver's path to one zone: the parent's delegation, every name server, DNSSEC, and the CAA records.
+
+import { domainApi } from '../../base/api/domains.ts'
+import { fromHex } from '../../base/bytes.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { addressText } from '../../base/ip-address.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
+import {
+  createDelegationLookup,
+  type DelegationLookup,
+} from '../../resolver/delegation/io/look-up-delegation.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { rcodes, rcodeText, types } from '../../resolver/wire/codes.ts'
+import { flagBits } from '../../resolver/wire/header.ts'
+import { type Message, rcodeOf } from '../../resolver/wire/message.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { checkSignatures } from './dnssec.ts'
+import { doctorHint, startHint } from './edges.ts'
+import { asWarning, readersFail } from './verdict.ts'
+
+/** The machine from which the checks are made. */
+export interface Viewpoint {
+  readonly roots: readonly string[]
+  /** The edge of this machine. Behind address translation, it may be reachable only where it listens. */
+  readonly own?: { readonly address: string; readonly listensAt: string } | undefined
+}
+
+export function reachedAt({ own }: Viewpoint, address: string): string {
+  return address === own?.address ? own.listensAt : address
+}
+
+export interface ZoneAnswers {
+  /** It is false if no name server answers with authority. */
+  readonly isServed: boolean
+  readonly servers: readonly CheckResult[]
+  readonly dnssec: readonly CheckResult[]
+  /** What the servers that have the zone answer for the address of each host. */
+  readonly hosts: ReadonlyMap<string, readonly HostAnswer[]>
+  /** The data of the CAA records at the apex. */
+  readonly caa: readonly string[]
+}
+
+export interface HostAnswer {
+  readonly server: string
+  readonly rcode: number
+  readonly addresses: readonly string[]
+}
+
+export interface NameServerAddress {
+  readonly address: string
+  readonly port: number
+}
+
+interface ServerAnswers {
+  readonly messages: readonly Message[]
+  /** They are in the order of the hosts. */
+  readonly answers: readonly (HostAnswer | undefined)[]
+  readonly caa: readonly string[]
+}
+
+interface ServerFault {
+  readonly address: string
+  readonly isSilent: boolean
+  readonly why: string
+}
+
+const answerMs = 2000
+const lookupMs = 3000
+const serversMax = 16
+/** This machine lacks the address family then, which says nothing of the server. */
+const noRouteCodes = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']
+
+export class ZonePath implements Disposable {
+  readonly #viewpoint: Viewpoint
+  readonly #lookup: DelegationLookup
+  #reachesRoots: boolean | undefined
+
+  /** Fault config/invalid for the address of a root server. */
+  constructor(viewpoint: Viewpoint) {
+    this.#viewpoint = viewpoint
+    this.#lookup = createDelegationLookup({ roots: viewpoint.roots, timeoutMs: 1500, totalMs: lookupMs })
+  }
+
+  /** It is false if the first look-up failed, as in the many networks that block port 53. */
+  get reachesRoots(): boolean {
+    return this.#reachesRoots !== false
+  }
+
+  /** If this machine cannot read the parent zone, the edge `helper` does. */
+  async parentOf(zone: string, helper: Promise<EdgeEndpoint | undefined>): Promise<LookupResult> {
+    const own = this.reachesRoots
+      ? await this.#lookup.find(zone)
+      : ({ kind: 'unclear', why: 'no root server answers' } as const)
+    this.#reachesRoots ??= own.kind !== 'unclear'
+    const edge = own.kind === 'unclear' ? await helper : undefined
+    const call = { params: { domain: zone }, timeoutMs: lookupMs }
+    const told = edge && (await callEdge(edge, domainApi.delegation, call).catch(withoutFault))
+    if (!told?.isClear) return own
+    if (told.hosts.length === 0) return { kind: 'undelegated' }
+    const hosts = told.hosts.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
+    return { kind: 'delegated', hosts, ttlS: 0, ds: told.ds.map(text => fromHex(text)!) }
+  }
+
+  /** Returns the addresses that resolvers get for the name servers. Only `edges` may have private ones. */
+  async serversOf(parent: LookupResult, edges: readonly NetworkEdge[]): Promise<NameServerAddress[]> {
+    if (parent.kind !== 'delegated') return []
+    const lists = parent.hosts.slice(0, serversMax).map(async ({ name, addresses }) => {
+      return addresses.length > 0 ? addresses : addressesIn(await this.#find(name, types.A))
+    })
+    const isPublic = allowedServers(this.#viewpoint.roots)
+    return [...new Set((await Promise.all(lists)).flat())]
+      .filter(address => isPublic(address) || edges.some(edge => edge.address === address))
+      .slice(0, serversMax)
+      .map(address => ({ address, port: 53 }))
+  }
+
+  /** Asks all servers at once. Resolvers pass over one that fails, so only the failure of all is one of readers. */
+  async ask(
+    zone: string,
+    hosts: readonly string[],
+    servers: readonly NameServerAddress[],
+    ds: readonly Uint8Array[],
+    edges: readonly NetworkEdge[],
+  ): Promise<ZoneAnswers> {
+    const asked = await Promise.all(
+      servers.map(server => this.#askServer(zone, hosts, server, ds.length > 0)),
+    )
+    const good = asked.flatMap(one => (one !== undefined && 'caa' in one ? one : []))
+    const faults = asked.flatMap(one => {
+      if (one === undefined || 'caa' in one) return []
+      const edge = edges.find(({ address }) => address === one.address)
+      const hint =
+        edge === undefined
+          ? 'If that is the old address of a server, correct the records of the parent zone.'
+          : one.isSilent
+            ? startHint(one.address, edge.pid !== 0)
+            : doctorHint(one.address)
+      return warning('name servers', `the name server ${one.address} ${one.why}`, hint)
+    })
+    const none = readersFail(
+      'name servers',
+      `no name server answers for ${zone}`,
+      faults[0]?.hint ?? 'Add the addresses of its name servers to the parent zone.',
+    )
+    const nowS = Date.now() / 1000
+    const signed =
+      ds.length === 0 ? [] : good.map(({ messages }) => checkSignatures(zone, ds, messages, nowS))
+    const hasValid = signed.some(({ state }) => state !== 'failed')
+    return {
+      isServed: good.length > 0,
+      servers: [good.length > 0 ? ok('name servers', zone) : none, ...faults],
+      dnssec: hasValid ? signed.map(asWarning) : signed,
+      hosts: new Map(hosts.map((host, i) => [host, good.flatMap(({ answers }) => answers[i] ?? [])])),
+      caa: good[0]?.caa ?? [],
+    }
+  }
+
+  /** Returns the closest CAA records above a zone, which govern it unless it has its own (RFC 8659 §3). */
+  async caaAbove(zone: string): Promise<{ owner: string; records: string[] } | undefined> {
+    const labels = zone.split('.')
+    const owners = labels.slice(1, 9).map((_, i) => labels.slice(i + 1).join('.'))
+    const found = owners.map(async owner => ({
+      owner,
+      records: caaIn(await this.#find(parseName(owner), types.CAA)),
+    }))
+    return (await Promise.all(found)).find(({ records }) => records.length > 0)
+  }
+
+  [Symbol.dispose](): void {
+    this.#lookup.close()
+  }
+
+  async #find(name: Name, type: number): Promise<Message | undefined> {
+    const found = this.reachesRoots ? await this.#lookup.findRecords(name, type) : undefined
+    return found !== undefined && 'message' in found ? found.message : undefined
+  }
+
+  /** Returns undefined if this machine cannot ask the server. */
+  async #askServer(
+    zone: string,
+    hosts: readonly string[],
+    at: NameServerAddress,
+    isSigned: boolean,
+  ): Promise<ServerAnswers | ServerFault | undefined> {
+    const { address, port } = at
+    const server = reachedAt(this.#viewpoint, address)
+    const query = (name: string, type: number): Promise<Message> =>
+      queryDns({ server, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned })
+    try {
+      const [soa, keys, caa, ...found] = await Promise.all([
+        query(zone, types.SOA),
+        isSigned ? query(zone, types.DNSKEY) : undefined,
+        query(zone, types.CAA).catch(withoutFault),
+        ...hosts.map(host => query(host, types.A).catch(withoutFault)),
+      ])
+      if (rcodeOf(soa) !== rcodes.NOERROR || (soa.flags & flagBits.AA) === 0)
+        return { address, isSilent: false, why: `does not serve ${zone} (${rcodeText(rcodeOf(soa))})` }
+      const answers = found.map(
+        one => one && { server: address, rcode: rcodeOf(one), addresses: addressesIn(one) },
+      )
+      return { messages: [soa, keys, ...found].filter(one => one !== undefined), answers, caa: caaIn(caa) }
+    } catch (error) {
+      if (!isFault(error, 'net/unreachable')) throw error
+      const { code = '' } = (error.cause ?? {}) as NodeJS.ErrnoException
+      if (address.includes(':') && noRouteCodes.includes(code)) return undefined
+      return { address, isSilent: true, why: 'does not answer' }
+    }
+  }
+}
+
+function addressesIn(message: Message | undefined): string[] {
+  return (
+    message?.answers.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : [])) ?? []
+  )
+}
+
+function caaIn(message: Message | undefined): string[] {
+  const records = message?.answers.filter(({ type }) => type === types.CAA) ?? []
+  return records.map(({ data }) => printableText(dataText(data, types.CAA)))
+}
