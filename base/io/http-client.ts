@@ -64,6 +64,13 @@ export interface HttpClient {
   close(): void
 }
 
+/** Reads Retry-After (RFC 9110 section 10.2.3), which may also name a date. */
+export function retryAfterMs({ headers }: HttpResponse): number | undefined {
+  const value = headers['retry-after'] ?? ''
+  const ms = /^\d{1,9}$/.test(value) ? 1000 * Number(value) : Date.parse(value) - Date.now()
+  return ms >= 0 ? ms : undefined
+}
+
 export function createHttpClient(options: HttpClientOptions): HttpClient {
   const { connectionsMax, idleConnectionMs, authorities, address, guard, localAddress } = options
   // An agent keeps the connections of each origin apart, but supports only one scheme.

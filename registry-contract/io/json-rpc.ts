@@ -8,7 +8,7 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
+import { createHttpClient, retryAfterMs } from '../../base/io/http-client.ts'
 import { hostWithoutKey, withoutKeys } from '../../base/text/endpoint-url.ts'
 import { isEdgeUrls } from '../built-in/edge-urls.ts'
 import { EdgeRpc } from '../built-in/io/edge-rpc.ts'
@@ -87,13 +87,6 @@ function isRead(method: string): boolean {
 
 function printable(text: string): string {
   return text.slice(0, 200).replace(/[^\x20-\x7e]/g, '?')
-}
-
-/** Reads Retry-After (RFC 9110 section 10.2.3), which may also name a date. */
-function retryAfterMs({ headers }: HttpResponse): number | undefined {
-  const value = headers['retry-after'] ?? ''
-  const ms = /^\d{1,9}$/.test(value) ? 1000 * Number(value) : Date.parse(value) - Date.now()
-  return ms >= 0 ? ms : undefined
 }
 
 export function createRpc(options: RpcOptions): Rpc {

@@ -5,7 +5,12 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { createHttpClient, type HttpClient, type HttpResponse } from '../../../base/io/http-client.ts'
+import {
+  createHttpClient,
+  type HttpClient,
+  type HttpResponse,
+  retryAfterMs,
+} from '../../../base/io/http-client.ts'
 import type { Guard } from '../../../base/io/public-address.ts'
 
 export interface SourceRequest {
@@ -40,16 +45,19 @@ export class SourceRequests implements Disposable {
   async get(url: string, request: SourceRequest): Promise<Buffer> {
     let target = URL.parse(url)
     for (let repeats = 0; target !== null && /^https?:$/.test(target.protocol); repeats++) {
-      const { status, headers, body } = await this.send(target, request)
+      const response = await this.send(target, request)
+      const { status, headers, body } = response
       if (status === 200 && body !== undefined) return body
       if (status === 200) throw new Fault('bytes/too-large', `it sends more than ${request.bytesMax} bytes`)
       if ([404, 410, 451].includes(status)) throw new Fault('content/missing', `it answers ${status}`)
       const isRedirect = status >= 300 && status < 400 && headers.location !== undefined
-      if (repeats === repeatsMax || !(isRedirect || status === 429))
+      const waitMs = retryAfterMs(response) ?? 1000
+      // A source that asks for a longer pause is passed over.
+      const mayWait = status === 429 && waitMs <= retryAfterMsMax
+      if (repeats === repeatsMax || !(isRedirect || mayWait))
         throw new Fault('net/unreachable', `it answers ${status}`)
       if (isRedirect) target = URL.parse(headers.location!, target.href)
-      else
-        await delay(Math.min(1000 * (Number(headers['retry-after']) || 1), retryAfterMsMax), request.signal)
+      else await delay(waitMs, request.signal)
     }
     throw new Fault('net/unreachable', 'its address is not an HTTP URL')
   }
