@@ -1,9 +1,12 @@
 // Sends a request to one edge after the other, until one answers.
 
 import { isEdgeFailure } from '../base/api/response.ts'
-import { Fault } from '../base/fault.ts'
+import { Fault, isFault } from '../base/fault.ts'
 
-/** By default a refusal is an answer, too. If all edges are passed over, the error of the last one is thrown. */
+/**
+ * By default a refusal is an answer, too. If all edges are passed over, the error of the last one that answered is
+ * thrown, because it says more than the silence of another.
+ */
 export async function askInTurn<Edge, Answer>(
   edges: Iterable<Edge>,
   ask: (edge: Edge) => Promise<Answer>,
@@ -15,8 +18,10 @@ export async function askInTurn<Edge, Answer>(
       return await ask(edge)
     } catch (error) {
       if (!isPassedOver(error)) throw error
-      last = error
+      if (isSilence(last) || !isSilence(error)) last = error
     }
   }
   throw last
 }
+
+const isSilence = (error: unknown): boolean => isFault(error, 'net/unreachable')
