@@ -87,7 +87,7 @@ export const faultCodes = {
   ],
   'chain/unreachable': [
     'Without the chain, names can be neither looked up nor changed.',
-    'Check that the endpoint is running and that its address is correct. `inxt status` shows that of the devnet.',
+    'Check that the endpoint is running and that its address is correct. `inxt status` shows which one is used.',
   ],
   'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
   'chain/mismatch': [

@@ -86,8 +86,8 @@ export async function readNetwork(folder: string): Promise<Network> {
   const file = join(folder, profileName)
   const text = await readOptionalText(file)
   if (text !== undefined) return parseProfile(text, file)
-  throw new Fault('config/unreadable', `${file}: there is no devnet in this folder`, {
-    hint: 'Start one with `inxt devnet`, or choose another network with `inxt network use` or --network.',
+  throw new Fault('config/unreadable', `${file}: there is no network in this folder`, {
+    hint: 'Choose a network with `inxt network use` or --network. On a server, `sudo inxt edge join` writes this file again.',
   })
 }
 

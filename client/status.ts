@@ -41,12 +41,15 @@ export function requireLive(
   const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
   if (fit.length > 0) return fit.sort((a, b) => Number(has('disk', a)) - Number(has('disk', b)))
   if (live.length > 0) return live
-  throw noEdgeAnswers(reports.length)
+  throw noEdgeAnswers(reports.map(({ edge }) => edge))
 }
 
-export function noEdgeAnswers(count: number): Fault {
+export function noEdgeAnswers(edges: readonly NetworkEdge[]): Fault {
+  const count = edges.length
   const what = count === 1 ? 'the only edge does not answer' : `none of the ${count} edges answers`
   return new Fault('net/unreachable', what, {
-    hint: 'Check that they run, and that their HTTP port is open. `inxt devnet` starts the edges of a devnet.',
+    hint: edges.some(({ pid }) => pid !== 0)
+      ? '`inxt devnet` starts them again.'
+      : 'Check that they run, and that their HTTP port is open. `sudo inxt doctor` on a server finds the cause.',
   })
 }

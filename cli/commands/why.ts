@@ -1,8 +1,7 @@
 // `inxt why`: which edges DNS names for a client, and why not others.
 
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
-import { isEdgeFailure } from '../../base/api/response.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { askInTurn } from '../../client/ask-in-turn.ts'
@@ -34,7 +33,7 @@ export async function why(name: string, options: WhyOptions): Promise<void> {
   const call = { query: { name, client }, timeoutMs }
   const ask = async (edge: NetworkEdge) => ({ edge, answer: await callEdge(edge, edgeApi.why, call) })
   const { edge, answer } = await askInTurn(asked, ask).catch(error => {
-    throw isEdgeFailure(error) ? noEdgeAnswers(asked.length) : error
+    throw isFault(error, 'net/unreachable') ? noEdgeAnswers(asked) : error
   })
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)

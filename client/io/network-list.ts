@@ -58,10 +58,12 @@ export async function openDevnet(folder: string): Promise<Network> {
     if (!isFault(error, 'config/unreadable')) throw error
     if (running !== undefined && isRunning(running.chainPid)) return running
     const [added] = await listNetworks()
-    if (added === undefined) throw error
     throw new Fault('config/unreadable', error.message, {
-      meaning: 'Commands use a devnet until you choose another network.',
-      hint: `Run \`inxt network use ${added}\`, add --network, or start a devnet with \`inxt devnet\`.`,
+      meaning: 'No network is chosen.',
+      hint:
+        added === undefined
+          ? 'Join one with `inxt network join INVITATION` or `inxt network add URL`, or start a local one with `inxt devnet`.'
+          : `Run \`inxt network use ${added}\`, or add --network.`,
     })
   }
 }
