@@ -43,7 +43,7 @@ async function checksFor(site: string | undefined, options: DoctorOptions): Prom
   const name = site && (await siteLabel(site))
   await using stack = new AsyncDisposableStack()
   const opened = await openForChecks(options, stack)
-  return name === undefined ? (await checkNetwork(opened)).checks : checkSite(opened, name)
+  return name === undefined ? (await checkNetwork(opened)).checks : await checkSite(opened, name)
 }
 
 /** Faults in these checks stop changes, and all others stop readers. */

@@ -1,11 +1,6 @@
 import assert from 'node:assert/strict'
-import { X509Certificate } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { challengeCertificate } from '../../edge/acme/x509.ts'
 import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-signed-internet.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
@@ -16,14 +11,13 @@ import { sample } from './choose-hosts.ts'
 import { checkSignatures } from './dnssec.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
-import { checkCertificate, checkPage, visitHost } from './visit-host.ts'
 
-const edgeAt = (address: string, httpsPort = 0) => ({
+const edgeAt = (address: string) => ({
   number: 1,
   address,
   dnsPort: 53,
   httpPort: 80,
-  httpsPort,
+  httpsPort: 0,
   overlayPort: 4001,
   pid: 0,
 })
@@ -75,42 +69,6 @@ test('CAA records are read with their parameters', () => {
     assert.match(`${caaObstacle(records, tag, 'ca.example')}`, says ?? /^undefined$/, records.join())
   assert.equal(caaObstacle(['0 issue "other.example"'], 'issue', undefined), undefined)
   assert.equal(caaObstacle(['0 issue ";"'], 'issue', undefined), 'allow no certificates')
-})
-
-test('a visit judges the certificate and the page that the server sends', async t => {
-  const host = 'a.cdn.example'
-  const { chain, key } = await challengeCertificate({ host, keyAuthorization: 'x' }, Date.now())
-  let status = 200
-  const server = createServer({ cert: chain, key }, (_, response) => response.writeHead(status).end())
-  t.after(() => server.close())
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const edge = edgeAt('192.0.2.1', (server.address() as AddressInfo).port)
-  const visit = (name = host) => visitHost(name, edge, '127.0.0.1')
-  const states = () => [false, true].map(needsPage => checkPage(seen, needsPage)[0]!.state)
-  let seen = await visit()
-  assert.match(seen.certificate!.what, /does not trust the issuer/)
-  assert.deepEqual([seen.certificate!.state, ...states()], ['warning', 'ok', 'ok'])
-  for (const [sent, ...expected] of [
-    [403, 'ok', 'ok'],
-    [404, 'ok', 'failed'],
-    [502, 'failed', 'failed'],
-  ] as const) {
-    status = sent
-    seen = await visit()
-    assert.deepEqual(states(), expected)
-  }
-  assert.match((await visit('b.cdn.example')).certificate!.what, /is for other hosts/)
-
-  const leaf = new X509Certificate(chain)
-  const [from, to] = [+leaf.validFromDate, +leaf.validToDate]
-  assert.deepEqual(
-    [from - 1, from, to - 1000, to + 1].map(
-      now => checkCertificate(host, edge.address, leaf, undefined, now).state,
-    ),
-    ['failed', 'ok', 'warning', 'failed'],
-  )
-  await once(server.close(), 'close')
-  assert.match(checkPage(await visit(), false)[0]!.what, /DNS names 192.0.2.1, which does not answer/)
 })
 
 /** Edge 1 is the sequencer. `null` stands for an edge that does not answer, and that the others have missed. */

@@ -7,15 +7,16 @@ import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { rcodes } from '../../resolver/wire/codes.ts'
-import { labelsOf } from '../../resolver/wire/name.ts'
+import { labelsOf, nameText } from '../../resolver/wire/name.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { caaObstacle, usualAuthority } from '../domains/caa.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
 import { compareDelegation, type DelegationCheck, delegationResult } from './delegation.ts'
 import { doctorHint } from './edges.ts'
+import { glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
-import { checkPage, type Visit, visitHost } from './visit-host.ts'
+import { checkPage, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
 import {
   type NameServerAddress,
   reachedAt,
@@ -40,6 +41,11 @@ export interface ReaderPathOptions {
 /** A host, and the name of the site that it shows. */
 type Target = { readonly host: string; readonly site?: string | undefined }
 
+type CaaSet = { readonly owner: string; readonly records: readonly string[] }
+
+const localHint =
+  'The local authority issues only for the suffix. Set certificates.authority to an ACME directory on the servers.'
+
 const edgesMax = 8
 /** With these reasons, DNS names an edge to other readers or at other times. */
 const namedElsewhere = ['farther', 'takes turns', 'overloaded']
@@ -48,6 +54,8 @@ export class ReaderPath {
   readonly #options: ReaderPathOptions
   readonly #results: CheckResult[] = []
   readonly #visits: Visit[] = []
+  readonly #caa = new Map<string, CaaSet | undefined>()
+  #registered: Promise<readonly RegisteredEdge[] | undefined> | undefined
   #delegation: DelegationCheck | undefined
 
   constructor(options: ReaderPathOptions) {
@@ -69,11 +77,18 @@ export class ReaderPath {
       `${a.host} ${a.edge.address}`.localeCompare(`${b.host} ${b.edge.address}`),
     )
     const pages = visits.flatMap(visit => checkPage(visit, needsPage && visit.host.endsWith(`.${suffix}`)))
-    const certificates = visits.flatMap(({ certificate }) => certificate ?? [])
-    const all = [...this.#results, ...certificates, ...pages]
+    const isLocal = visits.some(hasLocalIssuer)
+    const certificates = visits.flatMap(({ certificate, issuer }) => {
+      if (certificate === undefined) return []
+      return isLocal && issuer === undefined ? { ...certificate, hint: localHint } : certificate
+    })
+    const caa = isLocal ? [] : [...this.#caa].map(([zone, set]) => checkCaa(set, zone === suffix, visits))
+    const all = [...this.#results, ...caa, ...certificates, ...pages]
     const named = (name: string): CheckResult[] => all.filter(result => result.name === name)
     const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
     const edgeCount = new Set(visits.map(({ edge }) => edge.address)).size
+    const hostCount = new Set(visits.map(({ host }) => host)).size
+    const ofHosts = hostCount > 1 ? ` of ${subjects('page')}` : ''
     const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
     const works = {
       delegation: named('delegation')[0]?.what ?? '',
@@ -82,7 +97,7 @@ export class ReaderPath {
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: 'no record forbids the certificates',
       certificate: `valid at each edge; the first ends at ${certificates.map(({ what }) => what).sort()[0]}`,
-      page: `${edgeCount} of ${edges.length} edges send the start page of ${subjects('page')}`,
+      page: `${edgeCount} of ${edges.length} edges send the start page${ofHosts}`,
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
     return { checks, delegation: this.#delegation }
@@ -103,10 +118,13 @@ export class ReaderPath {
     await this.#checkZone(suffix, targets, servers, parent)
   }
 
-  async #registeredEdges(): Promise<readonly RegisteredEdge[] | undefined> {
+  #registeredEdges(): Promise<readonly RegisteredEdge[] | undefined> {
     const { helper } = this.#options
-    const found = helper && (await callEdge(helper, edgeApi.edges, { timeoutMs: 3000 }).catch(withoutFault))
-    return found?.edges.length ? found.edges : undefined
+    const ask = async () => {
+      const found = helper && (await callEdge(helper, edgeApi.edges, { timeoutMs: 3000 }).catch(withoutFault))
+      return found?.edges.length ? found.edges : undefined
+    }
+    return (this.#registered ??= ask())
   }
 
   async #checkDelegation(parent: LookupResult, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
@@ -131,12 +149,24 @@ export class ReaderPath {
       const what = `the zone above ${domain} could not be read: ${parent.why}`
       return void this.#results.push(unknown('readers', name, what, 'Run this command again later.'))
     }
-    const labels = parent.kind === 'delegated' ? parent.hosts.flatMap(host => labelsOf(host.name)) : []
+    const delegated = parent.kind === 'delegated' ? parent.hosts : []
+    const labels = delegated.flatMap(host => labelsOf(host.name))
     const claim = claims.find(({ token }) => labels.includes(token))
     // Its readers may still be with another provider.
     if (claim === undefined)
       return void this.#results.push(warning(name, `${domain} is not delegated to the edges`, hint))
-    this.#results.push(ok(name, domain))
+    const servers = delegated.map(host => ({ ...host, host: nameText(host.name).slice(0, -1) }))
+    const glue = glueChanges(
+      { name: domain, token: claim.token },
+      servers,
+      (await this.#registeredEdges()) ?? [],
+    )
+    const changes = glue.map(({ host, wanted }) => `at the registrar, set ${host} to ${wanted.join(' and ')}`)
+    this.#results.push(
+      glue.length === 0
+        ? ok(name, domain)
+        : warning(name, `the zone above ${domain} has an outdated address`, changes.join('\n')),
+    )
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
     await this.#checkZone(domain, targets, await path.serversOf(parent, edges), parent, hint)
   }
@@ -171,7 +201,7 @@ export class ReaderPath {
     this.#visits.push(...visits)
     const caa = answers.caa.length > 0 ? { owner: zone, records: answers.caa } : above
     if (parent !== undefined && visits.some(({ edge }) => edge.httpsPort !== 0) && (caa || path.reachesRoots))
-      this.#results.push(checkCaa(caa, zone === this.#options.suffix, visits))
+      this.#caa.set(zone, caa)
   }
 
   async #visit({ host, site }: Target, zone: ZoneAnswers): Promise<Visit[]> {
@@ -212,23 +242,18 @@ export class ReaderPath {
 }
 
 /** Readers notice such a record only when a certificate ends, so it is a warning. */
-function checkCaa(
-  caa: { readonly owner: string; readonly records: readonly string[] } | undefined,
-  hasWildcards: boolean,
-  visits: readonly Visit[],
-): CheckResult {
+function checkCaa(caa: CaaSet | undefined, hasWildcards: boolean, visits: readonly Visit[]): CheckResult {
   const issuers = visits.flatMap(({ issuer }) => issuer ?? [])
   const isUsual = issuers.length === 0 || issuers.some(issuer => issuer.includes("Let's Encrypt"))
   const authority = isUsual ? usualAuthority : undefined
   for (const tag of hasWildcards ? (['issue', 'issuewild'] as const) : (['issue'] as const)) {
     const obstacle = caa && caaObstacle(caa.records, tag, authority)
     if (obstacle === undefined) continue
-    const record = `${caa!.owner}. IN CAA 0 ${tag} "${authority ?? 'AUTHORITY'}"`
-    return warning(
-      'CAA',
-      `the CAA records of ${caa!.owner} ${obstacle}`,
-      `If the edges use that authority, add ${record}`,
-    )
+    const hint =
+      authority === undefined
+        ? `Add a record \`${tag}\` without parameters for the authority of the edges.`
+        : `If the edges use that authority, add ${caa!.owner}. IN CAA 0 ${tag} "${authority}"`
+    return warning('CAA', `the CAA records of ${caa!.owner} ${obstacle}`, hint)
   }
   return ok('CAA', '')
 }

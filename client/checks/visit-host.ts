@@ -43,8 +43,9 @@ export async function visitHost(host: string, edge: NetworkEdge, address = edge.
     return { host, edge, certificate: readersFail('certificate', what, orderHint) }
   }
   try {
+    const isOfDevnet = edge.pid !== 0
     const leaf = opened.getPeerX509Certificate()!
-    const distrust = opened.authorized ? undefined : `${opened.authorizationError}`
+    const distrust = opened.authorized || isOfDevnet ? undefined : `${opened.authorizationError}`
     const certificate = checkCertificate(host, edge.address, leaf, distrust, Date.now())
     return { host, edge, certificate, issuer: issuerOf(leaf), page: await request(opened) }
   } finally {
@@ -115,6 +116,8 @@ export function checkCertificate(
     'Browsers need the root certificate of that authority. NODE_EXTRA_CA_CERTS gives it to this command.'
   return warning(name, `this machine does not trust the issuer "${issuerOf(leaf)}"`, hint)
 }
+
+export const hasLocalIssuer = ({ issuer }: Visit): boolean => issuer === 'INXT local authority'
 
 /** A status from 400 to 499 is the choice of the site, unless the caller `needsPage`. */
 export function checkPage({ host, edge, page }: Visit, needsPage: boolean): CheckResult[] {

@@ -70,7 +70,7 @@ interface ServerFault {
   readonly why: string
 }
 
-const answerMs = 2000
+const answerMs = 3000
 const lookupMs = 3000
 const serversMax = 16
 /** This machine lacks the address family then, which says nothing of the server. */

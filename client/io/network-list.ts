@@ -62,7 +62,7 @@ export async function openDevnet(folder: string): Promise<Network> {
       meaning: 'No network is chosen.',
       hint:
         added === undefined
-          ? 'Join one with `inxt network join INVITATION` or `inxt network add URL`, or start a local one with `inxt devnet`.'
+          ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`.'
           : `Run \`inxt network use ${added}\`, or add --network.`,
     })
   }

@@ -233,7 +233,8 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     const [doctor, unpublish] = await manual('Check or remove a site')
     const checks = await json<{ checks: CheckResult[] }>(doctor!)
     const states = checks.checks.map(({ name, state }) => `${name} ${state}`)
-    assert.deepEqual(states, ['name ok', 'version warning', 'storage ok', 'page ok'])
+    assert.deepEqual(states.slice(0, 4), ['name ok', 'version warning', 'storage ok', 'edges warning'])
+    assert.deepEqual(states.slice(-2), ['page ok', 'changes ok'])
     await succeed(unpublish!)
     assert.equal((await json<SiteVersion[]>('inxt history mysite'))[0]!.cid, null)
 

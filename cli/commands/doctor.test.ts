@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import { checkCertificate, checkPage, visitHost } from '../../client/checks/visit-host.ts'
+import { challengeCertificate } from '../../edge/acme/x509.ts'
+
+test('a visit judges the certificate and the page that the server sends', async t => {
+  const host = 'a.cdn.example'
+  const { chain, key } = await challengeCertificate({ host, keyAuthorization: 'x' }, Date.now())
+  let status = 200
+  const server = createServer({ cert: chain, key }, (_, response) => response.writeHead(status).end())
+  t.after(() => server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const httpsPort = (server.address() as AddressInfo).port
+  const edge = {
+    number: 1,
+    address: '192.0.2.1',
+    dnsPort: 53,
+    httpPort: 80,
+    httpsPort,
+    overlayPort: 0,
+    pid: 0,
+  }
+  const visit = (name = host) => visitHost(name, edge, '127.0.0.1')
+  const states = () => [false, true].map(needsPage => checkPage(seen, needsPage)[0]!.state)
+  let seen = await visit()
+  assert.match(seen.certificate!.what, /does not trust the issuer/)
+  assert.deepEqual([seen.certificate!.state, ...states()], ['warning', 'ok', 'ok'])
+  for (const [sent, ...expected] of [
+    [403, 'ok', 'ok'],
+    [404, 'ok', 'failed'],
+    [502, 'failed', 'failed'],
+  ] as const) {
+    status = sent
+    seen = await visit()
+    assert.deepEqual(states(), expected)
+  }
+  assert.match((await visit('b.cdn.example')).certificate!.what, /is for other hosts/)
+
+  const leaf = new X509Certificate(chain)
+  const [from, to] = [+leaf.validFromDate, +leaf.validToDate]
+  assert.deepEqual(
+    [from - 1, from, to - 1000, to + 1].map(
+      now => checkCertificate(host, edge.address, leaf, undefined, now).state,
+    ),
+    ['failed', 'ok', 'warning', 'failed'],
+  )
+  await once(server.close(), 'close')
+  assert.match(checkPage(await visit(), false)[0]!.what, /DNS names 192.0.2.1, which does not answer/)
+})
