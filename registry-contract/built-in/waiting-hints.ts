@@ -19,7 +19,7 @@ export function absentSequencerHint(
 ): string {
   const takeOver = `\`inxt network take-over${hasHeard ? '' : ` --without ${sequencer}`}\` on ${own}`
   return hasHeard && edgeCount >= 3
-    ? `Start it again. If all other edges miss it for a minute, one of them takes over. To skip the wait, run ${takeOver}.`
+    ? `Start it again. Another edge takes over when all have missed it for a minute. If none does, run ${takeOver}.`
     : `Start it again. If it is gone for good, run ${takeOver}.`
 }
 

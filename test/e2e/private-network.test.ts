@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
+import type { MemberList } from '../../client/team/members.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { bootServer, installPackage, type Server } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
@@ -205,6 +206,11 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
       }
     })()
     t.after(() => reading.abort())
+    // On a slow machine the edges take over before the commands run, and the one with the lowest key does that.
+    const list: MemberList = JSON.parse((await laptop.run('inxt network members --json')).stdout)
+    const keyOf = (server: Server): string =>
+      list.members.find(one => one.address === server.address)!.peerKey!
+    if (keyOf(second) < keyOf(third)) [second, third] = [third, second]
     await bed.partition([[1]])
     await run(first, 'kill -9 $(cat /run/edge.pid); rm -rf /var/lib/inxt /etc/inxt')
     await run(laptop, 'echo three >site/index.html')

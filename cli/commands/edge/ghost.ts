@@ -7,7 +7,7 @@ import { isSamePlace, type Place } from '../../../registry-contract/built-in/whe
 import { printWarning } from '../../terminal.ts'
 import { askForPorts } from './check-ports.ts'
 
-/** Returns this server's place if an edge is registered there. Another edge must confirm it: `--address` may be a typo. */
+/** Returns the own place if an edge is registered there. `--address` may be a typo, so another edge confirms it. */
 export async function takenPlace(
   settings: Settings,
   edges: readonly ChainPeer[],
@@ -28,5 +28,5 @@ export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): strin
   if (!isRemoved)
     return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
   const keys = endedKeys.length === 0 ? '' : ` (${endedKeys.join(', ')})`
-  return `${ghost} is removed. The invitations that it made or used have ended, and so have the keys that it made${keys}`
+  return `${ghost} is removed. The invitations that it made or used have ended, and so have its keys${keys}`
 }

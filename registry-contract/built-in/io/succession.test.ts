@@ -83,6 +83,9 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     first.times.goneMs = second.times.goneMs = 600_000
     await level(first, second)
     await change(second)
+    await assert.rejects(second.replica.takeOver([]), {
+      hint: /remove 192.0.2.1` on .*the working sequencer/,
+    })
     network.isCut = () => false
     await a.stop()
     await a.start()
@@ -119,7 +122,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     for (const edge of edges) await hasText(edge, /both run.*open TCP port 80 of 192.0.2.21/)
   })
 
-  test('a reinstalled server replaces the only witness, the sequencer, or one of three, but no edge that runs', async () => {
+  test('a reinstalled server replaces its ghost in any role, but no edge that runs', async () => {
     const reinstall = async (ghost: TestEdge, through: TestEdge) => {
       await assert.rejects(network.addEdge(through, ghost.address, ghost.peerKey), /still runs/)
       await ghost.stop()

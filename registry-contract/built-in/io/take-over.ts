@@ -84,13 +84,19 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
       meaning: 'Each side has changes that the other lacks, and only one side can stay.',
       hint: `Keep this side with ${accept}. Or take over there, and run \`inxt network repair\` here.`,
     })
+  const own = copy.addressOf(self)
+  // The edges may have replaced the burned sequencer already. A removal then risks nothing.
+  const canChange = exchange.isInContact(sequencer) && exchange.obstacleAt(sequencer) === undefined
+  const step = canChange
+    ? `run \`inxt network remove ${missing[0]!.address}\` on ${copy.addressOf(sequencer)}, the working sequencer`
+    : `accept that risk with \`inxt network take-over ${accept}\` on ${own}`
   const what = `the take-over needs ${addressList(missing)}, and got no answer from there`
   throw new Fault('chain/unreachable', what, {
     meaning: missing.some(({ peerKey }) => peerKey === sequencer)
       ? `No contact with the sequencer followed the last start of ${restarted.join(', ')}. ` +
         `If that disk was restored or rolled back, only the sequencer has the last changes.`
       : 'An edge that does not answer may have confirmed changes that no other edge has.',
-    hint: `Start it. If it is gone for good, accept that risk with \`inxt network take-over ${accept}\` on ${copy.addressOf(self)}.`,
+    hint: `Start it. If it is gone for good, ${step}.`,
   })
 }
 
