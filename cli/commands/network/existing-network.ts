@@ -38,10 +38,10 @@ function rivalFault(suffix: string, named: readonly string[], running: readonly 
       ? 'If one of its servers is left, start it. Otherwise restore a backup here with `sudo inxt edge restore FILE`.'
       : `Run \`sudo inxt network invite edge\` on ${other}, and \`sudo inxt edge join INVITATION\` here. ` +
         `If the sequencer is gone, first run \`sudo inxt network take-over\` on ${other}.`
-  const state = other === undefined ? 'none answers' : `${running.join(', ')} answered`
+  const state = other === undefined ? 'None answers' : `${other} answers`
   return new Fault('input/invalid', `the network ${suffix} exists already`, {
     meaning:
-      `Its parent zone names edges at ${named.join(', ') || 'no address'}, and ${state}. ` +
+      `Its parent zone names edges at ${named.join(', ') || 'no address'}. ${state}. ` +
       'A second network would deny all its sites. Nothing was changed.',
     hint: `${way} To give that network up and start with an empty one, add --found-anew.`,
   })
