@@ -64,7 +64,7 @@ export async function writeArchive(
     for await (const part of parts) await write(part)
   })
   const add: AddFile = async ({ parts, ...header }) => {
-    if (header.name.includes('\n'))
+    if (/[\r\n]/.test(header.name))
       throw new Fault('input/invalid', `the name ${printableText(header.name)} has a line break`)
     if (header.type === 'directory') return void pack.entry(header).on('error', () => {})
     const hash = createHash('sha256')
@@ -157,6 +157,7 @@ async function readEntries(handle: FileHandle, into: string | undefined): Promis
 function compare(sums: string | undefined, hashes: Map<string, string>): void {
   if (sums === undefined) throw new Error(`it lacks ${sumsName}`)
   for (const line of sums.split('\n').filter(Boolean)) {
+    if (!/^[0-9a-f]{64} {2}[^\r]+$/.test(line)) throw new Error(`${sumsName} was changed`)
     const name = line.slice(66)
     if (!hashes.has(name)) throw new Error(`it lacks ${name}`)
     if (hashes.get(name) !== line.slice(0, 64)) throw new Error(`${name} was changed`)

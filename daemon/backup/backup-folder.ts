@@ -27,7 +27,7 @@ export async function addBackup(
 ): Promise<AddedBackup> {
   const prefix = `inxt-${peer.slice(-8)}-`
   const names = await readdir(folder).catch(cause => {
-    throw unreadable(folder, cause, 'Create the folder, or mount its disk.')
+    throw unreadable(folder, cause, 'Name a folder that exists, or mount its disk.')
   })
   const isOwn = (name: string): boolean =>
     name.startsWith(prefix) && /^\d{8}T\d{9}Z\.tar\.gz$/.test(name.slice(prefix.length))

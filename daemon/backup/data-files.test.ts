@@ -28,8 +28,10 @@ test('the longest path decides, and an unknown file is in neither list', () => {
 
 test('each file that the code of an edge names is in one of the lists', () => {
   /** These files write to other folders. */
-  const others =
-    /\.test\.ts$|^daemon\/(resolver|standalone|backup)\/|\/(function-process|redis-engine|podman|push-image)\.ts$/
+  const others = [
+    /\.test\.ts$|^daemon\/(resolver|standalone|backup)\//,
+    /\/(function-process|redis-engine|try-engine|push-image)\.ts$/,
+  ]
   const folders = ['chain', 'blocks', 'hosting', 'hosting/volumes', 'gateway']
   /** A file of these parts may also be in this folder. */
   const places = [
@@ -46,12 +48,14 @@ test('each file that the code of an edge names is in one of the lists', () => {
     /(?:(?:join|resolve)\((?:[\w#.]*\.#?)?folder, |openStateFile(?:<\w+>)?\(\s*)'([^']+)'|'([\w-]+\.sqlite)'/g
   const sources = ['daemon/**/*.ts', 'services/**/*.ts', 'registry-contract/built-in/io/*.ts']
   const named = globSync([...sources, 'content/io/{disk-store,block-flusher}.ts'], { cwd: root })
-    .filter(source => !others.test(source))
+    .filter(source => !others.some(pattern => pattern.test(source)))
     .flatMap(source =>
       [...readFileSync(join(root, source), 'utf8').matchAll(naming)].map(([, one, other]) => {
         const name = (one ?? other)!
         const place = places.find(([part]) => part.test(source))?.[1] ?? ''
-        return { source, name, paths: [name, join(place, name)] }
+        // Podman's variables are in the folder of an instance.
+        const path = name === 'variables' ? 'hosting/sockets' : join(place, name)
+        return { source, name, paths: [name, path] }
       }),
     )
   assert.ok(named.length > 40, 'the pattern finds the names')

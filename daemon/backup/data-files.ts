@@ -92,6 +92,7 @@ const leftOut = [
   '.backup-*',
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
+  'hosting/lock',
   'hosting/store',
   'hosting/layers',
   'hosting/images-*',

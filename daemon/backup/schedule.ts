@@ -52,16 +52,10 @@ export async function backupProblem(
     if (schedule === undefined) return undefined
     const { failure, succeededAt, period, command } = schedule
     const last = `the last good one is of ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
-    const repair = `run \`${command}\` on this server`
-    if (failure !== undefined)
-      return {
-        cause: `the ${period} backup failed (${failure}), and ${last}`,
-        hint: `Remove the cause, and ${repair}.`,
-      }
-    if (now <= succeededAt + periodsMs[period] + graceMs) return undefined
+    if (failure === undefined && now <= succeededAt + periodsMs[period] + graceMs) return undefined
     return {
-      cause: `the ${period} backup is overdue, and ${last}`,
-      hint: `To make one and repair the timer, ${repair}.`,
+      cause: `the ${period} backup ${failure === undefined ? 'is overdue' : `failed (${failure})`}, and ${last}`,
+      hint: `Run \`${command}\` on this server. It makes a backup and repairs the timer, or names the cause.`,
     }
   } catch (error) {
     if (!isFault(error)) throw error
