@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { Agent, get, request as sendRequest } from 'node:http'
 import { get as getSecure } from 'node:https'
+import { connect } from 'node:net'
 import { after, before, describe, test } from 'node:test'
+import { connect as connectTls } from 'node:tls'
 import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
@@ -143,4 +145,21 @@ describe('an HTTP server with two threads', () => {
     const answers = await Promise.all(Array.from({ length: 20 }, () => read('/style.css')))
     assert.ok(answers.every(answer => answer.startsWith('200')))
   })
+})
+
+test('a handshake that begins while the server stops gets its certificate', async () => {
+  const certificate = createTestCertificate('welcome.inxt')
+  const server = await createHttpWorkers(1, { ingress, meter, log: silentLog }).serve({
+    address,
+    port: 0,
+    secure: { certificates: { find: () => certificate } },
+  })
+  const [socket, later] = [connect(server.port, address), connect(server.port, address)]
+  // Connections are accepted in their order, and this one is answered with an alert.
+  await once(later.end('GET / HTTP/1.1\r\n\r\n').resume(), 'close')
+  const closed = server.close(600_000)
+  const secured = connectTls({ socket, servername: 'welcome.inxt', rejectUnauthorized: false })
+  await once(secured, 'secureConnect')
+  secured.destroy()
+  await closed
 })

@@ -32,18 +32,15 @@ export interface HttpWorkers {
   threads(): readonly Worker[]
 }
 
-interface Served {
-  readonly request: ListenRequest
-  readonly secure: ServeOptions['secure']
-}
-
 /** Between the end of a thread and the start of the next one, so that a lasting cause does not take a core. */
 const restartMs = 200
 
 export function createHttpWorkers(count: number, options: HttpWorkersOptions): HttpWorkers {
   const { log, meter } = options
   const version = new Int32Array(new SharedArrayBuffer(4))
-  const servers = new Map<number, Served>()
+  const servers = new Map<number, ListenRequest>()
+  /** A server that is closing still needs certificates for its last handshakes. */
+  const secures = new Map<number, ServeOptions['secure']>()
   const threads = new Map<Worker, Thread>()
   const ticketKeys = createTicketKeys()
   let serversCount = 0
@@ -53,7 +50,7 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
       ...options,
       version,
       ticketKeys,
-      secureOf: server => servers.get(server)?.secure,
+      secureOf: server => secures.get(server),
     })
     threads.set(thread.worker, thread)
     thread.worker.once('exit', () => {
@@ -64,7 +61,7 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
       realClock.after(restartMs, () => {
         if (servers.size === 0 || threads.size >= count) return
         const next = start()
-        for (const { request } of servers.values())
+        for (const request of servers.values())
           next
             .listen(request)
             .catch(error => log.error({ err: error }, 'a thread of the HTTP server cannot listen'))
@@ -76,6 +73,7 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
   const close = async (server: number, deadlineMs: number): Promise<void> => {
     const isLast = servers.delete(server) && servers.size === 0
     await Promise.all([...threads.values()].map(thread => thread.close(server, deadlineMs)))
+    secures.delete(server)
     if (isLast) await Promise.all([...threads.keys()].map(worker => worker.terminate()))
   }
 
@@ -99,7 +97,8 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
         isSecure: secure !== undefined,
         limits: divided(limits, count),
       })
-      servers.set(server, { request: request(), secure })
+      servers.set(server, request())
+      secures.set(server, secure)
       if (threads.size === 0) for (let i = 0; i < count; i++) start()
       try {
         await Promise.all(
@@ -115,7 +114,7 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
         port: free,
         setLimits(more) {
           limits = { ...limits, ...more }
-          servers.set(server, { request: request(), secure })
+          servers.set(server, request())
           for (const thread of threads.values())
             thread.post({ kind: 'limits', server, limits: divided(limits, count) })
         },
