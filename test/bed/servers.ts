@@ -45,6 +45,7 @@ esac
 const boot = `set -e
 mount -n --bind "$0" /usr/local
 for folder in /run /var/lib /var/log; do mount -n -t tmpfs -o mode=755 tmpfs $folder; done
+test ! -d /var/cache/inxt || mount -n -t tmpfs tmpfs /var/cache
 test -z "$3" || mount -n -o loop "$3" /var/lib
 test -z "$4" || mount -n --bind "$4" /var/log
 mkdir -p /run/systemd/system /var/lib/.etc /var/lib/.work /var/lib/home
