@@ -77,7 +77,7 @@ export function knownEdges(settings: Settings): ChainPeer[] {
   return isEdgeUrls(settings['chain.rpc']) ? parseEdgeUrls(settings['chain.rpc']) : []
 }
 
-/** An option replaces a setting. A default applies only to a setting that the file lacks. Faults: config/*, input/invalid. */
+/** An option replaces a setting. A default fills a setting that the file lacks. Faults: config/*, input/invalid. */
 export async function deriveSettings(
   { data, config, text, member }: ServerState,
   options: SettingOptions,

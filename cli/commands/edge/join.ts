@@ -64,7 +64,7 @@ async function setUpAgain(options: SetupOptions): Promise<void> {
       'input/invalid',
       `${server.data} has no edge of a private network, so an invitation is needed`,
       {
-        hint: 'Run `sudo inxt network invite edge` on a server of the network, and `sudo inxt edge join INVITATION` here.',
+        hint: 'Run `sudo inxt network invite edge` on another server, and `sudo inxt edge join INVITATION` here.',
       },
     )
   }

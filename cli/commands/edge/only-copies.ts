@@ -12,7 +12,7 @@ export interface CopyOptions {
   discardCopies?: boolean
 }
 
-/** The edge of this server is called at `own`, and cannot leave while it is silent. Faults: content/missing, net/unreachable, chain/*. */
+/** This server's edge is called at `own`, and must answer. Faults: content/missing, net/unreachable, chain/*. */
 export async function requireOtherCopies(
   { rpc, addresses }: OpenChain,
   { peerKey, own }: { readonly peerKey?: string | undefined; readonly own?: EdgeEndpoint },

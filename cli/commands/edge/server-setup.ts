@@ -1,4 +1,4 @@
-// Turns this machine into an edge of a private network: the steps that `inxt network create` and `inxt edge join` share.
+// Turns this machine into an edge of a private network: the steps of `inxt network create` and `inxt edge join`.
 //
 // Each step looks at what is there. So a second run continues an interrupted one, brings the server up to date with its
 // machine, and otherwise changes nothing.
