@@ -87,7 +87,7 @@ export async function readNetwork(folder: string): Promise<Network> {
   const text = await readOptionalText(file)
   if (text !== undefined) return parseProfile(text, file)
   throw new Fault('config/unreadable', `${file}: there is no network in this folder`, {
-    hint: 'Choose a network with `inxt network use` or --network. On a server, `sudo inxt edge join` writes this file again.',
+    hint: 'Choose one with `inxt network use` or --network. On a server, `sudo inxt edge join` writes this file.',
   })
 }
 
