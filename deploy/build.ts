@@ -15,6 +15,7 @@ import { forgetBuild, isBuildCurrent, recordBuild } from '../cli/current-build.m
 import { compileContracts } from '../registry-contract/io/deployment/compile.ts'
 import { withoutNameCalls } from './function-names.ts'
 import { licenceTexts } from './licences.ts'
+import { withoutRepeatedImports } from './repeated-imports.ts'
 
 const startedAt = Date.now()
 const root = join(import.meta.dirname, '..')
@@ -87,6 +88,25 @@ const smallClusterClient: Plugin = {
   },
 }
 
+/**
+ * Before its first key, the curve of ethers fills a table of 4,224 points, which pays off after hundreds of signatures.
+ * A command makes a few. This table has 520 points.
+ */
+const smallCurveTable: Plugin = {
+  name: 'small curve table',
+  setup({ onLoad }) {
+    onLoad({ filter: /ethers.node_modules.@noble.curves.esm.abstract.weierstrass\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace('BASE._setWindowSize(8)', 'BASE._setWindowSize(4)'),
+    }))
+  },
+}
+
+/** Libraries in CommonJS call `require`. */
+const requireLine =
+  "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);"
+const withoutUnusedRequire = (text: string): string =>
+  /\brequire\b/.test(text.slice(requireLine.length)) ? text : text.replace(requireLine, '')
+
 const { metafile, outputFiles } = await build({
   absWorkingDir: root,
   entryPoints,
@@ -107,12 +127,9 @@ const { metafile, outputFiles } = await build({
   metafile: true,
   write: false,
   logLevel: 'warning',
-  plugins: [ownPaths, ownVersion, smallClusterClient],
+  plugins: [ownPaths, ownVersion, smallClusterClient, smallCurveTable],
   inject: [join(import.meta.dirname, 'source-path.js')],
-  // Libraries in CommonJS call `require`.
-  banner: {
-    js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
-  },
+  banner: { js: requireLine },
 })
 for (const { path, text } of outputFiles)
   if (/^export default require_/m.test(text))
@@ -154,8 +171,12 @@ const reader = await build({
 })
 const output = [...outputFiles, ...page.outputFiles, ...reader.outputFiles]
 const files = new Map<string, Uint8Array | string>(output.map(({ path, contents }) => [path, contents]))
-for (const { path, text } of outputFiles) if (path.endsWith('.js')) files.set(path, withoutNameCalls(text))
+const bundles = outputFiles.filter(({ path }) => path.endsWith('.js'))
+for (const [path, text] of withoutRepeatedImports(new Map(bundles.map(({ path, text }) => [path, text]))))
+  files.set(path, withoutNameCalls(withoutUnusedRequire(text)))
 const add = (path: string, content: Uint8Array | string): void => void files.set(join(dist, path), content)
+// For each import of a chunk, Node.js reads the nearest package.json, and that of the project is large.
+add('shared/package.json', '{ "type": "module" }\n')
 add('LICENCES.txt', licenceTexts(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs })))
 add('registry-contract/artifacts.json', JSON.stringify(await compileContracts()))
 for (const path of ['cli/inxt.mjs', ...globSync('examples/sites/{welcome,guestbook}/**/*.*', { cwd: root })])
