@@ -1,9 +1,13 @@
 // The worker thread of a ledger (open-ledger.ts).
 
+import { flushCompileCache } from 'node:module'
 import { parentPort, workerData } from 'node:worker_threads'
 import { isFault } from '../../../base/fault.ts'
 import { Ledger, type LedgerOptions } from './ledger.ts'
 import type { LedgerReply, LedgerRequest } from './open-ledger.ts'
+
+// Otherwise the cache is written at the end of the thread, which an edge that is killed never reaches.
+flushCompileCache()
 
 const opened = Ledger.open(workerData as LedgerOptions)
 // Each call reports the failure.

@@ -2,6 +2,7 @@
 
 import { Worker } from 'node:worker_threads'
 import { Fault, type FaultCode } from '../../../base/fault.ts'
+import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import type { LedgerCalls, LedgerOptions } from './ledger.ts'
 
 export interface LedgerRequest {
@@ -25,6 +26,7 @@ export function openLedger(options: LedgerOptions): LedgerCalls {
   const start = (): Worker => {
     const started = new Worker(new URL('./ledger-thread.ts', import.meta.url), {
       workerData: options,
+      env: envWithCompileCache(),
       // The EVM makes much short-lived garbage, for which V8 would keep 48 MB.
       resourceLimits: { maxYoungGenerationSizeMb: 4 },
     })

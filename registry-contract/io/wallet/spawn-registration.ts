@@ -6,10 +6,9 @@
 
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { getCompileCacheDir } from 'node:module'
-import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault, type FaultCode } from '../../../base/fault.ts'
+import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import type { EdgePlace, SignByEdge } from './edge-transactions.ts'
 import type { WalletKey } from './wallet.ts'
@@ -41,12 +40,10 @@ const program = fileURLToPath(new URL('./registration-child.ts', import.meta.url
  * Registers the edge in a child process, which has ended when this settles. Returns the owner's address in lower case.
  */
 export async function registerInProcess(registration: EdgeRegistration, sign: SignByEdge): Promise<string> {
-  const compiled = getCompileCacheDir()
   const child = fork(program, {
     serialization: 'advanced',
     execArgv: [],
-    // Node reports the folder of its own version, and expects the one above.
-    env: { ...process.env, ...(compiled && { NODE_COMPILE_CACHE: dirname(compiled) }) },
+    env: envWithCompileCache(),
   })
   let outcome: Exclude<ChildMessage, { sign: Uint8Array }> | undefined
   const ignoreClosed = (error: Error | null): unknown => error && child.kill()
