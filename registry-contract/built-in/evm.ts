@@ -121,6 +121,8 @@ export class Evm {
   readonly #common: Common
   readonly #members: string
   readonly #edgeRegistry: string
+  /** A sequencer decodes a transaction four times in a row, and finding its sender takes milliseconds. */
+  #decoded: { readonly raw: string; readonly tx: FeeMarket1559Tx } | undefined
 
   constructor({ chainId, members, edgeRegistry }: ChainRules) {
     this.#common = createCustomCommon({ chainId }, Mainnet, { hardfork: Hardfork.Cancun })
@@ -229,6 +231,7 @@ export class Evm {
   }
 
   #decode(raw: string): FeeMarket1559Tx {
+    if (this.#decoded?.raw === raw) return this.#decoded.tx
     let tx: FeeMarket1559Tx
     try {
       tx = createFeeMarket1559TxFromRLP(fromHex(raw)!, { common: this.#common })
@@ -240,6 +243,7 @@ export class Evm {
       throw new Refusal('a transaction on this chain has no value, fee or access list')
     if (tx.gasLimit > gasMax || tx.gasLimit < tx.getIntrinsicGas())
       throw new Refusal(`the gas must be from ${tx.getIntrinsicGas()} to ${gasMax}`)
+    this.#decoded = { raw, tx }
     return tx
   }
 

@@ -22,6 +22,7 @@ import { nodeOf } from '../../names/label.ts'
 import type { TeamChange } from '../../names/team-change.ts'
 import { teamCall } from '../team-changes.ts'
 import { resultOf } from './edge-rpc.ts'
+import type { LedgerCalls, LedgerOptions } from './ledger.ts'
 import { inviteCall, type NewInvitation } from './members.ts'
 import { openLedger } from './open-ledger.ts'
 
@@ -69,7 +70,10 @@ const parameters: Parameters = {
 const gasLimit = 8_000_000
 
 /** Throws the Faults of the disk. */
-export async function foundChain(founding: Founding): Promise<Addresses> {
+export async function foundChain(
+  founding: Founding,
+  open: (options: LedgerOptions) => LedgerCalls | Promise<LedgerCalls> = openLedger,
+): Promise<Addresses> {
   const { folder, suffix, key, place } = founding
   const wallet = new Wallet(founding.privateKey)
   const chainId = privateChainIds.first + randomInt(privateChainIds.count)
@@ -89,7 +93,7 @@ export async function foundChain(founding: Founding): Promise<Addresses> {
   const transactions = await Promise.all(
     calls.map((call, nonce) => wallet.signTransaction({ ...call, type: 2, chainId, nonce, gasLimit })),
   )
-  const ledger = openLedger({ folder, chainId, members, edgeRegistry, genesis: undefined, key })
+  const ledger = await open({ folder, chainId, members, edgeRegistry, genesis: undefined, key })
   try {
     const tip = await ledger.seal({ number: 1, sequencer: place.peerKey }, transactions)
     assert('hash' in tip, `block 0 is valid: ${JSON.stringify(tip)}`)

@@ -183,7 +183,7 @@ export class TestNetwork implements AsyncDisposable {
     const first = new TestEdge(network, 1)
     const { folder, key, privateKey, place } = first
     const invitations = Object.values(network.invitations)
-    network.addresses = await foundChain({
+    const founding = {
       folder,
       suffix: 'cdn.test',
       key,
@@ -192,7 +192,9 @@ export class TestNetwork implements AsyncDisposable {
       place,
       invitations,
       changes,
-    })
+    }
+    // A thread would load the EVM again for each network.
+    network.addresses = await foundChain(founding, Ledger.open)
     network.edges.push(first)
     await first.start()
     return network
