@@ -1,7 +1,7 @@
 // A process that runs test files: `node --test test/group.ts FILE …`, started by test/run.ts.
 
 import { readFileSync } from 'node:fs'
-import { enableCompileCache } from 'node:module'
+import { enableCompileCache, flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { stopTracking } from './async-context.ts'
 import { lastFailed, root } from './groups.ts'
@@ -11,8 +11,10 @@ enterPrivateNetwork()
 
 const { describe } = await import('node:test')
 
-// Stripping types and compiling takes a quarter of the time. NODE_COMPILE_CACHE would also reach the tested programs.
-enableCompileCache(join(root, 'node_modules', '.cache', 'inxt'))
+// Stripping types and compiling takes a quarter of the time, and most of that of the threads and scripts that tests
+// start. `inxt` of this checkout chooses the same folder.
+process.env['NODE_COMPILE_CACHE'] = join(root, 'node_modules', '.cache', 'inxt')
+enableCompileCache()
 
 // The process ends with its last test. Results that the pipe to test/run.ts cannot take at once must not be lost then.
 const { _handle: output } = process.stdout as { _handle?: { setBlocking?: (isBlocking: boolean) => void } }
@@ -55,6 +57,10 @@ for (const file of files.sort((a, b) => Number(failed.has(b)) - Number(failed.ha
       await import(join(root, file))
     } finally {
       loading--
-      if (loading === 0) stopTracking()
+      if (loading === 0) {
+        stopTracking()
+        // The processes that start before this one ends can then use it too.
+        flushCompileCache()
+      }
     }
   })
