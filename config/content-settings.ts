@@ -38,6 +38,14 @@ export const contentSettings = {
     advice:
       'With three, a site survives the loss of two edges. Use the same value on all edges of a network.',
   },
+  'content.auditRequests': {
+    default: 40,
+    unit: 'count',
+    min: 1,
+    max: 300,
+    description: 'Number of blocks that this edge requests of another one every ten seconds, to verify them.',
+    advice: 'With fewer, an edge that sends wrong data is found later.',
+  },
   'content.siteBytesMax': {
     default: 2 * gib,
     unit: 'bytes',

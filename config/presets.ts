@@ -39,6 +39,8 @@ export const presets = {
     'hosting.shrinkMs': 5000,
     'store.bytesMax': 20 * 1024 ** 3,
     'store.memoryBytesMax': 32 * 1024 ** 2,
+    // One person runs all edges. With 40, audits are a third of the CPU time of an idle one.
+    'content.auditRequests': 4,
     // A developer may try a site with a whole film.
     'content.siteBytesMax': 4 * 1024 ** 3,
     'chain.pollMs': 300,

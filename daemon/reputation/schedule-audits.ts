@@ -24,7 +24,6 @@ import type { Reputation } from './reputation.ts'
 /** The list of accused edges is checked at this interval, which costs little. */
 const turnMs = 2000
 const auditMs = 10_000
-const requestsPerAudit = 40
 /** An edge that falsifies one answer in a hundred passes so many requests with a probability of 5 %. */
 const requestsPerAccusation = 300
 /** Distant edges would take too long to answer one request after the other. */
@@ -72,7 +71,7 @@ export function startAudits(
     const next = await sampler.any(({ peer }) => auditedAt.get(peer) ?? 0)
     if (next === undefined) return
     auditedAt.set(next.edge.peer, realClock.now())
-    await audit({ ...next, requests: requestsPerAudit, concurrency: 1, isSigned: false })
+    await audit({ ...next, requests: settings['content.auditRequests'], concurrency: 1, isSigned: false })
     const peers = new Set(edges.map(({ peer }) => peer))
     for (const times of [auditedAt, triedAt])
       for (const peer of times.keys()) if (!peers.has(peer)) times.delete(peer)

@@ -210,7 +210,11 @@ async function openEdge(
       bootstrap: members.map(({ address }) => `${address}:${ports.overlayPort}`).join(),
     },
     chain: { rpc, addresses: addressesFile },
-    content: { graceMs: number === referenceEdge ? referenceGraceMs : uploadGraceMs },
+    content: {
+      graceMs: number === referenceEdge ? referenceGraceMs : uploadGraceMs,
+      // Some edges lie here, so audits are those of a real network.
+      auditRequests: 40,
+    },
     store: { bytesMax: storeBytesMax, memoryBytesMax: Math.ceil(storeBytesMax / 16) },
   }
   await writeFile(plan.configFile, JSON.stringify(settings))
