@@ -88,18 +88,36 @@ const smallClusterClient: Plugin = {
   },
 }
 
+function replacing(filter: RegExp, text: RegExp, replacement: string): Plugin {
+  return {
+    name: `replacing ${text}`,
+    setup({ onLoad }) {
+      onLoad({ filter }, ({ path }) => {
+        const source = readFileSync(path, 'utf8')
+        const contents = source.replace(text, replacement)
+        if (contents === source) throw new Error(`${path} no longer contains ${text}`)
+        return { contents }
+      })
+    },
+  }
+}
+
 /**
  * Before its first key, the curve of ethers fills a table of 4,224 points, which pays off after hundreds of signatures.
  * A command makes a few. This table has 520 points.
  */
-const smallCurveTable: Plugin = {
-  name: 'small curve table',
-  setup({ onLoad }) {
-    onLoad({ filter: /ethers.node_modules.@noble.curves.esm.abstract.weierstrass\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace('BASE._setWindowSize(8)', 'BASE._setWindowSize(4)'),
-    }))
-  },
-}
+const smallCurveTable = replacing(
+  /ethers.node_modules.@noble.curves.esm.abstract.weierstrass\.js$/,
+  /BASE\._setWindowSize\(8\)/,
+  'BASE._setWindowSize(4)',
+)
+
+/** Each cache begins with arrays of its full size, which `Array.from` is slow to make. An edge has some 50 caches. */
+const quickCaches = replacing(
+  /lru-cache.dist.esm.node.index\.min\.js$/,
+  /Array\.from\(\{length:(\w+)\}\)/g,
+  'new Array($1)',
+)
 
 /** Libraries in CommonJS call `require`. */
 const requireLine =
@@ -127,7 +145,7 @@ const { metafile, outputFiles } = await build({
   metafile: true,
   write: false,
   logLevel: 'warning',
-  plugins: [ownPaths, ownVersion, smallClusterClient, smallCurveTable],
+  plugins: [ownPaths, ownVersion, smallClusterClient, smallCurveTable, quickCaches],
   inject: [join(import.meta.dirname, 'source-path.js')],
   banner: { js: requireLine },
 })
