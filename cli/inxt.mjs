@@ -34,8 +34,16 @@ if (Number(process.versions.node.split('.')[0]) >= majorMin) {
   const http = process.getBuiltinModule('node:http')
   for (const name of ['WebSocket', 'CloseEvent', 'MessageEvent']) delete http[name]
   const programs = (await usesSources()) ? [sources] : built
+  if (programs === built) module.registerHooks({ resolve: resolveChunk })
   await import(programs.find(path => existsSync(new URL(path, import.meta.url))))
 } else handOver()
+
+/** The chunks of the build import each other a thousand times. Node.js would examine the file for each import. */
+function resolveChunk(specifier, context, next) {
+  const folder = context.parentURL?.slice(0, context.parentURL.lastIndexOf('/'))
+  if (!specifier.startsWith('./chunk-') || !folder?.endsWith('/dist/shared')) return next(specifier, context)
+  return { url: folder + specifier.slice(1), format: 'module', shortCircuit: true }
+}
 
 /** The setting INXT_BUILT (`on`, `off`) decides in a checkout. Child processes do as this one does. */
 async function usesSources() {
