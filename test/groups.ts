@@ -4,7 +4,7 @@
 // Most end-to-end files have a process of their own, and several run at once, because they wait for networks to form.
 
 import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..')
 /** This lists the files that failed in the last run. The next run starts with them. */
@@ -28,25 +28,41 @@ const sharing = [
 /** The longest files start first, so that no long file runs alone at the end. */
 const longest = [
   'main-path',
-  'hosting',
-  'soak',
-  'ansible',
-  'sick-edge',
   'private-network',
-  'home-edge',
-  'zones',
+  'soak',
+  'sick-edge',
   'operating',
-  'overlay',
-  'chaos',
-  'container',
+  'keys',
+  'ansible',
+  'zones',
   'move-domain',
   'package',
+  'hosting',
+  'container',
+  'rights',
   'discovery',
+  'access',
+  'overlay',
+  'tls',
+  'chaos',
   'certificates',
-  'names',
+  'strangers',
   'domains',
+  'outside',
+  'names',
+  'home-edge',
   'functions',
-].map(e2eFile)
+  'networks',
+  'restart',
+  'ens',
+  'tutorial',
+  'acme-renewal',
+  'ipv6',
+  'redis-suite',
+  'resolver',
+  'drain',
+  'serve',
+]
 
 /**
  * The folders of each process, the longest first. The fuzzer is alone: its coverage of all code that is loaded takes
@@ -89,7 +105,7 @@ export function processesOf(files: readonly string[], kind: Kind): readonly (rea
 }
 
 function rank(file: string): number {
-  const index = longest.indexOf(file)
+  const index = longest.indexOf(basename(file, '.test.ts'))
   return index < 0 ? longest.length : index
 }
 
