@@ -45,7 +45,7 @@ class Bed:
         self.names = []
         self.owned = []
         self.ends = [open_tun(self.device(0))]
-        ip("addr", "add", self.address(0) + "/24", "dev", self.device(0))
+        ip("addr", "add", self.address(0) + "/16", "dev", self.device(0))
         ip("link", "set", self.device(0), "up")
 
     def device(self, i):
@@ -60,7 +60,7 @@ class Bed:
         ip("netns", "add", name)
         self.names.append(name)
         ip("link", "set", name, "netns", name)
-        for words in (("addr", "add", self.address(i) + "/24", "dev", name), ("link", "set", "lo", "up"),
+        for words in (("addr", "add", self.address(i) + "/16", "dev", name), ("link", "set", "lo", "up"),
                       ("link", "set", name, "up")):
             ip("-n", name, *words)
         # An idle connection keeps its congestion window, as on a tuned server or with BBR.

@@ -21,6 +21,8 @@ export interface Testbed {
   /** This process forwards every packet. */
   readonly relayPid: number
   address(machine: number): string
+  /** Replaces the address of the machine, and returns the new one. Nothing answers at the old one. */
+  renumber(machine: number): string
   /** Returns the arguments that run the following command on the machine. */
   inside(machine: number): readonly string[]
   /**
@@ -76,6 +78,15 @@ export async function openTestbed(rtts: Rtts): Promise<Testbed> {
     hub: addresses![0]!,
     relayPid: relay.pid!,
     address: machine => addresses![machine]!,
+    renumber(machine) {
+      const name = namespaces![machine - 1]!
+      // The relay finds a machine by the last byte of an address.
+      const address = addresses![machine]!.replace(/\d+(?=\.\d+$)/, third => `${Number(third) + 1}`)
+      execFileSync('ip', ['-n', name, '-4', 'addr', 'flush', 'dev', name])
+      execFileSync('ip', ['-n', name, 'addr', 'add', `${address}/16`, 'dev', name])
+      addresses![machine] = address
+      return address
+    },
     inside: machine => ['ip', 'netns', 'exec', namespaces![machine - 1]!],
     partition: groups => send({ groups }),
     heal: () => send({ groups: [] }),

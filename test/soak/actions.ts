@@ -188,7 +188,7 @@ function newVersion(soak: Soak, site: Site): [version: string, folder: string] {
   return [version, `./${site.name}`]
 }
 
-function publish(soak: Soak, site: Site, by?: Actor): Promise<void> {
+export function publish(soak: Soak, site: Site, by?: Actor): Promise<Outcome> {
   const [version, folder] = newVersion(soak, site)
   return goLive(soak, site, version, `publish ${folder} ${site.name}`, by)
 }
@@ -199,10 +199,11 @@ async function goLive(
   version: string,
   words: string,
   by = soak.actorFor(site),
-): Promise<void> {
+): Promise<Outcome> {
   const command = () => soak.as<{ root: string }>(by, `${words} ${patience}`)
-  const { result, json } = await site.live.change(version, command)
-  if (result === 'confirmed') site.versions.push({ version, root: json.root })
+  const outcome = await site.live.change(version, command)
+  if (outcome.result === 'confirmed') site.versions.push({ version, root: outcome.json.root })
+  return outcome
 }
 
 function changeState(

@@ -5,9 +5,9 @@
 import { backUp, setStates } from './actions.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
-import { addServer, forget, takeOver } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
-import { absence, type Trouble } from './troubles.ts'
+import { alone, away, forServer, suffer } from './suffer.ts'
+import { absence } from './troubles.ts'
 
 const dayMs = 86_400_000
 const wrongClock = new RegExp(`clock|${absence.source}`)
@@ -126,87 +126,6 @@ export const faults: Steps = {
       await soak.insist(() => soak.on(server, `edge restore ${soak.backups.get(server)}`))
     })
   }),
-  'take-over': alone(1, async soak => {
-    const server = soak.pick(soak.network.edges.filter(edge => edge !== soak.network.sequencer))
-    if (server === undefined) return impossible
-    const end = soak.troubles.begin({ cause: absence, hosts: [], isServing: true })
-    await soak.amid(
-      () => soak.act('publish', 'roll back'),
-      () => takeOver(soak, server),
-    )
-    return end()
-  }),
-  'a server is replaced': alone(2, async soak => {
-    const { network } = soak
-    const old = soak.pick(network.edges)!
-    const added = await addServer(soak, soak.chance(0.3))
-    await soak.settle()
-    soak.log(`${old} leaves`)
-    if (old === network.sequencer) await takeOver(soak, added)
-    const end = soak.troubles.begin(away(old))
-    await soak.insist(() => soak.on(old, 'edge leave --yes'))
-    await forget(soak, old)
-    end()
-  }),
-  'a server burns': alone(2, async soak => {
-    const { network } = soak
-    if (network.edges.length === 1) return impossible
-    const server = soak.pick(network.edges)!
-    let end = (): void => {}
-    await soak.amid(
-      () => soak.act(),
-      async () => {
-        soak.log(`${server} burns`)
-        end = soak.troubles.begin(away(server))
-        await server.cutPower()
-      },
-    )
-    if (server === network.sequencer) await takeOver(soak, soak.pick(soak.spared)!)
-    await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
-    await forget(soak, server)
-    end()
-    await soak.settle()
-    await soak.work()
-    return addServer(soak)
-  }),
-}
-
-const away = (...hosts: Host[]): Trouble => ({ cause: absence, hosts })
-
-function forServer(weight: number, run: (soak: Soak, server: Host) => Promise<unknown>): Steps[string] {
-  return {
-    weight,
-    async run(soak) {
-      const server = soak.pick(soak.spared)
-      return server === undefined ? impossible : run(soak, server)
-    },
-  }
-}
-
-/** Makes a fault that does not strike during another one. */
-function alone(weight: number, run: (soak: Soak) => Promise<unknown>): Steps[string] {
-  return { weight, run: async soak => (soak.isSecondFault ? impossible : run(soak)) }
-}
-
-/** The fault begins during an action, and people work on. `begin` returns the function that ends it. */
-async function suffer(
-  soak: Soak,
-  what: string,
-  trouble: Trouble,
-  begin: () => Promise<() => Promise<unknown>>,
-): Promise<void> {
-  const ends: (() => unknown)[] = []
-  await soak.amid(
-    () => soak.act(),
-    async () => {
-      soak.log(what)
-      ends.push(soak.troubles.begin(trouble))
-      ends.unshift(await begin())
-    },
-  )
-  await soak.work()
-  for (const end of ends) await end()
-  soak.log(`over: ${what}`)
 }
 
 async function cutPower(servers: readonly Host[]): Promise<() => Promise<unknown>> {

@@ -20,7 +20,7 @@ export interface Premises {
 
 export class Host {
   readonly machine: number
-  readonly address: string
+  address: string
   boots = 0
   readonly #premises: Premises
   readonly #image: string
@@ -66,6 +66,11 @@ export class Host {
 
   status(): Promise<EdgeStatus> {
     return callEdge({ address: this.address, httpPort: 80 }, edgeApi.status, { timeoutMs: 10_000 })
+  }
+
+  /** Gives the machine an address that no machine has had. Call it while the power is off. */
+  renumber(): void {
+    this.address = this.#premises.bed.renumber(this.machine)
   }
 
   /** Boots from an empty disk. */

@@ -3,10 +3,13 @@
 
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, mkdtemp } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, mkdtemp, rename, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { chainApi } from '../../base/api/chain.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { installPackage } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
@@ -57,7 +60,7 @@ export class Network {
   /** These servers are off. */
   readonly spares: Host[]
   sequencer: Host
-  /** So many servers have left the network. */
+  /** So many servers have left the network, or have changed their key or address. */
   leftCount = 0
   readonly #delegations = new Map<string, readonly string[]>()
 
@@ -103,6 +106,24 @@ export class Network {
     return [...surroundings, ...quickSettings].map(setting => `--set ${setting}`).join(' ')
   }
 
+  /** Reads from an edge who sealed the newest block. Edges may change the sequencer by themselves. */
+  async findSequencer({ address }: Host): Promise<void> {
+    const body = { id: 1, method: 'eth_getBlockByNumber', params: ['latest', false] }
+    const { result, edges } = await callEdge({ address, httpPort: 80 }, chainApi.rpc, { body })
+    const { extraData } = result as { extraData: string }
+    const sealer = parseEdgeUrls(edges).find(({ peerKey }) => extraData.startsWith(peerKey))
+    this.sequencer = this.edges.find(edge => edge.address === sealer?.address) ?? this.sequencer
+  }
+
+  /** Replaces every file of the installed package under the running edges, as npm does. The release stays the same. */
+  async reinstallPackage(): Promise<void> {
+    const folder = join(this.prefix, 'node_modules', 'inxt')
+    execFileSync('cp', ['-a', folder, `${folder}.new`])
+    await rename(folder, `${folder}.old`)
+    await rename(`${folder}.new`, folder)
+    await removeFolder(`${folder}.old`)
+  }
+
   /** Enters the name servers of the suffix or of a domain in the parent zone. */
   async delegate(zone: string, servers: readonly NameServer[]): Promise<void> {
     const records = servers.flatMap(({ host, addresses }) => [
@@ -122,6 +143,7 @@ export interface NameServer {
 async function equip(prefix: string, world: OutsideWorld): Promise<void> {
   await copyFile(world.authorityFile, join(prefix, 'pebble.crt'))
   await chmod(join(prefix, 'pebble.crt'), 0o644)
+  await writeFile(join(prefix, 'issuer.pem'), world.issuer, { mode: 0o644 })
   await mkdir(join(prefix, 'soak'))
   for (const path of programs) execFileSync('cp', [join(import.meta.dirname, path), join(prefix, 'soak')])
   for (const name of optionalPackages) {

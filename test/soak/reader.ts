@@ -12,6 +12,7 @@ import { readVersion, type Site } from './team.ts'
 import type { Troubles } from './troubles.ts'
 
 const pauseMs = 400
+const hostsTried = 6
 /** After its fault, an edge needs this time to start, to be noticed by the others, and to get into cached answers. */
 const returnMs = 30_000 + 1000 * ttlS
 
@@ -39,6 +40,15 @@ export class Reader {
   async run(random: Random, signal: AbortSignal): Promise<void> {
     for (; !signal.aborted; await delay(pauseMs, signal))
       for (const [host, site] of sample(random, [...this.hosts], 1)) await this.#visit(host, site)
+  }
+
+  /** Whether a reader gets some version of each of a few hosts now. */
+  async isServed(): Promise<boolean> {
+    const isVersion = async ([host, site]: [string, Site]): Promise<boolean> => {
+      const found = await this.#read(host, site, performance.now()).catch(() => absent)
+      return found !== absent && site.live.everPossible.has(found)
+    }
+    return (await Promise.all([...this.hosts].slice(0, hostsTried).map(isVersion))).every(Boolean)
   }
 
   async #visit(host: string, site: Site): Promise<void> {

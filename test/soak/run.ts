@@ -6,10 +6,13 @@ import { join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { actions, publishPages } from './actions.ts'
+import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
+import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
+import { serverEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
@@ -52,9 +55,12 @@ export async function runSoak(options: SoakOptions): Promise<string> {
   const soak = new Soak({
     network,
     origin: await openOrigin(network.bed.hub, stack),
+    messages: await Messages.open(network.bed.hub, stack, writeLog),
     random: seededRandom(seed),
     actions: { ...actions, ...teamActions },
-    faults: Object.fromEntries(Object.entries(faults).filter(([name]) => only.test(name))),
+    faults: Object.fromEntries(
+      Object.entries({ ...faults, ...serverEvents }).filter(([name]) => only.test(name)),
+    ),
     writeLog,
     report(violation) {
       if (!options.goesOn) throw violation
@@ -82,6 +88,9 @@ export async function runSoak(options: SoakOptions): Promise<string> {
 
 async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Promise<void> {
   await found(soak)
+  await soak.insist(() =>
+    soak.on(soak.network.sequencer, `network notify set --webhook ${soak.messages.url}`),
+  )
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
   await invite(soak, { role: 'administrator', sites: 'all' })
@@ -102,6 +111,7 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
     await soak.work()
     await soak.strike()
     await soak.check('some')
+    await requirePassing(soak)
   }
   await soak.check('all')
 }

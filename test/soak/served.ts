@@ -9,6 +9,8 @@ const healingMs = 240_000
 const servingMs = 60_000
 const factsAtOnce = 4
 const pauseMs = 250
+/** An edge looks at these only every few minutes, so they outlast their cause. */
+const slowKinds = ['errors', 'delegation']
 
 /** Waits until each edge names all edges, has the same chain, and reports no problem. */
 export async function requireHealth(edges: readonly Host[]): Promise<void> {
@@ -18,7 +20,8 @@ export async function requireHealth(edges: readonly Host[]): Promise<void> {
     if (dead !== undefined) return { dead }
     const heights = new Set<number>()
     for (const edge of edges) {
-      const { serving, problems = [], chain } = await edge.status()
+      const { serving, problems: all = [], chain } = await edge.status()
+      const problems = all.filter(({ kind }) => !slowKinds.includes(kind))
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
       if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)

@@ -2,7 +2,7 @@
 
 import { delegateDomain } from './actions.ts'
 import type { Host } from './host.ts'
-import { type NameServer, suffix } from './network.ts'
+import { type NameServer, type Network, suffix } from './network.ts'
 import type { Soak } from './soak.ts'
 import { absence } from './troubles.ts'
 
@@ -10,10 +10,18 @@ export async function found(soak: Soak): Promise<void> {
   const { network } = soak
   const server = network.spares.shift()!
   await server.install()
-  const words = `network create --domain ${suffix} --authority ${network.world.directoryUrl}`
-  await soak.insist(() => soak.on(server, `${words} ${network.setUpOptions}`))
+  await soak.insist(() => soak.on(server, createWords(network)))
   network.edges = [server]
   await updateDelegations(soak)
+}
+
+export function createWords({ world, setUpOptions }: Network): string {
+  return `network create --domain ${suffix} --authority ${world.directoryUrl} ${setUpOptions}`
+}
+
+export async function inviteServer(soak: Soak, inviter: Host): Promise<string> {
+  const invite = () => soak.on<{ invitation: string }>(inviter, 'network invite edge --uses 1')
+  return (await soak.insist(invite)).invitation
 }
 
 /** With `losesPower`, the new server does so during its first attempt. */
@@ -23,9 +31,7 @@ export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
   soak.log(`${server} joins`)
   const end = soak.troubles.begin({ cause: absence, hosts: [server] })
   await server.install()
-  const { invitation } = await soak.insist(() =>
-    soak.on<{ invitation: string }>(network.sequencer, 'network invite edge --uses 1'),
-  )
+  const invitation = await inviteServer(soak, network.sequencer)
   const join = () => soak.on(server, `edge join ${invitation} ${network.setUpOptions}`)
   if (losesPower) {
     await soak.amid(join, () => server.cutPower())
@@ -59,11 +65,9 @@ export async function forget(soak: Soak, server: Host): Promise<void> {
   network.leftCount++
 }
 
-async function updateDelegations(soak: Soak): Promise<void> {
+export async function updateDelegations(soak: Soak, asked = soak.network.sequencer): Promise<void> {
   const { network, team } = soak
-  const { servers } = await soak.insist(() =>
-    soak.on<{ servers: NameServer[] }>(network.sequencer, 'network delegation'),
-  )
+  const { servers } = await soak.insist(() => soak.on<{ servers: NameServer[] }>(asked, 'network delegation'))
   await network.delegate(suffix, servers)
   for (const domain of team.domains) await soak.insist(() => delegateDomain(soak, domain))
 }

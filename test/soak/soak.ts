@@ -6,6 +6,7 @@ import { until } from '../e2e/devnet.ts'
 import { judgeCommand, type Outcome } from './commands.ts'
 import { EndedKeys } from './ended-keys.ts'
 import type { Host } from './host.ts'
+import type { Messages } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
 import type { Network } from './network.ts'
 import { type Actor, isKey, type Member, mayChange } from './people.ts'
@@ -28,6 +29,7 @@ export interface SoakSetup {
   readonly network: Network
   /** The pages of the origin, by host. */
   readonly origin: Map<string, string>
+  readonly messages: Messages
   readonly random: Random
   readonly actions: Steps
   readonly faults: Steps
@@ -48,6 +50,7 @@ const triesMax = 12
 export class Soak {
   readonly network: Network
   readonly origin: Map<string, string>
+  readonly messages: Messages
   readonly browser: Browser
   readonly team: Team
   readonly reader: Reader
@@ -55,6 +58,7 @@ export class Soak {
   readonly troubles = new Troubles()
   readonly resources = new Resources()
   readonly log: (line: string) => void
+  readonly report: SoakSetup['report']
   /** The number of each step, and of each result of a command. */
   readonly counts = new Map<string, number>()
   /** The newest archive of each server, as a path on the machines. */
@@ -68,7 +72,9 @@ export class Soak {
     this.#setup = setup
     this.network = setup.network
     this.origin = setup.origin
+    this.messages = setup.messages
     this.log = setup.writeLog
+    this.report = setup.report
     this.browser = new Browser(setup.network.world.issuer)
     this.team = new Team(this.browser)
     this.reader = new Reader(this.network, this.troubles, this.browser, setup.report)
@@ -196,10 +202,11 @@ export class Soak {
   /** Waits until the network is healthy, and finishes what a fault has interrupted. */
   async settle(): Promise<void> {
     await requireHealth(this.network.edges)
+    await this.network.findSequencer(this.network.edges[0]!)
     for (const work of this.#unfinished.splice(0)) await work()
   }
 
-  /** Checks rules 1 and 4. Call it while no fault is in force. */
+  /** Checks rules 1, 4 and 9. Call it while no fault is in force. */
   async check(which: 'some' | 'all'): Promise<void> {
     const { team, network } = this
     const startedAt = performance.now()
@@ -213,6 +220,7 @@ export class Soak {
       ...(which === 'all' ? others : sample(this.#setup.random, others, untouchedChecked)),
     ]
     await requireServed(network.edges, facts)
+    this.messages.requireNoneRepeated()
     this.troubles.forget()
     for (const site of team.sites) if (site.versions.length > 0) this.reader.hosts.set(hostOf(site), site)
     for (const { name, site } of team.domains) this.reader.hosts.set(name, site)

@@ -1,0 +1,77 @@
+// Rule 9: the network sends one message when an edge needs a person, and no second one before its end.
+
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { until } from '../e2e/devnet.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+
+interface Incident {
+  readonly kind: string
+  readonly edge?: string
+}
+
+interface Message {
+  readonly id: string
+  readonly text: string
+  readonly began: readonly Incident[]
+  readonly ended: readonly Incident[]
+}
+
+const port = 8080
+/** A dead edge is reported after two and a half minutes, and there is at most one message a minute. */
+const messageMs = 300_000
+
+export class Messages {
+  readonly url: string
+  /** A sender that gets no answer repeats its message with the same id. */
+  readonly #ids = new Set<string>()
+  readonly #open = new Set<string>()
+  #repeated: string | undefined
+
+  private constructor(url: string) {
+    this.url = url
+  }
+
+  static async open(
+    address: string,
+    stack: AsyncDisposableStack,
+    log: (line: string) => void,
+  ): Promise<Messages> {
+    const messages = new Messages(`http://${address}:${port}/hook`)
+    const server = createServer(async (request, response) => {
+      const message = (await json(request).catch(() => undefined)) as Message | undefined
+      if (message !== undefined) {
+        log(`message: ${message.text.replaceAll('\n', ' ')}`)
+        messages.#take(message)
+      }
+      response.end()
+    })
+    await once(server.listen(port, address), 'listening')
+    stack.defer(() => server.close().closeAllConnections())
+    return messages
+  }
+
+  async requireReported({ address }: Host): Promise<void> {
+    const isReported = async () => this.#open.has(`edge ${address}`) || undefined
+    await until(`a message names ${address}`, messageMs, isReported).catch(({ message }: Error) =>
+      Promise.reject(new Violation(9, message)),
+    )
+  }
+
+  requireNoneRepeated(): void {
+    if (this.#repeated !== undefined) throw new Violation(9, `"${this.#repeated}" was reported twice`)
+  }
+
+  #take({ id, began, ended }: Message): void {
+    if (this.#ids.has(id)) return
+    this.#ids.add(id)
+    for (const { kind, edge } of ended) this.#open.delete(`${kind} ${edge}`)
+    // A fault of the whole network is sent again when it spreads.
+    for (const { kind, edge } of began.filter(({ edge }) => edge !== undefined)) {
+      if (this.#open.has(`${kind} ${edge}`)) this.#repeated = `${kind} ${edge}`
+      this.#open.add(`${kind} ${edge}`)
+    }
+  }
+}

@@ -1,0 +1,148 @@
+// What happens to servers over the years. The operator follows docs/operating/running-it.md, or the hints of `doctor`.
+
+import { until } from '../e2e/devnet.ts'
+import { followHints, requireTrueVerdict } from './doctor.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+import { addServer, createWords, forget, inviteServer, takeOver, updateDelegations } from './servers.ts'
+import { impossible, type Soak, type Steps } from './soak.ts'
+import { alone, away } from './suffer.ts'
+import { absence } from './troubles.ts'
+
+/** The others wait for a minute, and then need some time to agree. */
+const takeOverMs = 150_000
+
+export const serverEvents: Steps = {
+  'take-over': alone(1, async soak => {
+    const server = soak.pick(soak.network.edges.filter(edge => edge !== soak.network.sequencer))
+    if (server === undefined) return impossible
+    const end = soak.troubles.begin({ cause: absence, hosts: [], isServing: true })
+    await soak.amid(
+      () => soak.act('publish', 'roll back'),
+      () => takeOver(soak, server),
+    )
+    return end()
+  }),
+  'automatic take-over': alone(2, async soak => {
+    const { edges, sequencer } = soak.network
+    if (edges.length < 3) return impossible
+    const end = await loseServer(soak, sequencer, 'loses power for long')
+    await replaceSequencer(soak)
+    await soak.work()
+    await requireTrueVerdict(soak)
+    await soak.amid(
+      () => soak.act(),
+      () => sequencer.boot(),
+    )
+    return end()
+  }),
+  'a server is off until a message comes': alone(1, async soak => {
+    const { edges } = soak.network
+    if (edges.length === 1) return impossible
+    const server = soak.pick(edges)!
+    const end = await loseServer(soak, server, 'loses power for long')
+    const reported = soak.messages.requireReported(server)
+    await Promise.all([reported, soak.work().then(() => requireTrueVerdict(soak))])
+    await server.boot()
+    return end()
+  }),
+  'a server is replaced': alone(2, async soak => {
+    const { network } = soak
+    const old = soak.pick(network.edges)!
+    const added = await addServer(soak, soak.chance(0.3))
+    await soak.settle()
+    soak.log(`${old} is uninstalled`)
+    if (old === network.sequencer) await takeOver(soak, added)
+    const end = soak.troubles.begin(away(old))
+    const words = soak.chance(0.5) ? 'edge leave --yes' : 'edge uninstall --yes'
+    await soak.insist(() => soak.on(old, words))
+    await forget(soak, old)
+    end()
+  }),
+  'a server burns': alone(2, async soak => {
+    const { network } = soak
+    if (network.edges.length === 1) return impossible
+    const server = soak.pick(network.edges)!
+    const end = await loseServer(soak, server, 'burns')
+    if (server === network.sequencer) await replaceSequencer(soak)
+    await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
+    await forget(soak, server)
+    end()
+    await soak.settle()
+    await soak.work()
+    return addServer(soak)
+  }),
+  'a new address': alone(3, async soak => {
+    const { network } = soak
+    const server = soak.chance(0.5) ? network.sequencer : soak.pick(network.edges)!
+    const end = await loseServer(soak, server, 'moves to a new address')
+    server.renumber()
+    await server.boot()
+    if (soak.chance(0.5)) await followHints(soak, server)
+    const { glue } = await soak.insist(() => soak.on<{ glue: { domain: string }[] }>(server, 'edge join'))
+    const unnamed = soak.team.domains.find(({ name }) => !glue.some(({ domain }) => domain === name))
+    if (unnamed) throw new Violation(8, `the set-up does not name the outdated glue of ${unnamed.name}`)
+    await updateDelegations(soak, server)
+    network.leftCount++
+    end()
+  }),
+  'a server is reinstalled': alone(2, async soak => {
+    const { network } = soak
+    if (network.edges.length === 1) return impossible
+    const server = soak.pick(network.edges)!
+    const other = soak.pick(network.edges.filter(edge => edge !== server))!
+    // In a network of two, nothing can be changed until the server is back.
+    const invitation = await inviteServer(soak, other)
+    const end = await loseServer(soak, server, 'is reinstalled')
+    await server.install()
+    const { result } = await soak.on(server, createWords(network), /exists already|already/)
+    if (result === 'confirmed') throw new Violation(3, `${server} has founded a rival network`)
+    await soak.insist(() => soak.on(server, `edge join ${invitation} ${network.setUpOptions}`))
+    soak.backups.clear()
+    await updateDelegations(soak, server)
+    network.leftCount++
+    return end()
+  }),
+  upgrade: alone(2, async soak => {
+    await soak.network.reinstallPackage()
+    for (const server of soak.network.edges) {
+      soak.log(`${server} is upgraded`)
+      const end = soak.troubles.begin(away(server))
+      await soak.amid(
+        () => soak.act(),
+        () => server.run('systemctl restart inxt-edge'),
+      )
+      end()
+      await soak.settle()
+    }
+  }),
+}
+
+/** Cuts the power during an action. Returns the function that ends the trouble. */
+async function loseServer(soak: Soak, server: Host, what: string): Promise<() => void> {
+  let end = (): void => {}
+  await soak.amid(
+    () => soak.act(),
+    async () => {
+      soak.log(`${server} ${what}`)
+      end = soak.troubles.begin(away(server))
+      await server.cutPower()
+    },
+  )
+  return end
+}
+
+/** One of two edges needs a person. More edges need none. */
+async function replaceSequencer(soak: Soak): Promise<void> {
+  const { network, spared } = soak
+  if (spared.length === 1) {
+    await followHints(soak, spared[0]!)
+    network.sequencer = spared[0]!
+    return
+  }
+  await until('another edge takes over by itself', takeOverMs, async () => {
+    await network.findSequencer(spared[0]!)
+    return spared.includes(network.sequencer) || undefined
+  }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
+  soak.log(`${network.sequencer} has taken over`)
+}
