@@ -45,16 +45,16 @@ export async function requireTrueVerdict(soak: Soak): Promise<void> {
   }
 }
 
-/** Runs the first command that `doctor` advises on this server, until changes work. */
+/** Runs the commands that `doctor` advises on this server, until changes work. It must advise one at least. */
 export async function followHints(soak: Soak, server: Host): Promise<void> {
-  for (let round = 1; ; round++) {
+  for (let round = 1, hasFollowed = false; ; round++) {
     const report = await runDoctor(soak, server)
-    if (round > 1 && report.verdict.changes.state === 'ok') return soak.count('faults repaired by hints')
+    if (hasFollowed && report.verdict.changes.state === 'ok') return soak.count('faults repaired by hints')
     if (round > roundsMax) throw new Violation(8, `the hints on ${server} did not help: ${text(report)}`)
-    const hints = failuresOf(report).map(({ hint }) => hint)
+    const hints = [...failuresOf(report), ...report.checks].map(({ hint }) => hint)
     const words = /`(?:sudo )?inxt ((?:edge join|network (?:take-over|remove))[^`]*)`/.exec(`${hints}`)?.[1]
     if (words === undefined) await delay(roundMs)
-    else await soak.on(server, words)
+    else hasFollowed = (await soak.on(server, words)).result === 'confirmed'
   }
 }
 

@@ -27,7 +27,7 @@ export const serverEvents: Steps = {
     const { edges, sequencer } = soak.network
     if (edges.length < 3) return impossible
     const end = await loseServer(soak, sequencer, 'loses power for long')
-    await replaceSequencer(soak)
+    await awaitTakeOver(soak)
     await soak.work()
     await requireTrueVerdict(soak)
     await soak.amid(
@@ -64,8 +64,14 @@ export const serverEvents: Steps = {
     if (network.edges.length === 1) return impossible
     const server = soak.pick(network.edges)!
     const end = await loseServer(soak, server, 'burns')
-    if (server === network.sequencer) await replaceSequencer(soak)
-    await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
+    if (network.edges.length === 2) {
+      // One of two edges needs a person.
+      network.sequencer = soak.spared[0]!
+      await followHints(soak, network.sequencer)
+    } else {
+      if (server === network.sequencer) await awaitTakeOver(soak)
+      await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
+    }
     await forget(soak, server)
     end()
     await soak.settle()
@@ -132,14 +138,8 @@ async function loseServer(soak: Soak, server: Host, what: string): Promise<() =>
   return end
 }
 
-/** One of two edges needs a person. More edges need none. */
-async function replaceSequencer(soak: Soak): Promise<void> {
+async function awaitTakeOver(soak: Soak): Promise<void> {
   const { network, spared } = soak
-  if (spared.length === 1) {
-    await followHints(soak, spared[0]!)
-    network.sequencer = spared[0]!
-    return
-  }
   await until('another edge takes over by itself', takeOverMs, async () => {
     await network.findSequencer(spared[0]!)
     return spared.includes(network.sequencer) || undefined
