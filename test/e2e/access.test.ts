@@ -6,13 +6,16 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { sendCommand } from './cache-load.ts'
-import { inxt, reservePlace, startDevnet, until } from './devnet.ts'
+import { startCommandProcess } from './command-process.ts'
+import { reservePlace, startDevnet, until } from './devnet.ts'
 import { fetchSite } from './reader.ts'
 
 describe('access to a site', { timeout: 700_000 }, () => {
   const stack = new AsyncDisposableStack()
   let folder = ''
   let edges: readonly NetworkEdge[] = []
+  const { run: inxt, stop } = startCommandProcess()
+  stack.defer(stop)
   after(() => stack.disposeAsync())
   before(async () => {
     const place = await reservePlace(2)
