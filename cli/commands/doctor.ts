@@ -6,7 +6,7 @@ import { isFault, withoutFault } from '../../base/fault.ts'
 import type { CheckResult } from '../../client/check-result.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
 import { checkSite } from '../../client/checks/check-site.ts'
-import { affecting, asWarning, hasFailed, verdictOf } from '../../client/checks/verdict.ts'
+import { affecting, asWarning, causedBy, hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
@@ -55,8 +55,11 @@ async function checkServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>):
   const [own, network] = await Promise.all([machine.run(), hasStarted ? checkNetwork(opened) : undefined])
   const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
-  if (network !== undefined && isEdgeUrls(opened.network.rpc))
-    return [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
+  if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
+    const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
+    const lostAddress = own.find(({ name, state }) => name === 'address' && state === 'failed')
+    return lostAddress === undefined ? checks : causedBy(lostAddress, checks)
+  }
   return [
     ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
     ...others,

@@ -41,6 +41,15 @@ export function asWarning(result: CheckResult): CheckResult {
   return state === 'failed' ? warning(name, what, hint) : result
 }
 
+/** Puts a fault of this machine first, and gives its hint to all failures: they may only follow from it. */
+export function causedBy(cause: CheckResult, checks: readonly CheckResult[]): CheckResult[] {
+  const others = checks.filter(({ what }) => what !== cause.what)
+  return [
+    asWarning(cause),
+    ...others.map(one => (one.state === 'failed' ? { ...one, hint: cause.hint } : one)),
+  ]
+}
+
 const shownMax = 5
 
 /** Returns the first few distinct faults, the worst first. Without any, it returns one line that says `works`. */

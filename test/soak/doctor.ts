@@ -17,6 +17,8 @@ interface Working {
   readonly changes: boolean
 }
 
+/** A command that repairs, and the server on which to run it. */
+const advice = /`(?:sudo )?inxt ((?:edge join|network (?:take-over|remove))[^`]*)`(?: on (\d+(?:\.\d+){3}))?/
 const roundsMax = 6
 const roundMs = 10_000
 
@@ -52,9 +54,10 @@ export async function followHints(soak: Soak, server: Host): Promise<void> {
     if (hasFollowed && report.verdict.changes.state === 'ok') return soak.count('faults repaired by hints')
     if (round > roundsMax) throw new Violation(8, `the hints on ${server} did not help: ${text(report)}`)
     const hints = [...failuresOf(report), ...report.checks].map(({ hint }) => hint)
-    const words = /`(?:sudo )?inxt ((?:edge join|network (?:take-over|remove))[^`]*)`/.exec(`${hints}`)?.[1]
+    const [, words, address] = advice.exec(`${hints}`) ?? []
+    const place = soak.network.edges.find(edge => edge.address === address) ?? server
     if (words === undefined) await delay(roundMs)
-    else hasFollowed = (await soak.on(server, words)).result === 'confirmed'
+    else hasFollowed = (await soak.on(place, words)).result === 'confirmed'
   }
 }
 

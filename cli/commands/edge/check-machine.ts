@@ -34,7 +34,7 @@ import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
-import { isLocalAddress, ownAddresses } from './own-addresses.ts'
+import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'
 import { registerGas } from './register.ts'
 
 export interface CheckedEdge {
@@ -52,8 +52,6 @@ export interface CheckedEdge {
 
 /** Only a clock that is behind the chain can be detected, because the newest block of an idle chain is old. */
 const behindChainMsMax = 60_000
-
-const movedHint = 'If its address has changed, run `sudo inxt edge join` on this server.'
 
 export class MachineCheck {
   readonly #edge: CheckedEdge

@@ -67,3 +67,5 @@ async function askForAddress(edges: readonly EdgeEndpoint[]): Promise<string | u
   const address = answer?.address.replace(/^::ffff:/, '') ?? ''
   return parseIpv4(address) && address
 }
+
+export const movedHint = 'If its address has changed, run `sudo inxt edge join` on this server.'

@@ -7,6 +7,7 @@ import { overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { sealEnvelope } from '../../../registry-contract/built-in/signatures.ts'
 import { identityIn } from '../edge/leave.ts'
+import { movedHint, ownAddresses } from '../edge/own-addresses.ts'
 import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
 
 /** Signs a message with the key of this server's edge, and lets `send` take it to that edge. Throws Faults. */
@@ -21,6 +22,10 @@ export async function askOwnEdge<T>(
     throw new Fault('input/invalid', `${settings['edge.suffix']} is an open network, which has no sequencer`)
   const body = sealEnvelope((await identityIn(data)).key, purpose, { at: Date.now(), ...message })
   const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+  if (!/^(127|0)\./.test(own.address) && !ownAddresses().includes(own.address))
+    throw new Fault('config/invalid', `this machine does not have the address ${own.address}`, {
+      hint: movedHint,
+    })
   return send(own, { body, timeoutMs: 120_000 }).catch(error => {
     if (!isFault(error, 'net/unreachable')) throw error
     throw new Fault(error.code, error.message, { hint: 'The edge of this server must run. Then try again.' })
