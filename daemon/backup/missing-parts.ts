@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { withoutFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { fileLimits, readBytes, readJson, readWholeFile } from '../../base/io/file.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { formatCid } from '../../content/dag/cid.ts'
+import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
+import { walk } from '../../content/dag/walk-blocks.ts'
 import { blockPathOf } from '../../content/io/disk-store.ts'
-import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { followedContracts } from '../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
@@ -29,6 +29,8 @@ interface Contents {
   readonly copies: string
   readonly settings: Settings
   readonly hasContent: boolean
+  /** The archive has the blocks with these CIDs. */
+  readonly blocks: ReadonlySet<string>
   readonly volumes: readonly { readonly tenure: string }[]
 }
 
@@ -45,10 +47,13 @@ export async function missingParts(contents: Contents): Promise<string[]> {
   }
   // This file is saved more often than the registry.
   for (const [label, { root }] of await readSavedVersions(copies)) roots.set(label, root)
-  const held = new Set(await createPinnedRootsFile(join(copies, 'sites.json')).read())
-  const sites = [...roots].flatMap(([label, root]) => (held.has(root) ? [] : label))
+  const sites: string[] = []
+  for (const [label, root] of hasContent ? roots : [])
+    if (!(await requireWhole(contents, root).catch(withoutFault))) sites.push(label)
   return [
-    hasContent ? naming('the files', sites, 'which this server does not hold') : 'the files of sites',
+    hasContent
+      ? naming('the files', sites, 'which this server lacks in whole or in part')
+      : 'the files of sites',
     naming('the stores', storesOfOthers(copies), 'which are on other servers'),
     naming(
       'the volumes',
@@ -57,6 +62,23 @@ export async function missingParts(contents: Contents): Promise<string[]> {
     ),
     (registry?.edges().length ?? 0) > homesMax ? 'the secrets that only other servers hold' : [],
   ].flat()
+}
+
+/** A pin proves nothing: the edge may still be fetching the site, or have lost a block. Fault content/missing. */
+async function requireWhole({ data, blocks }: Contents, root: string): Promise<true> {
+  await walk({
+    root: parseCid(root),
+    blocksMax: Number.POSITIVE_INFINITY,
+    windowBlocks: 8,
+    async visit(cid) {
+      const [inline, key] = [inlineBytes(cid), formatCid(cid)]
+      if (inline !== undefined) return inline
+      if (!blocks.has(key)) throw new Fault('content/missing', `the backup lacks block ${key}`)
+      if (cid.code !== dagPbCodec) return undefined
+      return readWholeFile(blockPathOf(join(data, 'blocks'), key), fileLimits.json)
+    },
+  })
+  return true
 }
 
 function naming(what: string, labels: readonly string[], where: string): string[] {

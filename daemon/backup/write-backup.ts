@@ -132,7 +132,7 @@ async function addAll(add: AddFile, source: BackupSource, copies: string, room: 
   await copyData(data, join(copies, 'data'), '', room)
   if (hasContent) await addBlocks(add, data, blocks)
   const volumes = await addVolumes(add, data)
-  const without = await missingParts({ ...source, copies: join(copies, 'data'), volumes })
+  const without = await missingParts({ ...source, copies: join(copies, 'data'), blocks, volumes })
   const manifest: Manifest = { version: 2, createdAt, data, workingFolder: process.cwd(), volumes, without }
   await add(fileOf(manifestName, Buffer.from(JSON.stringify(manifest))))
   for (const entry of await fs.readdir(copies, { recursive: true, withFileTypes: true })) {

@@ -13,6 +13,10 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { openDatabase } from '../../../base/io/database.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
+import { blockOf } from '../../../content/dag/block.ts'
+import { formatCid, rawCodec } from '../../../content/dag/cid.ts'
+import { encodeNode } from '../../../content/dag/decode-node.ts'
+import { blockPathOf } from '../../../content/io/disk-store.ts'
 import { backupProblem, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { openSqliteLogs } from '../../../services/cache/io/sqlite-logs.ts'
 import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
@@ -179,6 +183,23 @@ test('a backup names the stores and volumes that are elsewhere', async t => {
     'the volumes of shop, wiki, which are on other machines or in a cluster',
   ])
   assert.deepEqual((await restoreBackup(file, { data: at('new') })).without, without)
+})
+
+test('a backup names a pinned site of which it lacks a block', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const page = blockOf(rawCodec, randomBytes(1000))
+  const folder = encodeNode({ kind: 'directory', data: new Uint8Array(), blockSizes: [] }, [
+    { name: 'index.html', cid: page.cid, totalBytes: 1000 },
+  ])
+  const root = formatCid(folder.cid)
+  const history = { root, sequence: 1, owner: '', earlier: [], isInherited: false }
+  await writeWhole(at('old/versions.json'), JSON.stringify({ version: 1, sites: [['shop', history]] }))
+  await writeWhole(at('old/sites.json'), JSON.stringify({ version: 1, roots: [root] }))
+  for (const { cid, bytes } of [folder, page]) {
+    assert.match((await backUp('a.tar.gz')).without.join(), /^the files of shop, which this server lacks/)
+    await writeWhole(blockPathOf(at('old/blocks'), formatCid(cid)), bytes)
+  }
+  assert.deepEqual((await backUp('a.tar.gz')).without, [])
 })
 
 test('the volumes of a running application return, with what no copy has yet', { skip }, async t => {
