@@ -81,6 +81,18 @@ describe('atomic writes', () => {
     assert.equal(await readFile(path, 'utf8'), 'old')
   })
 
+  test('a file for another user is readable with any umask, and no link is followed', async () => {
+    const [path, target] = [join(home, 'shared'), join(home, 'target')]
+    await writeFile(target, 'kept')
+    const body = `const { symlink } = await import('node:fs/promises')
+      await write(path, 'one', { forOtherUser: true })
+      await symlink(${JSON.stringify(target)}, path + '.' + process.pid + '-1.half')
+      await write(path, 'two', { forOtherUser: true })`
+    assert.match(elsewhere(path, body, 'umask 077;').stderr, /EEXIST/)
+    assert.deepEqual([await readFile(path, 'utf8'), await readFile(target, 'utf8')], ['one', 'kept'])
+    assert.equal((await stat(path)).mode & 0o777, 0o644)
+  })
+
   test('the Fault names a path that cannot be written', async () => {
     await writeFile(join(home, 'flat'), 'a file where a folder should be')
     const path = join(home, 'flat', 'a')

@@ -18,6 +18,11 @@ export interface Modes {
   readonly file?: number
   /** The mode applies only to folders that are created. */
   readonly folder?: number
+  /**
+   * Root writes into the folder of a user who must read the file. All may read it, with any umask, and a link that the
+   * user has put in place of the temporary file is not followed.
+   */
+  readonly forOtherUser?: true
 }
 
 /** Temporary files are named `<file>.<process>-<number>.half`. */
@@ -41,8 +46,9 @@ export async function writeWhole(
   try {
     await makeFolder(folder, modes.folder)
     await cleanOnce(folder)
-    const file = await open(temporary, 'w', modes.file)
+    const file = await open(temporary, modes.forOtherUser ? 'wx' : 'w', modes.file)
     try {
+      if (modes.forOtherUser) await file.chmod(0o644)
       const isWhole = typeof content === 'string' || content instanceof Uint8Array
       for (const part of isWhole ? [content] : content) await file.writeFile(part)
       await file.sync()

@@ -1,7 +1,7 @@
 // `backup-schedule.json` in the data folder: the schedule of backups and their last result. The command writes it, and
 // the running edge reports a failed or overdue backup from it.
 
-import { chmod, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { isFault } from '../../base/fault.ts'
@@ -38,9 +38,7 @@ export async function readSchedule(data: string): Promise<Schedule | undefined> 
 /** Undefined removes the schedule. */
 export async function writeSchedule(data: string, schedule: Schedule | undefined): Promise<void> {
   if (schedule === undefined) return rm(fileIn(data), { force: true }).then(() => syncFolder(data))
-  await writeWhole(fileIn(data), JSON.stringify({ version: 1, ...schedule }))
-  // Root writes the file, with any umask, and the user of the edge reads it.
-  await chmod(fileIn(data), 0o644)
+  await writeWhole(fileIn(data), JSON.stringify({ version: 1, ...schedule }), { forOtherUser: true })
 }
 
 export async function backupProblem(
