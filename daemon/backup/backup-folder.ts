@@ -80,8 +80,10 @@ export async function recordingResult<T>(data: string, folder: string, backUp: (
     await writeSchedule(data, { ...schedule, succeededAt, failure })
   }
   const result = await backUp().catch(async (error: Error) => {
+    // The status of the edge is public, and a message about settings may quote their values.
+    const failure = isFault(error, 'config/invalid') ? 'the settings are not valid' : error.message
     // If this fails too, the edge reports the backup as overdue.
-    await record(error.message.slice(0, 300)).catch(withoutFault)
+    await record(failure.slice(0, 300)).catch(withoutFault)
     throw error
   })
   await record(undefined)

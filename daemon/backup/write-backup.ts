@@ -3,7 +3,7 @@
 // Blocks and volumes go straight into the archive. The other files change, and are first copied beside it. The blocks
 // are read before and after that copy, so that it names no block that the archive lacks.
 
-import { existsSync } from 'node:fs'
+import { existsSync, type Stats } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
@@ -145,9 +145,10 @@ async function addAll(add: AddFile, source: BackupSource, copies: string, room: 
 
 /** `added` has the blocks that the archive contains already. */
 async function addBlocks(add: AddFile, data: string, added: Set<string>): Promise<void> {
+  for (const path of ['blocks', shards]) await followed(join(data, path)).catch(unlessMissing)
   for (const shard of (await fs.readdir(join(data, shards)).catch(unlessMissing)) ?? []) {
     const folder = join(data, shards, shard)
-    if (!(await fs.stat(folder)).isDirectory()) continue
+    if (!(await followed(folder)).isDirectory()) continue
     for (const entry of await fs.readdir(folder, { withFileTypes: true })) {
       if (!entry.isFile() || added.has(entry.name)) continue
       if (await addFile(add, join('data', shards, shard, entry.name), join(folder, entry.name)))
@@ -175,8 +176,7 @@ async function copyData(data: string, target: string, folder: string, room: Requ
     if (path === 'blocks' || isBackedUp(path) === false) continue
     const [from, to] = [join(data, path), join(target, path)]
     try {
-      // An operator may have linked a folder to another disk.
-      const stats = await fs.stat(from)
+      const stats = await followed(from)
       if (stats.isDirectory()) await copyData(data, target, path, room)
       if (!stats.isFile()) continue
       await room(stats.size)
@@ -186,6 +186,23 @@ async function copyData(data: string, target: string, folder: string, room: Requ
       unlessMissing(error)
     }
   }
+}
+
+/**
+ * An operator may have linked a folder to another disk, which must then be there. The user of the edge can make links
+ * too, and must not get the files of others into the archive. Fault config/unreadable.
+ */
+async function followed(path: string): Promise<Stats> {
+  const link = await fs.lstat(path)
+  if (!link.isSymbolicLink()) return link
+  const target = await fs.stat(path).catch(cause => {
+    throw unreadable(`the target of the link ${path}`, cause, 'Mount its disk, or remove the link.')
+  })
+  const isPublic = target.isFile() && (target.mode & 0o004) !== 0
+  if (isPublic || [0, process.getuid?.(), target.uid].includes(link.uid)) return target
+  throw new Fault('config/unreadable', `the link ${path} leads to the files of another user`, {
+    hint: 'Remove the link. If you have made it, give its target to the user of the edge.',
+  })
 }
 
 async function copyNamedFiles(settings: Settings, data: string, target: string): Promise<void> {

@@ -202,6 +202,33 @@ test('a backup names a pinned site of which it lacks a block', async t => {
   assert.deepEqual((await backUp('a.tar.gz')).without, [])
 })
 
+test('a linked folder is saved, and must be there', async t => {
+  const { at, backUp } = await makeEdge(t)
+  for (const name of ['blocks', 'domains']) {
+    await fs.symlink(at(name), at(`old/${name}`))
+    await assert.rejects(backUp('a.tar.gz'), /the target of the link .*: there is no such file/)
+    await writeWhole(at(`${name}/shards/ab/c`), name)
+  }
+  await restoreBackup((await backUp('a.tar.gz')).file, { data: at('new') })
+  for (const name of ['blocks', 'domains'])
+    assert.equal(await fs.readFile(at(`new/${name}/shards/ab/c`), 'utf8'), name)
+})
+
+test('root reads and mounts nothing that the user of the edge has prepared', { skip }, async t => {
+  const { at, backUp } = await makeEdge(t)
+  await writeWhole(at('secret'), 'of root', { file: 0o600 })
+  await fs.symlink(at('secret'), at('old/own.deny'))
+  await fs.lchown(at('old/own.deny'), 1234, 1234)
+  await assert.rejects(backUp('a.tar.gz'), /leads to the files of another user/)
+  await fs.chmod(at('secret'), 0o644)
+  await backUp('a.tar.gz')
+  const copies = [{ id: '0123456789abcdef', epoch: 1, index: 1, members: [] }]
+  await writeWhole(at('old/hosting/volumes/shop/copies.json'), JSON.stringify({ version: 2, copies }))
+  await writeWhole(at('old/hosting/volumes/shop/disk.img'), '')
+  await fs.chown(at('old/hosting/volumes/shop/disk.img'), 1234, 1234)
+  await assert.rejects(backUp('a.tar.gz'), /is not a file of root/)
+})
+
 test('the volumes of a running application return, with what no copy has yet', { skip }, async t => {
   const { at, backUp, stack } = await makeEdge(t)
   const open = async (data: string): Promise<VolumeDisk> => {
@@ -253,6 +280,11 @@ test('a folder keeps the newest backups, and the edge learns of a failed or over
   await assert.rejects(backUp('all', 2), /no such file/)
   assert.match((await problem())!.cause, /daily backup failed \(.*no such file\)/)
   await fs.rename(at('unmounted'), at('all'))
+  const settings = await fs.readFile(at('edge.json'))
+  await writeWhole(at('edge.json'), '{"http.port":"a secret"}')
+  await assert.rejects(backUp('all', 2), /a secret/)
+  assert.match((await problem())!.cause, /failed \(the settings are not valid\)/)
+  await writeWhole(at('edge.json'), settings)
   const { file } = await backUp('all', 2)
   assert.equal(await problem(), undefined)
   assert.match((await restoreBackup(file, { data: at('new') })).scheduleCommand!, /--schedule daily$/)

@@ -4,13 +4,12 @@
 // shares the file system with the edge, and sends a snapshot from `backups/`, where the edge deletes nothing.
 
 import { spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rename, rmdir } from 'node:fs/promises'
+import { lstat, mkdir, mkdtemp, readdir, rename, rmdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { isAlive, writeWhole } from '../../../base/io/file.ts'
+import { isAlive, unlessMissing, writeWhole } from '../../../base/io/file.ts'
 import type { Copy } from '../volume-replica.ts'
 import { diskProblem, mountDisk } from './loop-disk.ts'
 import { endOf } from './run-tool.ts'
@@ -37,11 +36,11 @@ export async function sendVolumes(
   send: (parts: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<Copy | undefined> {
   if ((await readDiskState(folder)).copies.length === 0) return undefined
-  if (!existsSync(join(folder, diskFile))) throw new Fault('app/failed', `${diskFile} is missing`)
+  await requireOwnDisk(join(folder, diskFile))
   await using stack = new AsyncDisposableStack()
   const disk = await mount(stack, folder, 0)
-  const backups = join(disk, 'backups')
-  await mkdir(backups, { recursive: true })
+  await mkdir(join(disk, 'backups'), { recursive: true })
+  const backups = await checked(join(disk, 'backups'))
   // A backup that was killed has left its snapshot.
   for (const name of await readdir(backups))
     if (!isAlive(Number(name.split('-')[0]))) await discard(join(backups, name))
@@ -61,6 +60,16 @@ export async function sendVolumes(
   // With its members of today, an old copy could later be a majority by itself, and outrank newer ones. The id is new,
   // because no other machine can send the difference to this snapshot.
   return { id: newId(), epoch, index, members: [] }
+}
+
+/** Only an edge that runs as root makes disks. The kernel must not be given a file system of another user. */
+async function requireOwnDisk(path: string): Promise<void> {
+  const stats = await lstat(path).catch(unlessMissing)
+  if (stats === undefined) throw new Fault('app/failed', `${diskFile} is missing`)
+  if (stats.isFile() && [0, process.getuid?.()].includes(stats.uid)) return
+  throw new Fault('config/unreadable', `${path} is not a file of root, and is not mounted`, {
+    hint: `If this edge has run applications, run \`sudo chown root ${path}\`. Otherwise delete its folder.`,
+  })
 }
 
 /** The machine that runs the programs has more than its newest copy. Another one may replace that at any time. */
