@@ -113,8 +113,21 @@ describe('the certificate manager', () => {
       assert.deepEqual(certificates.lacking(), lacking)
       pass(dayMs)
     }
+    assert.deepEqual(certificates.lacking(), [], 'nobody has asked for a day')
+    await certificates.find('a.example')
+    assert.deepEqual(certificates.lacking(), ['a.example'])
     served.clear()
     assert.deepEqual(certificates.lacking(), [])
+  })
+
+  test('a first certificate that failed before a restart is ordered without a further handshake', async () => {
+    const { certificates, ordered, pass } = world()
+    certificates.restore([], [{ host: 'a.example', at: 1_000_000, tries: 2, isPlaced: false }])
+    assert.deepEqual(certificates.lacking(), ['a.example'])
+    pass(150_001)
+    certificates.reconcile()
+    await new Promise(resolve => setImmediate(resolve))
+    assert.deepEqual([ordered, certificates.lacking()], [['a.example'], []])
   })
 
   test('a client without a server name gets any current certificate', async () => {

@@ -167,6 +167,7 @@ export class CertificateManager implements Certificates {
       const managed = tries === 0 ? undefined : this.#hostFor(host)
       if (managed === undefined) continue
       managed.failures = managed.failedOrders = tries
+      managed.wantedAt = beganAt
       managed.failureReason = reason ?? 'the edge stopped before an order was finished'
       if (isPlaced) continue
       managed.retryAt = beganAt + backoffMs(tries, true, random)
@@ -228,13 +229,16 @@ export class CertificateManager implements Certificates {
     )
   }
 
-  /** Returns the hosts that have never had a certificate, despite several orders. Names replace a missing wildcard. */
+  /**
+   * Returns the hosts that have never had a certificate, despite several orders. Names replace a missing wildcard. A
+   * host that nobody asks for is no longer ordered, so it would stay in the list after the cause is gone.
+   */
   lacking(): string[] {
-    return [...this.#hosts].flatMap(([host, { certificate, failedOrders }]) =>
-      certificate === undefined && failedOrders > 1 && !host.startsWith('*.') && this.#needsOwn(host)
-        ? host
-        : [],
-    )
+    const wantedSince = this.#options.now() - wantedMs
+    return [...this.#hosts].flatMap(([host, { certificate, failedOrders, wantedAt }]) => {
+      const isLacking = certificate === undefined && failedOrders > 1 && wantedAt > wantedSince
+      return isLacking && !host.startsWith('*.') && this.#needsOwn(host) ? host : []
+    })
   }
 
   #needsOwn(host: string): boolean {
