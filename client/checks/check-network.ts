@@ -6,7 +6,7 @@ import type { CheckResult } from '../check-result.ts'
 import { isDevnet, type Network } from '../network-profile.ts'
 import { type EdgeReport, edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts } from './choose-hosts.ts'
+import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts, suspectsIn } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { ReaderPath } from './reader-path.ts'
@@ -90,10 +90,7 @@ async function chooseHosts(
   reports: readonly EdgeReport[],
 ): Promise<ChosenHosts | Fault> {
   if (isFault(chain)) return chain
-  const suspects = reports.flatMap(({ status }) => [
-    ...(status?.certificates.problems.map(({ host }) => host) ?? []),
-    ...(status?.domains.problems.map(({ domain }) => domain) ?? []),
-  ])
+  const suspects = suspectsIn(reports, chain.addresses.suffix)
   try {
     return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
   } catch (error) {

@@ -7,7 +7,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { caaObstacle } from '../domains/caa.ts'
 import type { EdgeReport } from '../status.ts'
-import { sample } from './choose-hosts.ts'
+import { sample, suspectsIn } from './choose-hosts.ts'
 import { checkSignatures } from './dnssec.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
@@ -129,4 +129,14 @@ test('a long list is cut without losing its failure, and a large network is samp
   const sites = Array.from({ length: 1000 }, (_, i) => `site${i}`)
   const chosen = sample(sites, 8, site => site === 'site777')
   assert.deepEqual([chosen.length, chosen[0]], [8, 'site777'])
+})
+
+test('a site that answers with errors is a suspect', () => {
+  const problems = [
+    { kind: 'errors', subjects: ['shop'] },
+    { kind: 'certificate', subjects: ['shop.example'] },
+  ]
+  const status = { problems, certificates: { problems: [] }, domains: { problems: [] } }
+  const report = { edge: edgeAt('192.0.2.1'), status: status as unknown as EdgeStatus }
+  assert.deepEqual(suspectsIn([report], 'cdn.example'), ['shop.cdn.example', 'shop.example'])
 })

@@ -6,6 +6,7 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { listClaims } from '../registry-from-edges.ts'
+import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface ChosenDomain {
@@ -27,6 +28,17 @@ export const noHosts: ChosenHosts = { sites: [], domains: [], domainCount: 0 }
 const sitesMax = 8
 /** An edge looks up so many domains for a caller at once. */
 const domainsMax = 16
+
+/** Returns the hosts for which an edge reports a problem. */
+export function suspectsIn(reports: readonly EdgeReport[], suffix: string): string[] {
+  return reports.flatMap(({ status }) => [
+    ...(status?.certificates.problems.map(({ host }) => host) ?? []),
+    ...(status?.domains.problems.map(({ domain }) => domain) ?? []),
+    ...(status?.problems ?? []).flatMap(({ kind, subjects = [] }) =>
+      subjects.map(subject => (kind === 'errors' ? `${subject}.${suffix}` : subject)),
+    ),
+  ])
+}
 
 /** The sites of an open network belong to strangers, so none is chosen there. Faults of the chain. */
 export async function sampleHosts(chain: OpenChain, suspects: readonly string[]): Promise<ChosenHosts> {
