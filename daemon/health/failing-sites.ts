@@ -18,6 +18,12 @@ const lastingMs = 60_000
 const forgetMs = 15 * 60_000
 const suspectsMax = 10_000
 
+/** A broken preview or earlier version is no fault of the live site. `host` is as the client wrote it. */
+export function isForReaders(host: string, suffix: string): boolean {
+  const name = host.toLowerCase().replace(/\.?(:\d*)?$/, '')
+  return !name.endsWith(`.ipfs.${suffix}`)
+}
+
 export class FailingSites {
   readonly #suspects = new Map<string, Suspect>()
 

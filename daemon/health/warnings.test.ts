@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
-import { FailingSites } from './failing-sites.ts'
+import { FailingSites, isForReaders } from './failing-sites.ts'
 import { Problems } from './problems.ts'
 import { endFinding, isFilling } from './warnings.ts'
 
@@ -44,6 +44,11 @@ test('a thousand certificates near their end are one problem, which names an exp
   assert.deepEqual(problems.list(), [])
 })
 
+test('an expired wildcard is a warning, because its hosts may have their own certificates', () => {
+  const finding = endFinding('the certificate', { name: '*.example', endsAt: 0, isNear: true }, 1)!
+  assert.deepEqual([/ expired /.test(finding.cause), finding.isFailing], [true, false])
+})
+
 /** Each pair has the requests and the errors of half a minute. Returns an x for each verdict that the site fails. */
 function verdicts(...steps: (readonly [number, number])[]): string {
   const sites = new FailingSites()
@@ -68,4 +73,17 @@ test('a burst or a small share of errors is no failure', () => {
 
 test('a failing site without readers is forgotten', () => {
   assert.match(verdicts(...times(3, 9, 9), ...times(40, 0, 0)), /^\.\.x{31}\.+$/)
+})
+
+test('previews and earlier versions do not count for a site', () => {
+  const hosts = [
+    'shop.cdn.example',
+    'shop.example:8080',
+    'a--shop.ipfs.cdn.example',
+    'a--shop.IPFS.cdn.example.:80',
+  ]
+  assert.deepEqual(
+    hosts.map(host => isForReaders(host, 'cdn.example')),
+    [true, true, false, false],
+  )
 })

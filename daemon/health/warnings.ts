@@ -40,13 +40,14 @@ export function endFinding(
   date: number,
 ): Finding | undefined {
   if (!isNear) return undefined
-  const isFailing = endsAt <= date
+  const isExpired = endsAt <= date
   const time = `${new Date(endsAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
   return {
     subject: name,
-    cause: `${noun} of ${name} ${isFailing ? 'expired' : 'expires'} at ${time}`,
+    cause: `${noun} of ${name} ${isExpired ? 'expired' : 'expires'} at ${time}`,
     hint,
-    isFailing,
+    // The hosts below an expired wildcard get their own certificates.
+    isFailing: isExpired && !name.startsWith('*.'),
   }
 }
 

@@ -13,7 +13,7 @@ import { withAddresses } from '../domains/claimed-domains.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { FailingSites } from './failing-sites.ts'
+import { FailingSites, isForReaders } from './failing-sites.ts'
 import type { Problems } from './problems.ts'
 import { type End, endFinding, type Finding, isFilling, soonestOf } from './warnings.ts'
 
@@ -63,8 +63,9 @@ export class Watch {
     return { ends: this.#ends, disk: this.#disk }
   }
 
-  readonly onAnswers = (site: string, requests: number, errors: number): void => {
-    if (this.#sources.isPrivate) this.#sites.add(site, requests, errors, realClock.now())
+  readonly onAnswers = (site: string, requests: number, errors: number, host: string): void => {
+    if (this.#sources.isPrivate && isForReaders(host, this.#context.settings['edge.suffix']))
+      this.#sites.add(site, requests, errors, realClock.now())
   }
 
   /** `wrongDomains` returns the domains whose delegation was reported as wrong, by any edge. */

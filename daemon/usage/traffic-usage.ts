@@ -39,22 +39,14 @@ export function countTraffic(
   siteOf: (host: string) => string | undefined,
   countries: CountryCount,
   details: Pick<TrafficDetails, 'add'>,
-  onAnswers?: (site: string, requests: number, failures: number) => void,
+  onAnswers?: (site: string, requests: number, failures: number, host: string) => void,
 ): OnResponse {
   const counts = new Map<string, Counts>()
   const report = (): void => {
-    for (const {
-      site,
-      requests,
-      bytes,
-      hits,
-      functions,
-      errors,
-      serverErrors,
-      failures,
-    } of counts.values()) {
+    for (const [host, count] of counts) {
+      const { site, requests, bytes, hits, functions, errors, serverErrors, failures } = count
       if (site === undefined) continue
-      onAnswers?.(site, requests, failures)
+      onAnswers?.(site, requests, failures, host)
       const amounts = {
         requests,
         bytes,
