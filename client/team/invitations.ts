@@ -66,6 +66,10 @@ export async function invite(
     role === 'edge'
       ? (request.edgeDefaults ?? (await askForEdgeDefaults(rpc, chainId, wallet, Date.now())))
       : noEdgeDefaults
+  const newest = (await rpc.call('eth_getBlockByNumber', ['latest', false])) as Record<
+    'number' | 'hash',
+    string
+  >
   const made = newInvitation(role === 'edge' ? role : 'publisher', hours, uses)
   const contract = new Members(chain.reader, addresses)
   await freePlace(contract, wallet, list)
@@ -76,7 +80,7 @@ export async function invite(
     ...made,
     ...defaults,
     chainId,
-    chain: chainOf(addresses),
+    chain: chainOf(addresses, { number: Number(newest.number), hash: newest.hash }),
     edges: await edgesForGuests(chain),
   })
   const { expiresAt } = made

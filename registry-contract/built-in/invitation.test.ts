@@ -21,6 +21,8 @@ test('an invitation is one word, which survives the line breaks of a mail', () =
 test('an invitation can name the chain, which those of release 0.3.0 do not', () => {
   const named = { ...invitation, chain: { suffix: 'cdn.example.org', genesis: `0x${'ab'.repeat(16)}` } }
   assert.deepEqual(parseInvitation(formatInvitation(named)), named)
+  const later = { ...named, chain: { ...named.chain, newest: { number: 9, hash: `0x${'cd'.repeat(16)}` } } }
+  assert.deepEqual(parseInvitation(formatInvitation(later)), later)
 })
 
 test('a cut or mistyped invitation is refused without being quoted', () => {

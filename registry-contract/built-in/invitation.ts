@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import * as v from 'valibot'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { parseJson } from '../../base/schema.ts'
+import { parseJson, wholeNumber } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { ChainPeer } from './blocks.ts'
 import { decodePeers, encodePeer, peerBytes } from './edge-urls.ts'
@@ -28,14 +28,22 @@ export interface Invitation {
   /** A new edge gives this contact to the authority. It may be empty. */
   readonly contact: string
   /** With these, a guest finds and verifies later edges. Release 0.3.0 neither writes nor reads them. */
-  readonly chain?: { readonly suffix: string; readonly genesis: string }
+  readonly chain?: ChainMarks
+}
+
+/** The hashes are shortened. */
+export interface ChainMarks {
+  readonly suffix: string
+  readonly genesis: string
+  /** A removed edge could continue the chain from before its removal, but that chain would lack this block. */
+  readonly newest?: { readonly number: number; readonly hash: string }
 }
 
 export const invitationPrefix = 'inxt1_'
 export const secretBytes = 16
 const edgesMax = 3
-/** Of the hash of block 0, an invitation has 0x and 16 bytes. */
-const genesisLength = 34
+/** Of the hash of a block, an invitation has 0x and 16 bytes. */
+const hashLength = 34
 const headBytes = 10 + secretBytes
 
 const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
@@ -48,8 +56,13 @@ export function invitationKey({ secret }: Pick<Invitation, 'secret'>): string {
   return `0x${toHex(sha256(concatBytes([utf8('inxt/invitation/1\0'), secret])))}`
 }
 
-export function chainOf({ suffix, builtIn }: Addresses): NonNullable<Invitation['chain']> {
-  return { suffix, genesis: builtIn!.genesis.slice(0, genesisLength) }
+/** Only the founder, who has no later block than the first, leaves `newest` out. */
+export function chainOf({ suffix, builtIn }: Addresses, newest?: ChainMarks['newest']): ChainMarks {
+  return {
+    suffix,
+    genesis: builtIn!.genesis.slice(0, hashLength),
+    ...(newest && { newest: { number: newest.number, hash: newest.hash.slice(0, hashLength) } }),
+  }
 }
 
 export function formatInvitation({
@@ -62,13 +75,14 @@ export function formatInvitation({
   chain,
 }: Invitation): string {
   const named = edges.slice(0, edgesMax)
+  const newest = chain?.newest ? [chain.newest.number, chain.newest.hash] : []
   const body = concatBytes([
     Uint8Array.of(roles.indexOf(role)),
     numberBytes(chainId, 8),
     secret,
     Uint8Array.of(named.length),
     ...named.map(encodePeer),
-    utf8(JSON.stringify([authority, contact, ...(chain ? [chain.suffix, chain.genesis] : [])])),
+    utf8(JSON.stringify([authority, contact, ...(chain ? [chain.suffix, chain.genesis, ...newest] : [])])),
   ])
   return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
 }
@@ -87,18 +101,22 @@ export function parseInvitation(text: string): Invitation {
     })
   }
   const edges = decodePeers(body.subarray(headBytes, settingsAt))
+  const shortHash = v.optional(v.pipe(v.string(), v.length(hashLength)))
   const settings = v.tuple([
     v.string(),
     v.string(),
     v.optional(v.string()),
-    v.optional(v.pipe(v.string(), v.length(genesisLength))),
+    shortHash,
+    v.optional(wholeNumber),
+    shortHash,
   ])
-  const [authority, contact, suffix, genesis] = parseJson(
+  const [authority, contact, suffix, genesis, number, hash] = parseJson(
     settings,
     `${body.subarray(settingsAt)}`,
     'input/invalid',
     'the invitation',
   )
+  const newest = number !== undefined && hash !== undefined && { newest: { number, hash } }
   const secret = Uint8Array.from(body.subarray(9, 9 + secretBytes))
   return {
     role,
@@ -107,6 +125,6 @@ export function parseInvitation(text: string): Invitation {
     edges,
     authority: authority!,
     contact: contact!,
-    ...(suffix !== undefined && genesis !== undefined && { chain: { suffix, genesis } }),
+    ...(suffix !== undefined && genesis !== undefined && { chain: { suffix, genesis, ...newest } }),
   }
 }

@@ -12,7 +12,7 @@ import { peerKeyOf, sealEnvelope } from '../signatures.ts'
 import { findEdges } from './find-edges.ts'
 import { TestNetwork } from './testing-network.ts'
 
-test('DNS leads to an edge that has moved or joined later, but not to a stranger with a copy of the chain', async t => {
+test('DNS leads to an edge that has moved or joined later, but not to a stranger or a removed edge', async t => {
   await using network = await TestNetwork.found()
   const first = network.edges[0]!
   const later = await network.addEdge(first)
@@ -40,8 +40,17 @@ test('DNS leads to an edge that has moved or joined later, but not to a stranger
 
   assert.deepEqual(await findEdges({ ...search, known: [{ ...later.place, httpPort }] }), found)
   assert.deepEqual(await findEdges(search), [])
-  assert.deepEqual(await findEdges({ ...search, genesis }), found)
   assert.deepEqual(await findEdges({ ...search, genesis: `0x${'00'.repeat(16)}` }), [])
+  const invitedNow = () => ({ ...search, ...chainOf(network.addresses, first.copy.tip) })
+  assert.deepEqual(await findEdges(invitedNow()), found)
+
+  network.isCut = () => true
+  const wallet = await first.wallet()
+  await network.members(wallet).remove(wallet, first.copy.tip.edges[1]!.account)
+  await later.replica.takeOver([first.address])
+  assert.equal(later.copy.tip.number, first.copy.tip.number)
+  assert.deepEqual(await findEdges(invitedNow()), [])
+
   key = generateKeyPairSync('ed25519').privateKey
   assert.deepEqual(await findEdges({ ...search, genesis }), [])
 })

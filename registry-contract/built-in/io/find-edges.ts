@@ -1,6 +1,6 @@
 // Finds edges of a private network through DNS, when none answers at a known address.
 //
-// DNS only gives addresses. An edge counts if it has a known key, or if the chain with the known first block names it.
+// DNS only gives addresses. An edge counts if it has a known key, or if a chain with the known blocks names it.
 
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
@@ -14,6 +14,7 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { parseEdgeUrls } from '../edge-urls.ts'
+import type { ChainMarks } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import type { Place } from '../whereabouts.ts'
 
@@ -22,6 +23,7 @@ export interface Search {
   readonly known: readonly ChainPeer[]
   /** With the hash of block 0, or its start, other keys count too. Their proof executes the whole chain. */
   readonly genesis?: string
+  readonly newest?: ChainMarks['newest']
   readonly lookUp?: (name: string) => Promise<string[]>
 }
 
@@ -38,6 +40,7 @@ export async function findEdges({
   suffix,
   known,
   genesis,
+  newest,
   lookUp = addressesOf,
 }: Search): Promise<ChainPeer[]> {
   const ports = [...new Set(known.map(({ httpPort }) => httpPort))]
@@ -52,7 +55,7 @@ export async function findEdges({
   if (moved.length > 0 || genesis === undefined) return moved
   for (const { peer, addresses } of found) {
     if (!addresses.builtIn?.genesis.startsWith(genesis)) continue
-    const edges = await registeredEdges(peer, addresses).catch(withoutFault)
+    const edges = await registeredEdges(peer, addresses, newest).catch(withoutFault)
     if (edges?.some(({ peerKey }) => peerKey === peer.peerKey)) return [peer]
   }
   return []
@@ -67,7 +70,11 @@ async function greet(place: Place): Promise<{ peer: ChainPeer; addresses: Addres
 }
 
 /** Verifies the chain of the peer as a new edge does, in a temporary folder. */
-async function registeredEdges(peer: ChainPeer, addresses: Addresses): Promise<readonly ChainPeer[]> {
+async function registeredEdges(
+  peer: ChainPeer,
+  addresses: Addresses,
+  newest: Search['newest'],
+): Promise<readonly ChainPeer[]> {
   const [{ ChainCopy }, { httpTransport }, { openLedger }, { Replica }] = await Promise.all([
     import('./chain-copy.ts'),
     import('./http-transport.ts'),
@@ -111,5 +118,6 @@ async function registeredEdges(peer: ChainPeer, addresses: Addresses): Promise<r
   })
   stack.defer(realClock.after(proofMs, () => void replica.stop()))
   await replica.download()
+  if (newest !== undefined && !(await ledger.hashAt(newest.number))?.startsWith(newest.hash)) return []
   return copy.tip.edges
 }
