@@ -1,5 +1,6 @@
 // `inxt edge uninstall`: leaves the network, and removes the edge with its keys and its data from this machine.
 
+import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault, isFault } from '../../../base/fault.ts'
@@ -37,11 +38,12 @@ interface UninstallOptions {
 interface OwnEdge {
   readonly data: string
   readonly settings: Settings
-  readonly addresses: Addresses
+  readonly addresses: Addresses | undefined
 }
 
 /** An edge hands data over and drains its connections, for as long as its unit allows. */
 const stopMs = 150_000
+const valuables = ['operator.json', 'chain', 'blocks', 'values.sqlite', 'stores.sqlite', 'hosting']
 
 export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const data = resolve(options.data)
@@ -58,8 +60,9 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const parts = isService ? `the service inxt-edge, the user ${service.user}, ` : ''
   createTerminal(process.stderr).line(`\n  This deletes ${parts}${config} and the edge's files in ${data}.\n`)
   await requireConsent(options.yes)
-  const edge = addresses && { data, settings, addresses }
-  const records = edge && (await leaveOrAsk(edge, options))
+  // A set-up that stopped early has left nothing that could be an only copy.
+  const isUnused = addresses === undefined && !valuables.some(name => existsSync(join(data, name)))
+  const records = isUnused ? undefined : await leaveOrAsk({ data, settings, addresses }, options)
   const terminal = resultTerminal(options)
   const units = await terminal.step('the edge has stopped', async () => {
     const paths = isService ? await removeUnits() : []
@@ -122,6 +125,11 @@ async function leave(
   { data, settings, addresses }: OwnEdge,
   options: UninstallOptions,
 ): Promise<RecordChanges> {
+  if (addresses === undefined) {
+    throw new Fault('config/unreadable', `the network of ${data} is unknown, so its edge cannot leave`, {
+      hint: 'Name the settings file of the edge with --config, and check chain.addresses there.',
+    })
+  }
   if (addresses.builtIn === undefined) {
     throw new Fault('input/invalid', `${data} may have the only key to a stake or to earnings`, {
       hint: 'Take them out first, with `sudo inxt edge leave` and `inxt earnings claim`.',
@@ -136,7 +144,12 @@ async function leave(
   }
   const wallet = await chain.openWallet()
   await requireNotSequencer(chain, wallet)
-  await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, options)
+  // --discard-copies may be meant for a volume, so it gives up only what no other edge takes.
+  const own = ownEndpoint(settings)
+  await requireOtherCopies(chain, { peerKey, own }, { json: options.json }).catch(error => {
+    if (!isFault(error)) throw error
+    return requireDiscarding(error, options)
+  })
   const { members } = await listMembers(chain)
   if (members.some(({ account }) => account.toLowerCase() === wallet.address.toLowerCase()))
     await resultTerminal(options).step(`this edge has left ${addresses.suffix}`, () =>
