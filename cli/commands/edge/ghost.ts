@@ -28,5 +28,8 @@ export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): strin
   if (!isRemoved)
     return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
   const keys = endedKeys.length === 0 ? '' : ` (${endedKeys.join(', ')})`
-  return `${ghost} is removed. The invitations that it made or used have ended, and so have its keys${keys}`
+  return (
+    `${ghost} is removed. The invitations that it made or used have ended, and so have its keys${keys}. ` +
+    'What only it stored is lost, and `inxt status` names such sites'
+  )
 }

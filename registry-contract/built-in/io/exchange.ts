@@ -153,6 +153,11 @@ export class Exchange {
     return isUnknown || this.#isRecent(this.#lastMessages.get(key)?.at)
   }
 
+  /** `at` is a time of the steady clock. */
+  isHeardSince(key: string, at: number): boolean {
+    return (this.#lastMessages.get(key)?.at ?? at) > at
+  }
+
   /** Returns whether the edge has answered the last request, in the last seconds. */
   isReached(key: string): boolean {
     return this.isAnswering(key) && !this.#whereabouts.isFailing(key)

@@ -210,8 +210,14 @@ export class Replica {
   /** Asks an edge now. Returns whether it answers with its key, or still sends requests. */
   async isRunning(peer: ChainPeer): Promise<boolean> {
     if (peer.peerKey === this.#self) return true
-    const response = await this.#exchange.greet(peer).catch(withoutFault)
-    return response !== undefined || this.#exchange.isOneWay(peer.peerKey)
+    const [exchange, askedAt] = [this.#exchange, realClock.now()]
+    if ((await exchange.greet(peer).catch(withoutFault)) !== undefined) return true
+    // One failed request says little about an edge that was just heard. Its next message comes within this time.
+    const waitMs = exchange.isAnswering(peer.peerKey) ? 2 * this.#times.holdMs : 0
+    return this.#until(
+      () => exchange.isOneWay(peer.peerKey) || exchange.isHeardSince(peer.peerKey, askedAt),
+      waitMs,
+    )
   }
 
   /** Adds a block without a change if changes can be made, so that the newest block has the present time. */

@@ -136,6 +136,9 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
       await level(through, edge)
       return edge
     }
+    network.isCut = from => from === a
+    await assert.rejects(network.addEdge(a, b.address, b.peerKey), /still runs/)
+    network.isCut = () => false
     const second = await reinstall(b, a)
     const first = await reinstall(a, second)
     const third = await network.addEdge(second)
