@@ -68,6 +68,7 @@ async function setUpAgain(options: SetupOptions): Promise<void> {
       },
     )
   }
+  server.requireSettingsFile()
   const derived = await server.derive({ suffix: joined.suffix, edges: [] })
   await server.finish(joined, await server.prepare(derived, []), false)
 }

@@ -96,6 +96,15 @@ export class ServerSetup {
     return knownEdges(this.#before.settings)
   }
 
+  /** Without an invitation, nothing else names the authority and the other edges. Fault config/unreadable. */
+  requireSettingsFile(): void {
+    if (this.#before.exists) return
+    throw new Fault('config/unreadable', `the settings of this edge are not in ${this.#paths.config}`, {
+      meaning: 'The edge would start again with default settings. Nothing was changed.',
+      hint: 'Name their file with --config. If it is lost, run `sudo inxt edge join INVITATION` with a new invitation.',
+    })
+  }
+
   /** Returns the Fault for a folder that belongs to another network than the wanted one. */
   foreignFolder(): Fault {
     return new Fault('chain/mismatch', `${this.data} belongs to another network, ${this.joined?.suffix}`, {

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { writeWhole } from '../../../base/io/file.ts'
+import { openIdentity } from '../../../overlay/io/identity.ts'
+import { TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
+import { edgeJoin } from './join.ts'
+
+test('a second set-up does not replace settings that it cannot find with defaults', async () => {
+  await using network = await TestNetwork.found()
+  const data = join(network.folder, 'data')
+  await writeWhole(join(data, 'contracts.json'), JSON.stringify(network.addresses))
+  await openIdentity(join(data, 'identity.pem'))
+  const options = { data, address: '127.0.0.1', foreground: false, start: false, json: true }
+  await assert.rejects(edgeJoin(undefined, options), { code: 'config/unreadable', hint: /--config/ })
+  assert.deepEqual(await readdir(data), ['contracts.json', 'identity.pem'])
+})
