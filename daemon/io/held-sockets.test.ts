@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
@@ -56,3 +56,12 @@ test(
     await assert.rejects(once(connect(ports['dns.tlsPort'], address), 'connect'), { code: 'ECONNREFUSED' })
   },
 )
+
+test('descriptors that the launcher has lost are not closed', () => {
+  const script = `
+    import { receiveSockets } from ${JSON.stringify(join(import.meta.dirname, 'held-sockets.ts'))}
+    Object.assign(process.env, { LISTEN_PID: process.pid, LISTEN_FDNAMES: Array(64).fill('listener').join(':') })
+    receiveSockets({})()
+    setImmediate(() => console.log('runs'))`
+  assert.equal(`${execFileSync(process.execPath, ['--input-type=module', '-e', script])}`, 'runs\n')
+})

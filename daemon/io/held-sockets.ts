@@ -2,7 +2,7 @@
 //
 // The store holds the sockets only between two processes. So a start that fails closes them, as `systemctl stop` does.
 
-import { closeSync, readdirSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, readdirSync } from 'node:fs'
 import { getSystemErrorName } from 'node:util'
 import { realClock } from '../../base/io/clock.ts'
 import { closeInheritedSockets, inheritSockets, type OpenSocket } from '../../base/io/inherited-sockets.ts'
@@ -64,8 +64,10 @@ export function receiveSockets(settings: Ports): () => void {
   emptyDescriptorStore(storedName)
   for (const descriptor of pid === `${process.pid}` ? descriptors : []) {
     const socket = listenerAt(descriptor, settings)
-    if (socket === undefined) closeSync(descriptor)
-    else inheritSockets([socket])
+    if (socket !== undefined) inheritSockets([socket])
+    // After the launcher has become another Node.js, these numbers belong to the event loop.
+    else if (existsSync(`/proc/self/fd/${descriptor}`) && fstatSync(descriptor).isSocket())
+      closeSync(descriptor)
   }
   const cancel = realClock.after(startMsMax, () => closeInheritedSockets())
   return () => {
