@@ -42,13 +42,16 @@ export class Reader {
       for (const [host, site] of sample(random, [...this.hosts], 1)) await this.#visit(host, site)
   }
 
-  /** Whether a reader gets some version of each of a few hosts now. */
+  /** Whether a few hosts are served now, at every address that DNS gives. Not all clients try a second one. */
   async isServed(): Promise<boolean> {
-    const isVersion = async ([host, site]: [string, Site]): Promise<boolean> => {
-      const found = await this.#read(host, site, performance.now()).catch(() => absent)
-      return found !== absent && site.live.everPossible.has(found)
+    const works = async ([host, { kind, live }]: [string, Site]): Promise<boolean> => {
+      const addresses = await lookUp(this.#network.world.resolver, host, 'A')
+      const readAt = (address: string) => readVersion(kind, path => this.#browser.load(address, host, path))
+      const versions = await Promise.all(addresses.map(readAt))
+      return versions.length > 0 && versions.every(one => one !== absent && live.everPossible.has(one))
     }
-    return (await Promise.all([...this.hosts].slice(0, hostsTried).map(isVersion))).every(Boolean)
+    const tried = [...this.hosts].slice(0, hostsTried).map(entry => works(entry).catch(() => false))
+    return (await Promise.all(tried)).every(Boolean)
   }
 
   async #visit(host: string, site: Site): Promise<void> {
