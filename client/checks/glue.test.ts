@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { secondServerHint } from '../../base/text/second-server-hint.ts'
+import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import { glueChanges } from './glue.ts'
 
 const claim = { name: 'example.com', token: 'abc' }
@@ -21,4 +23,10 @@ test('only the glue of an edge whose addresses have changed must change', () => 
   assert.deepEqual(changes([[six, a], [b]], [[a], [b]]), [`ns1 ${a}`])
   assert.deepEqual(changes([[a], [a]], [[c]]), [`ns1 ${c}`, `ns2 ${c}`])
   assert.deepEqual(changes([[a], [b]], [[c]], 'provider'), [])
+})
+
+test('the only edge gets a second name for registrars that require two', () => {
+  const edges = [1, 2].map(n => ({ peerKey: `0x0${n}`, dnsPort: 53, addresses: [`192.0.2.${n}`] }))
+  assert.match(secondServerHint(nameServersOf(claim, edges.slice(1)))!, /add ns2\.abc\.example\.com with/)
+  assert.equal(secondServerHint(nameServersOf(claim, edges)), undefined)
 })

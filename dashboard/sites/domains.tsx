@@ -1,6 +1,7 @@
 // The domains that show a site, and what is missing for each of them.
 
 import { useState } from 'preact/hooks'
+import { secondServerHint } from '../../base/text/second-server-hint.ts'
 import type { DomainOverview } from '../../client/dashboard/network-overview.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, Field } from '../controls/fields.tsx'
@@ -119,9 +120,7 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
                 </tr>
               ))}
             </Table>
-            {nameServers.length < 2 && (
-              <small>Registries require at least two, but this network has fewer edges.</small>
-            )}
+            {nameServers.length === 1 && <small>{secondServerHint(nameServers)}</small>}
           </li>
         </ol>
       ) : (

@@ -1,5 +1,6 @@
 // Prints what the owner of a domain enters at its registrar, or at its DNS provider.
 
+import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../../registry-contract/names/name-servers.ts'
 import type { Terminal } from '../../terminal.ts'
@@ -14,8 +15,8 @@ export function printServers(
     ['name server', 'addresses'],
     servers.map(({ host, addresses }) => [host, addresses.join(', ')]),
   )
-  if (servers.length < 2)
-    terminal.line('  Registries require at least two, but this network has fewer edges.')
+  const hint = secondServerHint(servers)
+  if (hint !== undefined) terminal.line(`  ${hint}`)
   terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
 }
 
