@@ -5,12 +5,15 @@ import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-sig
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { ok } from '../check-result.ts'
 import { caaObstacle } from '../domains/caa.ts'
 import type { EdgeReport } from '../status.ts'
 import { sample, suspectsIn } from './choose-hosts.ts'
 import { checkSignatures } from './dnssec.ts'
 import { checkChanges, checkEdges } from './edges.ts'
+import { ReaderPath } from './reader-path.ts'
 import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
+import type { ZonePath } from './zone-path.ts'
 
 const edgeAt = (address: string) => ({
   number: 1,
@@ -139,4 +142,32 @@ test('a site that answers with errors is a suspect', () => {
   const status = { problems, certificates: { problems: [] }, domains: { problems: [] } }
   const report = { edge: edgeAt('192.0.2.1'), status: status as unknown as EdgeStatus }
   assert.deepEqual(suspectsIn([report], 'cdn.example'), ['shop.cdn.example', 'shop.example'])
+})
+
+test('without the root servers, port 53 is blamed only if no zone is answered', async () => {
+  const edge = { ...edgeAt('127.0.0.1'), httpPort: 1 }
+  async function readers(served: readonly string[]): Promise<string> {
+    const hosts = [{ name: parseName('ns1.abc.shop.example'), addresses: [] }]
+    const path = {
+      reachesRoots: false,
+      parentOf: async () => ({ kind: 'delegated', hosts }),
+      serversOf: async () => [],
+      caaAbove: async () => undefined,
+      async ask(zone: string) {
+        const isServed = served.includes(zone)
+        const result = isServed
+          ? ok('name servers', zone)
+          : readersFail('name servers', `${zone} is silent`, '')
+        return { isServed, servers: [result], dnssec: [], hosts: new Map(), caa: [] }
+      },
+    } as unknown as ZonePath
+    const options = { suffix: 'inxt', edges: [edge], serving: [edge.address], helper: edge, needsPage: false }
+    const domains = [{ domain: 'shop.example', claims: [{ token: 'abc', site: undefined }] }]
+    const reader = new ReaderPath({ ...options, viewpoint: { roots: [] }, path })
+    const { checks } = await reader.check({ sites: [], domains, domainCount: 1 }, undefined)
+    return verdictOf(checks).readers.what
+  }
+  assert.equal(await readers(['inxt', 'shop.example']), 'are served')
+  assert.equal(await readers(['inxt']), 'shop.example is silent')
+  assert.match(await readers([]), /reaches no name server/)
 })

@@ -53,6 +53,9 @@ const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 export class ReaderPath {
   readonly #options: ReaderPathOptions
   readonly #results: CheckResult[] = []
+  /** These results count only if this machine can use port 53. */
+  readonly #zones: CheckResult[] = []
+  #reachesDns = false
   readonly #visits: Visit[] = []
   readonly #caa = new Map<string, CaaSet | undefined>()
   #registered: Promise<readonly RegisteredEdge[] | undefined> | undefined
@@ -83,7 +86,7 @@ export class ReaderPath {
       return isLocal && issuer === undefined ? { ...certificate, hint: localHint } : certificate
     })
     const caa = isLocal ? [] : [...this.#caa].map(([zone, set]) => checkCaa(set, zone === suffix, visits))
-    const all = [...this.#results, ...caa, ...certificates, ...pages]
+    const all = [...this.#results, ...this.#zoneResults(), ...caa, ...certificates, ...pages]
     const named = (name: string): CheckResult[] => all.filter(result => result.name === name)
     const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
     const edgeCount = new Set(visits.map(({ edge }) => edge.address)).size
@@ -101,6 +104,15 @@ export class ReaderPath {
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
     return { checks, delegation: this.#delegation }
+  }
+
+  #zoneResults(): CheckResult[] {
+    const { path, helper, viewpoint } = this.#options
+    const isTrusted = path.reachesRoots || helper === undefined || viewpoint.own !== undefined
+    if (this.#reachesDns || isTrusted || this.#zones.length === 0) return this.#zones
+    const what = 'this machine reaches no name server, and not the root servers either'
+    const hint = 'Its network may block port 53. Run this command elsewhere.'
+    return [unknown('readers', 'name servers', what, hint)]
   }
 
   async #checkSuffix(sites: readonly string[], parent: LookupResult | undefined): Promise<void> {
@@ -179,7 +191,7 @@ export class ReaderPath {
     parent: LookupResult | undefined,
     recordsHint?: string,
   ): Promise<void> {
-    const { path, edges, helper, viewpoint } = this.#options
+    const { path, edges } = this.#options
     const ds = (parent?.kind === 'delegated' && parent.ds) || []
     const hosts = targets.map(({ host }) => host)
     const [answers, above] = await Promise.all([
@@ -190,13 +202,8 @@ export class ReaderPath {
       recordsHint && /parent zone|registrar/.test(result.hint)
         ? { ...result, hint: `${result.hint} ${recordsHint}` }
         : result
-    if (answers.isServed || path.reachesRoots || helper === undefined || viewpoint.own !== undefined)
-      this.#results.push(...[...answers.servers, ...answers.dnssec].map(withRecords))
-    else {
-      const what = 'this machine reaches no name server, and not the root servers either'
-      const hint = 'Its network may block port 53. Run this command elsewhere.'
-      this.#results.push(unknown('readers', 'name servers', what, hint))
-    }
+    this.#zones.push(...[...answers.servers, ...answers.dnssec].map(withRecords))
+    this.#reachesDns ||= answers.isServed
     const visits = (await Promise.all(targets.map(target => this.#visit(target, answers)))).flat()
     this.#visits.push(...visits)
     const caa = answers.caa.length > 0 ? { owner: zone, records: answers.caa } : above
