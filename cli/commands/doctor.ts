@@ -6,7 +6,7 @@ import { isFault, withoutFault } from '../../base/fault.ts'
 import type { CheckResult } from '../../client/check-result.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
 import { checkSite } from '../../client/checks/check-site.ts'
-import { affecting, asWarning, causedBy, hasFailed, verdictOf } from '../../client/checks/verdict.ts'
+import { affecting, asWarning, causedBy, hasFailed, isAmong, verdictOf } from '../../client/checks/verdict.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
@@ -64,14 +64,6 @@ async function checkServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>):
     ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
     ...others,
   ]
-}
-
-/** The edge words a problem as the network's checks do. */
-function isAmong(checks: readonly CheckResult[], { state, what }: CheckResult): boolean {
-  return (
-    state !== 'ok' &&
-    checks.some(one => one.state === 'failed' && (what.startsWith(one.what) || one.what.endsWith(what)))
-  )
 }
 
 /** Checks only the machine. Faults: config/invalid, config/unreadable. */

@@ -50,6 +50,18 @@ export function causedBy(cause: CheckResult, checks: readonly CheckResult[]): Ch
   ]
 }
 
+/**
+ * Whether the network's `checks` cover a result of the machine. The edge words a problem as they do. They read the
+ * parent zones afresh, while the edge goes on reporting a corrected delegation for minutes.
+ */
+export function isAmong(checks: readonly CheckResult[], { name, state, what }: CheckResult): boolean {
+  if (name === 'delegation') return checks.some(one => one.name === name)
+  return (
+    state !== 'ok' &&
+    checks.some(one => one.state === 'failed' && (what.startsWith(one.what) || one.what.endsWith(what)))
+  )
+}
+
 const shownMax = 5
 
 /** Returns the first few distinct faults, the worst first. Without any, it returns one line that says `works`. */
