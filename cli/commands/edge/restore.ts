@@ -92,7 +92,9 @@ export async function edgeRestore(
     line(`  Schedule the backups again: ${paint('cyan', printableText(restored.scheduleCommand))}`)
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
-  line(`  Check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
+  const isUsual = isService && config === service.config
+  const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
+  line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)
 }
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
