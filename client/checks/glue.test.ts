@@ -30,3 +30,13 @@ test('the only edge gets a second name for registrars that require two', () => {
   assert.match(secondServerHint(nameServersOf(claim, edges.slice(1)))!, /add ns2\.abc\.example\.com with/)
   assert.equal(secondServerHint(nameServersOf(claim, edges)), undefined)
 })
+
+test('a domain that depends on one of several edges gets a second one', () => {
+  const [a, b, c] = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
+  assert.deepEqual(changes([[a]], [[a]]), [])
+  assert.deepEqual(changes([[a]], [[a], [b]]), [`ns2 ${b}`])
+  assert.deepEqual(changes([[a], [a]], [[a], [b]]), [`ns2 ${b}`])
+  assert.equal(new Set(changes([[c]], [[a], [b]]).flatMap(line => line.split(' '))).size, 4)
+  assert.deepEqual(changes([[a]], [[a], [b]], 'provider'), [])
+  assert.deepEqual(changes([], [[a], [b]]), [])
+})

@@ -13,6 +13,7 @@ type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
 export interface GlueChange {
   readonly domain: string
   readonly host: string
+  /** It is empty for a name server that the registrar lacks. */
   readonly present: readonly string[]
   readonly wanted: readonly string[]
 }
@@ -73,10 +74,17 @@ export function glueChanges(
   const placeOf = ({ addresses }: NameServer) =>
     places.find(place => place.some(one => addresses.includes(one)))
   const unnamed = places.filter(place => !servers.some(server => placeOf(server) === place))
-  return own.flatMap((server, i) => {
+  const changes = own.flatMap((server, i) => {
     const { host, addresses: present } = server
     const wanted = placeOf(server) ?? unnamed.shift() ?? places[i % places.length]
     if (wanted === undefined || `${wanted.toSorted()}` === `${present.toSorted()}`) return []
     return { domain: claim.name, host, present, wanted }
   })
+  const isOnOneEdge = own.length === servers.length && places.length - unnamed.length === 1
+  if (!isOnOneEdge || unnamed.length === 0) return changes
+  // A domain that was connected to the only edge would fail with that edge, also in a larger network.
+  const free = [1, 2].map(n => `ns${n}.${claim.token}.${claim.name}`).find(host => host !== own[0]!.host)!
+  const { host, addresses: present } = own[1] ?? { host: free, addresses: [] }
+  const second = { domain: claim.name, host, present, wanted: unnamed[0]! }
+  return [...changes.filter(change => change.host !== host), second]
 }

@@ -173,11 +173,14 @@ export class ReaderPath {
       servers,
       (await this.#registeredEdges()) ?? [],
     )
-    const changes = glue.map(({ host, wanted }) => `at the registrar, set ${host} to ${wanted.join(' and ')}`)
+    const changes = glue.map(({ host, present, wanted }) => {
+      const change = present.length > 0 ? `set ${host} to` : `add the name server ${host} with`
+      return `at the registrar, ${change} ${wanted.join(' and ')}`
+    })
     this.#results.push(
       glue.length === 0
         ? ok(name, domain)
-        : warning(name, `the zone above ${domain} has an outdated address`, changes.join('\n')),
+        : warning(name, `the name servers of ${domain} differ from the edges`, changes.join('\n')),
     )
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
     await this.#checkZone(domain, targets, await path.serversOf(parent, edges), parent, hint)

@@ -38,10 +38,10 @@ export async function findRecordChanges(
 export function printRecordChanges(terminal: Terminal, suffix: string, changes: RecordChanges): void {
   printDelegation(terminal, suffix, changes.delegation)
   for (const [domain, hosts] of Map.groupBy(changes.glue, ({ domain }) => domain)) {
-    terminal.line(`\n  Change these addresses of name servers (glue) at the registrar of ${domain}:\n`)
+    terminal.line(`\n  Change these name servers and their addresses (glue) at the registrar of ${domain}:\n`)
     terminal.table(
       ['name server', 'now', 'change to'],
-      hosts.map(({ host, present, wanted }) => [host, present.join(', '), wanted.join(', ')]),
+      hosts.map(({ host, present, wanted }) => [host, present.join(', ') || 'missing', wanted.join(', ')]),
     )
   }
   if (changes.uncheckedDomains.length > 0)
