@@ -171,3 +171,10 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
   assert.equal(await readers(['inxt']), 'shop.example is silent')
   assert.match(await readers([]), /reaches no name server/)
 })
+
+test('the hint of an edge names that edge, because it is read on other machines', () => {
+  const [report] = reportsOf({})
+  const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.' }]
+  const status = { ...report!.status, problems } as EdgeStatus
+  assert.equal(checkEdges([{ ...report!, status }], false).at(-1)!.hint, 'Repeat it on 192.0.2.1.')
+})

@@ -50,7 +50,8 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus): CheckResul
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {
       const isFatal = isServing && isFailing(problem) && kindsForReaders.includes(problem.kind)
-      const [kind, what, hint] = [problem.kind, `${address}: ${problem.what}`, problem.hint]
+      const [kind, what] = [problem.kind, `${address}: ${problem.what}`]
+      const hint = problem.hint.replace('on this server', `on ${address}`)
       return (isFatal ? readersFail : warning)(printableText(kind), printableText(what), printableText(hint))
     })
   if (isServing || results.length > 0) return results
