@@ -132,7 +132,9 @@ function unanswered(failures: readonly string[]): Fault {
     `No edge of the network answers (${failures.slice(0, 3).join('; ')}).`,
     {
       meaning: 'The edges keep the names of a private network.',
-      hint: 'Check that they run, and that their HTTP port is open. If all were replaced, join with a new invitation.',
+      hint:
+        'Check that they run, and that their HTTP port is open. ' +
+        'If the network has other servers now, run `inxt network add DOMAIN`.',
     },
   )
 }
