@@ -50,4 +50,6 @@ export async function removeUser(): Promise<void> {
   if (spawnSync('id', [service.user]).status !== 0) return
   const { status, stderr } = spawnSync('userdel', [service.user], { encoding: 'utf8' })
   if (status !== 0) printWarning(`the user ${service.user} stays: ${stderr?.trim() ?? 'userdel is missing'}`)
+  // Only some systems delete the group with its user.
+  else spawnSync('groupdel', [service.user])
 }

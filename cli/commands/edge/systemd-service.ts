@@ -68,11 +68,16 @@ export function run(program: string, ...words: string[]): void {
 const succeeds = (program: string, ...words: string[]): boolean =>
   spawnSync(program, words, { stdio: 'ignore' }).status === 0
 
+/** The group outlives a deleted user unless login.defs has USERGROUPS_ENAB. */
+export function newUserWords(home: string, hasGroup: boolean): string[] {
+  const group = hasGroup ? ['--gid', service.user] : ['--user-group']
+  return ['--system', ...group, '--home-dir', home, '--shell', '/usr/sbin/nologin', service.user]
+}
+
 /** Creates the user of the service and its folders, unless they exist. */
 export async function prepareService({ data, config }: ServicePaths): Promise<void> {
   const { user } = service
-  if (!succeeds('id', user))
-    run('useradd', '--system', '--user-group', '--home-dir', data, '--shell', '/usr/sbin/nologin', user)
+  if (!succeeds('id', user)) run('useradd', ...newUserWords(data, succeeds('getent', 'group', user)))
   // The umask of the caller must not lock the service out.
   if (await makeFolder(dirname(config))) await chmod(dirname(config), 0o755)
   await makeFolder(data, 0o700)
