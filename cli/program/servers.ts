@@ -235,7 +235,6 @@ export function addEdge(program: Command): void {
 function addBackup(edge: Command): void {
   example(
     withJson(onEdge(edge.command('backup'))),
-    'inxt edge backup inxt-backup.tar.gz',
     'inxt edge backup /var/backups/inxt --schedule daily --keep 7',
   )
     .description('write the settings, keys and data of an edge to one archive, also while it runs')
