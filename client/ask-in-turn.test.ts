@@ -8,5 +8,9 @@ test('the error of an edge that answered outweighs the silence of the others', a
   const failed = new Fault('edge/failed', 'the disk is broken')
   const fail = (error: Fault | undefined) => Promise.reject(error)
   await assert.rejects(askInTurn([silent, failed, later], fail), failed)
+  const alone = new Fault('net/unreachable', 'it needs 2 edges', {
+    meaning: 'It would be lost with one disk.',
+  })
+  await assert.rejects(askInTurn([silent, alone, later], fail), alone)
   await assert.rejects(askInTurn([silent, later], fail), later!)
 })

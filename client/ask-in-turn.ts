@@ -1,7 +1,7 @@
 // Sends a request to one edge after the other, until one answers.
 
 import { isEdgeFailure } from '../base/api/response.ts'
-import { Fault, isFault } from '../base/fault.ts'
+import { Fault, faultCodes, isFault } from '../base/fault.ts'
 
 /**
  * By default a refusal is an answer, too. If all edges are passed over, the error of the last one that answered is
@@ -24,4 +24,6 @@ export async function askInTurn<Edge, Answer>(
   throw last
 }
 
-const isSilence = (error: unknown): boolean => isFault(error, 'net/unreachable')
+/** An edge that cannot reach other edges answers with the same code, but with a meaning of its own. */
+const isSilence = (error: unknown): boolean =>
+  isFault(error, 'net/unreachable') && error.meaning === faultCodes['net/unreachable'][0]

@@ -199,5 +199,7 @@ function hostOf({ remoteAddr }: Connection): string {
 }
 
 function unreachable(host: string, cause: unknown): Fault {
-  return new Fault('net/unreachable', `${host}: ${(cause as Error).message}`, { cause })
+  const { name, message } = cause as Error
+  const what = name === 'TimeoutError' ? `${host} did not answer in time` : `${host}: ${message}`
+  return new Fault('net/unreachable', what, { cause })
 }
