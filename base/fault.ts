@@ -102,6 +102,10 @@ export const faultCodes = {
     'Somebody else changed the same records at the same time.',
     'Look at them with `inxt dns list`, and run the command again.',
   ],
+  'dns/too-few-copies': [
+    'The change is served, but would be lost with one disk.',
+    'Start the missing edges, free their disks, or remove them from the network. They then fetch the change.',
+  ],
   'dns/drops-mail': [
     'Mail to the domain would no longer arrive, so nothing was changed.',
     'Keep its MX records, or use --drop-mx if this is what you want.',

@@ -13,6 +13,7 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
   'chain/unreachable': 2,
   'publish/timeout': 2,
   'publish/too-few-copies': 2,
+  'dns/too-few-copies': 2,
   'publish/conflict': 3,
   'dns/conflict': 3,
 }

@@ -142,15 +142,15 @@ export class RemoteZone {
   }
 
   /**
-   * Faults: those of `edit` and of `Draft.sign`, dns/conflict, publish/too-few-copies, and those of the edge that
-   * refused the change.
+   * Faults: those of `edit` and of `Draft.sign`, dns/conflict, dns/too-few-copies, publish/too-few-copies, and
+   * those of the edge that refused the change.
    */
   async change(author: Author, note: string, edit: Edit): Promise<ChangeResult> {
     const abandoned: string[] = []
     for (let attempt = 1; ; attempt++) {
       if (this.#obstacle() !== undefined) await this.read()
       const obstacle = this.#obstacle()
-      if (obstacle !== undefined) throw tooFew(obstacle, 'Nothing was changed.')
+      if (obstacle !== undefined) throw tooFew(obstacle)
       const draft = new Draft(this.#log)
       await edit(draft)
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
@@ -160,7 +160,7 @@ export class RemoteZone {
         const result = await this.#spread(change, await this.#propose(change))
         if (result.confirmed.length >= this.#needed()) return result
         const what = `only ${result.confirmed.join(', ')} stored the change, and not ${result.unconfirmed.join(', ')}`
-        throw tooFew(what, 'The change is served, but would be lost with one disk.')
+        throw new Fault('dns/too-few-copies', what)
       } catch (error) {
         if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
       }
@@ -273,9 +273,9 @@ async function withGrace(
   await all
 }
 
-const tooFew = (what: string, meaning: string): Fault =>
+const tooFew = (what: string): Fault =>
   new Fault('publish/too-few-copies', what, {
-    meaning,
+    meaning: 'Nothing was changed.',
     hint: 'Start the missing edges, or remove them from the network. --copies 1 goes on without them.',
   })
 
