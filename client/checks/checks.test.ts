@@ -105,6 +105,7 @@ test('changes fail exactly if no edge could take one', () => {
     [[{ problem: 'disk' }], '0 of 1 edges can store a new version, and a publication needs 1'],
     [[{}, {}, { problem: 'split' }], 'split'],
     [[null, { isEarlier: true, problem: 'changes' }], 'changes'],
+    [[{ isEarlier: true, problem: 'changes' }, {}], 'changes'],
     [[null], 'no edge takes changes'],
   ] as const
   for (const [edges, expected] of rows) {

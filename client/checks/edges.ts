@@ -91,7 +91,7 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
     const own = live.find(({ address }) => address === sequencer)
     if (own === undefined && !isAlive)
       return { what: `the sequencer ${sequencer} does not answer`, hint: startHint(sequencer, false) }
-    return own?.chain.obstacle
+    return own && (own.chain.sequencer === undefined ? problemOf(own, 'changes') : own.chain.obstacle)
   }
   // The sequencer knows best.
   const isSequencer = ({ address, chain }: EdgeStatus): number => Number(chain.sequencer === address)

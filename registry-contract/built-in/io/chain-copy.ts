@@ -194,6 +194,11 @@ export class ChainCopy {
     })
   }
 
+  /** Writes the role's file again, as each `seal` does first. Throws Faults store/full and state/unwritten. */
+  rewriteRole(): Promise<void> {
+    return this.#exclusively(() => writeRole(this.#options.roleFile, this.#role))
+  }
+
   /** Notes that an edge has the chain up to a block. Returns whether the edge is a witness on the same chain. */
   acknowledge(key: string, block: Pick<Tip, 'number' | 'hash'>, promise: Term): Promise<boolean> {
     return this.#exclusively(async () => {

@@ -64,6 +64,8 @@ export class Replica {
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
   #hasSearched = false
+  /** The last write of this edge as the sequencer failed. */
+  #diskFailure: { readonly message: string; readonly wasBlock: boolean } | undefined
 
   constructor(options: ReplicaOptions) {
     this.#options = options
@@ -74,7 +76,7 @@ export class Replica {
       ...options,
       times: this.#times,
       stopped: this.#stopped.signal,
-      obstacle: () => this.#ownObstacle(),
+      obstacle: () => this.#ownObstacle() ?? this.#diskObstacle(),
     })
   }
 
@@ -116,7 +118,20 @@ export class Replica {
   /** Returns why no change can be made through this edge now, or undefined. */
   obstacle(): Obstacle | undefined {
     const { isSequencer, term } = this.#copy
-    return this.#ownObstacle() ?? (isSequencer ? undefined : this.#exchange.obstacleAt(term.sequencer))
+    return (
+      this.#ownObstacle() ?? (isSequencer ? this.#diskObstacle() : this.#exchange.obstacleAt(term.sequencer))
+    )
+  }
+
+  /**
+   * Lets the sequencer try a write if its disk `isLow` or has failed, so that `obstacle` is right without a change.
+   * Only a new block proves that blocks can be stored again.
+   */
+  async checkDisk(isLow: boolean): Promise<void> {
+    if (!this.#copy.isSequencer) this.#diskFailure = undefined
+    else if (this.#diskFailure?.wasBlock) await this.renewTime().catch(withoutFault)
+    else if (isLow || this.#diskFailure !== undefined)
+      await this.#noteWrite(this.#copy.rewriteRole(), false).catch(withoutFault)
   }
 
   /** Returns undefined unless another edge has a chain that has split from this one. */
@@ -340,13 +355,34 @@ export class Replica {
     return this.#exchange.splits().flatMap(other => (sideAgainst(term, other) === 'losing' ? other.peer : []))
   }
 
+  /** It is no part of `#ownObstacle`, because each change tries the disk again. */
+  #diskObstacle(): Obstacle | undefined {
+    if (this.#diskFailure === undefined) return undefined
+    const own = this.#copy.addressOf(this.#self)
+    return {
+      what: `the sequencer ${own} cannot store changes (${this.#diskFailure.message})`,
+      hint: diskHint(own),
+    }
+  }
+
   #seal(transactions: readonly string[]): ReturnType<ChainCopy['seal']> {
-    return this.#copy.seal(transactions).catch(error => {
+    return this.#noteWrite(this.#copy.seal(transactions), true)
+  }
+
+  async #noteWrite<T>(write: Promise<T>, isBlock: boolean): Promise<T> {
+    try {
+      const result = await write
+      // A refused transaction writes no block.
+      if (isBlock ? typeof result === 'number' : !this.#diskFailure?.wasBlock) this.#diskFailure = undefined
+      return result
+    } catch (error) {
       if (!isFault(error, 'store/full') && !isFault(error, 'state/unwritten')) throw error
-      const own = this.#copy.addressOf(this.#self)
-      const what = `Nothing was changed: the sequencer ${own} cannot store changes (${error.message}).`
-      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: diskHint(own) })
-    })
+      this.#diskFailure = { message: error.message, wasBlock: isBlock }
+      const { what, hint } = this.#diskObstacle()!
+      throw new Fault('chain/unreachable', `Nothing was changed: ${what}.`, { meaning: waitMeaning, hint })
+    } finally {
+      this.#copy.notify()
+    }
   }
 
   async #forward(transaction: string): Promise<RpcAnswer> {

@@ -170,6 +170,30 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     assert.equal(c.replica.outdated(), undefined)
   })
 
+  test('all edges name a sequencer that cannot write, until it can again', async t => {
+    const failWith = (code: string) => () => Promise.reject(unwritten('file', { code, message: code }))
+    const allName = (cause: RegExp) =>
+      until('all edges name the cause', () =>
+        [a, b, c].every(({ replica }) => cause.test(`${replica.obstacle()?.what}`)),
+      )
+    const full = t.mock.method(a.copy, 'rewriteRole', failWith('ENOSPC'))
+    await a.replica.checkDisk(true)
+    await allName(/sequencer 192.0.2.1 cannot store changes.*no space/)
+    full.mock.restore()
+    const { number } = a.copy.tip
+    await a.replica.checkDisk(true)
+    await level()
+    assert.equal(a.copy.tip.number, number)
+
+    const broken = t.mock.method(a.ledger, 'seal', failWith('EIO'))
+    await assert.rejects(change(b), /Nothing was changed.*EIO/)
+    await a.replica.checkDisk(false)
+    await allName(/sequencer 192.0.2.1 cannot store changes.*EIO/)
+    broken.mock.restore()
+    await a.replica.checkDisk(false)
+    await level()
+  })
+
   async function forceSplit(): Promise<void> {
     await rollBackSequencer(async () => {
       const ada = await a.wallet(newPrivateKey())
