@@ -133,6 +133,11 @@ export class Network {
     this.#delegations.set(zone, records)
     await this.world.setRecords([...this.#delegations.values()].flat())
   }
+
+  /** A domain has four name servers at most, so not every edge is one. */
+  hasGlue(zone: string, address: string): boolean {
+    return (this.#delegations.get(zone) ?? []).some(record => record.endsWith(` A ${address}`))
+  }
 }
 
 export interface NameServer {

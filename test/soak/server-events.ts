@@ -82,11 +82,12 @@ export const serverEvents: Steps = {
     const { network } = soak
     const server = soak.chance(0.5) ? network.sequencer : soak.pick(network.edges)!
     const end = await loseServer(soak, server, 'moves to a new address')
+    const outdated = soak.team.domains.filter(({ name }) => network.hasGlue(name, server.address))
     server.renumber()
     await server.boot()
     if (soak.chance(0.5)) await followHints(soak, server)
     const { glue } = await soak.insist(() => soak.on<{ glue: { domain: string }[] }>(server, 'edge join'))
-    const unnamed = soak.team.domains.find(({ name }) => !glue.some(({ domain }) => domain === name))
+    const unnamed = outdated.find(({ name }) => !glue.some(({ domain }) => domain === name))
     if (unnamed) throw new Violation(8, `the set-up does not name the outdated glue of ${unnamed.name}`)
     await updateDelegations(soak, server)
     network.leftCount++
