@@ -37,6 +37,8 @@ const manifestSchema = v.object({
   volumes: v.optional(v.array(v.object({ tenure: v.pipe(v.string(), v.regex(/^\w[\w.-]*$/)), copy })), []),
   /** Names what the backup does not contain. */
   without: v.optional(v.array(v.string()), []),
+  /** The server should have had these entries of `without`. */
+  lost: v.optional(v.array(v.string()), []),
 })
 export type Manifest = Infer<typeof manifestSchema>
 

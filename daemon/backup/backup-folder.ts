@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { readArchive } from './archive.ts'
-import { readSchedule, writeSchedule } from './schedule.ts'
+import { readSchedule, resultOf, writeSchedule } from './schedule.ts'
 import { type Backup, type BackupSource, writeBackup } from './write-backup.ts'
 
 export interface BackupFolder {
@@ -20,7 +20,13 @@ export interface AddedBackup extends Backup {
   readonly deleted: readonly string[]
 }
 
-/** On a full disk, the oldest backups make room one by one, but never the newest one that passes its check. */
+const incompleteEnd = '.incomplete.tar.gz'
+const isIncomplete = (file: string): boolean => file.endsWith(incompleteEnd)
+
+/**
+ * An incomplete backup replaces only other incomplete ones. On a full disk, the oldest backups make room one by one,
+ * but never the newest one that passes its check.
+ */
 export async function addBackup(
   { folder, peer, keep }: BackupFolder,
   source: BackupSource,
@@ -30,7 +36,7 @@ export async function addBackup(
     throw unreadable(folder, cause, 'Name a folder that exists, or mount its disk.')
   })
   const isOwn = (name: string): boolean =>
-    name.startsWith(prefix) && /^\d{8}T\d{9}Z\.tar\.gz$/.test(name.slice(prefix.length))
+    name.startsWith(prefix) && /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz$/.test(name.slice(prefix.length))
   const earlier = names
     .filter(isOwn)
     .sort()
@@ -45,15 +51,15 @@ export async function addBackup(
     deleted.push(file)
   }
   for (let spare: string[] | undefined; ; ) {
-    const file = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}.tar.gz`)
+    const stem = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
     try {
-      const backup = await writeBackup(file, source)
+      const backup = await writeBackup(`${stem}.tar.gz`, source, stem + incompleteEnd)
       const rest = earlier.filter(one => !deleted.includes(one))
-      for (const old of rest.toReversed().slice((keep ?? Number.POSITIVE_INFINITY) - 1)) await remove(old)
+      for (const old of outdated([...rest, backup.file], keep ?? Number.POSITIVE_INFINITY)) await remove(old)
       return { ...backup, deleted }
     } catch (error) {
       if (!isFault(error, 'store/full') || keep === undefined) throw error
-      const oldest = (spare ??= await exceptLastGood(earlier)).shift()
+      const oldest = (spare ??= await spareOf(earlier)).shift()
       if (oldest !== undefined) await remove(oldest)
       else if (deleted.length === 0) throw error
       else {
@@ -64,6 +70,20 @@ export async function addBackup(
   }
 }
 
+/** `files` end with the new backup. Only complete backups count towards the end of a complete one. */
+function outdated(files: readonly string[], keep: number): string[] {
+  const complete = files.filter(file => !isIncomplete(file))
+  const old = files.slice(0, -keep).filter(isIncomplete)
+  return isIncomplete(files.at(-1)!) ? old : [...old, ...complete.slice(0, -keep)]
+}
+
+/** After an incomplete backup, the next one may be incomplete too, so the complete ones stay. */
+async function spareOf(files: readonly string[]): Promise<string[]> {
+  const incomplete = files.filter(isIncomplete)
+  if (isIncomplete(files.at(-1) ?? '')) return exceptLastGood(incomplete)
+  return [...incomplete, ...(await exceptLastGood(files.filter(file => !isIncomplete(file))))]
+}
+
 /** If none passes, the fault may be that of the disk or of this version, and all stay. */
 async function exceptLastGood(files: readonly string[]): Promise<string[]> {
   for (const file of files.toReversed())
@@ -72,12 +92,16 @@ async function exceptLastGood(files: readonly string[]): Promise<string[]> {
 }
 
 /** Runs a backup into `folder`, and notes the result for the edge if that is the folder of its schedule. */
-export async function recordingResult<T>(data: string, folder: string, backUp: () => Promise<T>): Promise<T> {
-  const record = async (failure: string | undefined): Promise<void> => {
+export async function recordingResult<T extends Backup>(
+  data: string,
+  folder: string,
+  backUp: () => Promise<T>,
+): Promise<T> {
+  const record = async (failure: string | undefined, lost: readonly string[] = []): Promise<void> => {
     const schedule = await readSchedule(data).catch(withoutFault)
     if (schedule?.folder !== folder) return
-    const succeededAt = failure === undefined ? Date.now() : schedule.succeededAt
-    await writeSchedule(data, { ...schedule, succeededAt, failure })
+    const result = failure === undefined ? resultOf(lost, Date.now(), schedule) : { failure }
+    await writeSchedule(data, { ...schedule, ...result })
   }
   const result = await backUp().catch(async (error: Error) => {
     // The status of the edge is public, and a message about settings may quote their values.
@@ -86,6 +110,6 @@ export async function recordingResult<T>(data: string, folder: string, backUp: (
     await record(failure.slice(0, 300)).catch(withoutFault)
     throw error
   })
-  await record(undefined)
+  await record(undefined, result.lost)
   return result
 }

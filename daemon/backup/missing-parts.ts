@@ -1,4 +1,4 @@
-// Names the sites, stores and volumes that a backup lacks, because they are on other servers or in a cluster.
+// Names the sites, stores and volumes that a backup lacks, because they are elsewhere or lost.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,6 +9,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
 import { blockPathOf } from '../../content/io/disk-store.ts'
+import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { followedContracts } from '../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
@@ -31,13 +32,21 @@ interface Contents {
   readonly hasContent: boolean
   /** The archive has the blocks with these CIDs. */
   readonly blocks: ReadonlySet<string>
+  /** The files of these blocks do not have their hashes, and are left out. */
+  readonly damaged: ReadonlySet<string>
   readonly volumes: readonly { readonly tenure: string }[]
 }
 
 const namedMax = 50
 
 /** Each entry completes the sentence "It does not contain …". */
-export async function missingParts(contents: Contents): Promise<string[]> {
+export interface MissingParts {
+  readonly without: readonly string[]
+  /** This server should have these entries of `without`. With any of them, the backup is incomplete. */
+  readonly lost: readonly string[]
+}
+
+export async function missingParts(contents: Contents): Promise<MissingParts> {
   const { copies, hasContent } = contents
   const registry = await privateRegistry(contents).catch(withoutFault)
   const roots = new Map<string, string>()
@@ -47,21 +56,29 @@ export async function missingParts(contents: Contents): Promise<string[]> {
   }
   // This file is saved more often than the registry.
   for (const [label, { root }] of await readSavedVersions(copies)) roots.set(label, root)
-  const sites: string[] = []
+  const edges = registry?.edges().length ?? 0
+  const pinned = new Set(await createPinnedRootsFile(join(copies, 'sites.json')).read())
+  const hasAllSites = registry !== undefined && edges <= contents.settings['content.replicas']
+  const [ownSites, otherSites]: [string[], string[]] = [[], []]
   for (const [label, root] of hasContent ? roots : [])
-    if (!(await requireWhole(contents, root).catch(withoutFault))) sites.push(label)
-  return [
-    hasContent
-      ? naming('the files', sites, 'which this server lacks in whole or in part')
-      : 'the files of sites',
+    if (!(await requireWhole(contents, root).catch(withoutFault)))
+      (hasAllSites || pinned.has(root) ? ownSites : otherSites).push(label)
+  const lost = [
+    ...naming('the files', ownSites, 'which this server lacks in whole or in part'),
+    ...naming('the blocks', [...contents.damaged], 'which are damaged on this server'),
+  ]
+  const without = [
+    lost,
+    hasContent ? naming('the files', otherSites, 'which this server does not keep') : 'the files of sites',
     naming('the stores', storesOfOthers(copies), 'which are on other servers'),
     naming(
       'the volumes',
       await volumesOfOthers(contents, roots),
       'which are on other machines or in a cluster',
     ),
-    (registry?.edges().length ?? 0) > homesMax ? 'the secrets that only other servers hold' : [],
+    edges > homesMax ? 'the secrets that only other servers hold' : [],
   ].flat()
+  return { without, lost }
 }
 
 /** A pin proves nothing: the edge may still be fetching the site, or have lost a block. Fault content/missing. */

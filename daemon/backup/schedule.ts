@@ -22,10 +22,25 @@ const schema = v.object({
   hasContent: v.boolean(),
   /** The command that makes a backup now and installs this schedule again. */
   command: v.string(),
-  succeededAt: v.pipe(wholeNumber, v.maxValue(8e15)),
+  /** The time of the last complete backup. */
+  succeededAt: v.optional(v.pipe(wholeNumber, v.maxValue(8e15))),
+  /** Names what the last backup should have contained, and did not. */
+  lost: v.optional(v.string()),
   failure: v.optional(v.string()),
 })
 export type Schedule = Omit<Infer<typeof schema>, 'version'>
+
+export type BackupResult = Pick<Schedule, 'succeededAt' | 'lost' | 'failure'>
+
+/** Returns the result of a backup that was written at the time `at`. */
+export function resultOf(lost: readonly string[], at: number, before?: BackupResult): BackupResult {
+  if (lost.length === 0) return { succeededAt: at, lost: undefined, failure: undefined }
+  const text = lost.join(', and ')
+  const short = text.length > 300 ? `${text.slice(0, 300)}…` : text
+  return { succeededAt: before?.succeededAt, lost: short, failure: undefined }
+}
+
+export const lostHint = 'Publish these sites again or remove them, or wait until the edge has fetched them.'
 
 const fileIn = (data: string): string => join(data, 'backup-schedule.json')
 
@@ -48,9 +63,18 @@ export async function backupProblem(
   try {
     const schedule = await readSchedule(data)
     if (schedule === undefined) return undefined
-    const { failure, succeededAt, period, command } = schedule
-    const last = `the last good one is of ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
-    if (failure === undefined && now <= succeededAt + periodsMs[period] + graceMs) return undefined
+    const { failure, lost, succeededAt, period, command } = schedule
+    const last =
+      succeededAt === undefined
+        ? 'there is no good one yet'
+        : `the last good one is of ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+    if (failure === undefined && lost !== undefined) {
+      return {
+        cause: `the ${period} backup does not contain ${lost}, and ${last}`,
+        hint: `${lostHint} Then run \`${command}\` on this server.`,
+      }
+    }
+    if (failure === undefined && now <= (succeededAt ?? 0) + periodsMs[period] + graceMs) return undefined
     return {
       cause: `the ${period} backup ${failure === undefined ? 'is overdue' : `failed (${failure})`}, and ${last}`,
       hint: `Run \`${command}\` on this server. It makes a backup and repairs the timer, or names the cause.`,

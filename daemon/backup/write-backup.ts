@@ -6,7 +6,7 @@
 import { existsSync, type Stats } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { copyDatabase } from '../../base/io/copy-database.ts'
 import {
   isAlive,
@@ -18,11 +18,13 @@ import {
   unwritten,
 } from '../../base/io/file.ts'
 import { type SettingName, type Settings, settingDefinitions } from '../../config/all-settings.ts'
+import { blockBytesMax } from '../../content/dag/block.ts'
+import { parseCid, verifies } from '../../content/dag/cid.ts'
 import { spareBytes } from '../../content/io/disk-space.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
 import { type AddFile, fileOf, type Manifest, manifestName, readArchive, writeArchive } from './archive.ts'
 import { isBackedUp } from './data-files.ts'
-import { missingParts } from './missing-parts.ts'
+import { type MissingParts, missingParts } from './missing-parts.ts'
 import { addVolumes } from './volume-parts.ts'
 
 /** All paths are absolute. */
@@ -36,13 +38,11 @@ export interface BackupSource {
   readonly dropIns?: string | undefined
 }
 
-export interface Backup {
+export interface Backup extends MissingParts {
   readonly file: string
   readonly bytes: number
   /** The backup has the volumes of these applications. */
   readonly volumes: readonly string[]
-  /** Names what the backup does not contain. */
-  readonly without: readonly string[]
 }
 
 /** Refuses to write this many bytes more, with Fault store/full. */
@@ -62,7 +62,11 @@ export function pathSettings(settings: Settings): (readonly [name: SettingName, 
 }
 
 /** The file appears, or replaces an earlier one, when it is on the disk and has been read back. */
-export async function writeBackup(file: string, source: BackupSource): Promise<Backup> {
+export async function writeBackup(
+  file: string,
+  source: BackupSource,
+  fileIfIncomplete = file,
+): Promise<Backup> {
   const folder = dirname(file)
   try {
     await requirePlace(file, source.data)
@@ -78,11 +82,12 @@ export async function writeBackup(file: string, source: BackupSource): Promise<B
       add => addAll(add, source, join(stage, 'copies'), requireRoom),
     )
     await output.sync()
-    const { volumes, without } = await readArchive(draft)
+    const { volumes, without, lost } = await readArchive(draft)
     const { size: bytes } = await output.stat()
-    await fs.rename(draft, file)
+    const target = lost.length > 0 ? fileIfIncomplete : file
+    await fs.rename(draft, target)
     await syncFolder(folder)
-    return { file, bytes, volumes: volumes.map(({ tenure }) => labelOfTenure(tenure)), without }
+    return { file: target, bytes, volumes: volumes.map(({ tenure }) => labelOfTenure(tenure)), without, lost }
   } catch (error) {
     if (!isSystemError(error)) throw error
     const isRead = error.code === 'EACCES' && error.path !== undefined && isInside(source.data, error.path)
@@ -126,14 +131,21 @@ async function addAll(add: AddFile, source: BackupSource, copies: string, room: 
   await copyNamedFiles(settings, data, join(copies, 'files'))
   if (source.dropIns !== undefined && existsSync(source.dropIns))
     await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })
-  const blocks = new Set<string>()
-  if (hasContent) await addBlocks(add, data, blocks)
+  const [blocks, damaged] = [new Set<string>(), new Set<string>()]
+  if (hasContent) await addBlocks(add, data, blocks, damaged)
   const createdAt = new Date().toISOString()
   await copyData(data, join(copies, 'data'), '', room)
-  if (hasContent) await addBlocks(add, data, blocks)
+  if (hasContent) await addBlocks(add, data, blocks, damaged)
   const volumes = await addVolumes(add, data)
-  const without = await missingParts({ ...source, copies: join(copies, 'data'), blocks, volumes })
-  const manifest: Manifest = { version: 2, createdAt, data, workingFolder: process.cwd(), volumes, without }
+  const missing = await missingParts({ ...source, copies: join(copies, 'data'), blocks, damaged, volumes })
+  const manifest: Manifest = {
+    version: 2,
+    createdAt,
+    data,
+    workingFolder: process.cwd(),
+    volumes,
+    ...missing,
+  }
   await add(fileOf(manifestName, Buffer.from(JSON.stringify(manifest))))
   for (const entry of await fs.readdir(copies, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
@@ -144,27 +156,50 @@ async function addAll(add: AddFile, source: BackupSource, copies: string, room: 
 }
 
 /** `added` has the blocks that the archive contains already. */
-async function addBlocks(add: AddFile, data: string, added: Set<string>): Promise<void> {
+async function addBlocks(
+  add: AddFile,
+  data: string,
+  added: Set<string>,
+  damaged: Set<string>,
+): Promise<void> {
+  // The edge may have replaced or deleted a damaged block since the first pass.
+  damaged.clear()
   for (const path of ['blocks', shards]) await followed(join(data, path)).catch(unlessMissing)
   for (const shard of (await fs.readdir(join(data, shards)).catch(unlessMissing)) ?? []) {
     const folder = join(data, shards, shard)
     if (!(await followed(folder)).isDirectory()) continue
     for (const entry of await fs.readdir(folder, { withFileTypes: true })) {
       if (!entry.isFile() || added.has(entry.name)) continue
-      if (await addFile(add, join('data', shards, shard, entry.name), join(folder, entry.name)))
-        added.add(entry.name)
+      await using file = await fs.open(join(folder, entry.name)).catch(unlessMissing)
+      if (file === undefined) continue
+      const { size, mode, mtime } = await file.stat()
+      const bytes = size > blockBytesMax ? undefined : await file.readFile()
+      if (bytes === undefined || isDamaged(entry.name, bytes)) {
+        damaged.add(entry.name)
+        continue
+      }
+      const name = join('data', shards, shard, entry.name)
+      await add({ name, size: bytes.length, mode: mode & 0o777, mtime, parts: [bytes] })
+      added.add(entry.name)
     }
   }
 }
 
-/** Returns false if the edge has deleted the file meanwhile. */
-async function addFile(add: AddFile, name: string, path: string): Promise<boolean> {
-  await using file = await fs.open(path).catch(unlessMissing)
-  if (file === undefined) return false
+/** A file whose name is no CID has no hash to compare. */
+function isDamaged(name: string, bytes: Uint8Array): boolean {
+  try {
+    return !verifies(parseCid(name), bytes)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return false
+  }
+}
+
+async function addFile(add: AddFile, name: string, path: string): Promise<void> {
+  await using file = await fs.open(path)
   const { size, mode, mtime } = await file.stat()
   const parts = size > wholeBytesMax ? file.createReadStream({ autoClose: false }) : [await file.readFile()]
   await add({ name, size, mode: mode & 0o777, mtime, parts })
-  return true
 }
 
 async function copyData(data: string, target: string, folder: string, room: RequireRoom): Promise<void> {

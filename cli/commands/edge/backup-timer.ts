@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
-import { type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { shellLine } from '../../../services/hosting/io/run-tool.ts'
 import { service } from './settings-file.ts'
 import { programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
@@ -70,8 +70,8 @@ export function requireTimers(): void {
     })
 }
 
-/** Call it after a backup with this plan has succeeded. */
-export async function installBackupTimer(plan: Plan): Promise<void> {
+/** `last` is the result of the last backup with this plan. */
+export async function installBackupTimer(plan: Plan, last: BackupResult): Promise<void> {
   for (const [name, text] of Object.entries(timerUnits(programWords(), plan))) {
     await writeWhole(join(unitFolder, name), text)
     await chmod(join(unitFolder, name), 0o644)
@@ -81,7 +81,7 @@ export async function installBackupTimer(plan: Plan): Promise<void> {
   await flushFileSystem(unitFolder)
   const { folder, period, keep, hasContent } = plan
   const command = scheduleCommand(plan)
-  await writeSchedule(plan.data, { folder, period, keep, hasContent, command, succeededAt: Date.now() })
+  await writeSchedule(plan.data, { folder, period, keep, hasContent, command, ...last })
 }
 
 export async function removeBackupTimer(data: string): Promise<void> {

@@ -23,7 +23,7 @@ import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.t
 import { VolumeDisk } from '../../../services/hosting/io/volume-disk.ts'
 import { backUp as backUpEdge } from './backup.ts'
 import { scheduleCommand, timerUnits } from './backup-timer.ts'
-import { restoreBackup } from './restore.ts'
+import { restoreBackup, resumeSchedule } from './restore.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 
@@ -200,6 +200,59 @@ test('a backup names a pinned site of which it lacks a block', async t => {
     await writeWhole(blockPathOf(at('old/blocks'), formatCid(cid)), bytes)
   }
   assert.deepEqual((await backUp('a.tar.gz')).without, [])
+})
+
+test('a backup with a damaged block is a problem, and replaces no complete one', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const page = blockOf(rawCodec, randomBytes(1000))
+  const root = formatCid(page.cid)
+  const history = { root, sequence: 1, owner: '', earlier: [], isInherited: false }
+  await writeWhole(at('old/versions.json'), JSON.stringify({ version: 1, sites: [['shop', history]] }))
+  await fs.mkdir(at('all'))
+  const elsewhere = await backUp('a.tar.gz')
+  assert.deepEqual(
+    [elsewhere.without, elsewhere.lost],
+    [['the files of shop, which this server does not keep'], []],
+  )
+  await writeWhole(at('old/sites.json'), JSON.stringify({ version: 1, roots: [root] }))
+  await writeSchedule(at('old'), {
+    folder: at('all'),
+    period: 'daily',
+    keep: 2,
+    hasContent: true,
+    command: 'again',
+  })
+  const twice = async (bytes: Uint8Array) => {
+    await writeWhole(blockPathOf(at('old/blocks'), root), bytes)
+    return [(await backUp('all', 2)).file, (await backUp('all', 2)).file]
+  }
+  const kept = async () => (await fs.readdir(at('all'))).sort().map(name => at(`all/${name}`))
+  const complete = await twice(page.bytes)
+  await twice(randomBytes(1000))
+  const incomplete = await twice(randomBytes(1000))
+  assert.deepEqual(await kept(), [...complete, ...incomplete])
+  const { cause } = (await backupProblem(at('old'), Date.now()))!
+  assert.match(cause, RegExp(`not contain the files of shop, .* the blocks of ${root}, which are damaged`))
+  assert.equal((await restoreBackup(incomplete[1]!, { data: at('new') })).lost.length, 2)
+  assert.ok(!existsSync(blockPathOf(at('new/blocks'), root)))
+  assert.deepEqual(await twice(page.bytes), await kept())
+  assert.equal(await backupProblem(at('old'), Date.now()), undefined)
+})
+
+test('a restore installs the timer again only if its folder is there', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const plan = { folder: at('all'), period: 'daily', keep: 2, hasContent: true } as const
+  await writeSchedule(at('old'), { ...plan, command: 'again', succeededAt: 0 })
+  const restored = await restoreBackup((await backUp('a.tar.gz')).file, { data: at('new') })
+  const installed: unknown[] = []
+  const resume = () => resumeSchedule(restored, async (...given) => void installed.push(...given))
+  assert.deepEqual([await resume(), installed], [undefined, []])
+  await fs.mkdir(at('all'))
+  assert.equal((await resume())?.folder, at('all'))
+  assert.deepEqual(installed, [
+    { ...plan, data: at('new'), config: at('new/edge.json') },
+    { succeededAt: Date.parse(restored.createdAt), lost: undefined, failure: undefined },
+  ])
 })
 
 test('a linked folder is saved, and must be there', async t => {

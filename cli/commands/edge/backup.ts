@@ -3,11 +3,11 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { type AddedBackup, addBackup, recordingResult } from '../../../daemon/backup/backup-folder.ts'
-import type { Period } from '../../../daemon/backup/schedule.ts'
+import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
 import { type BackupSource, writeBackup } from '../../../daemon/backup/write-backup.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
@@ -51,12 +51,21 @@ export async function edgeBackup(
   }
   const backup = await backUp(typed, { ...options, keep })
   const schedule = period && { folder, period, keep: keep! }
-  if (schedule !== undefined) await installBackupTimer({ ...(await sourceOf(options)), ...schedule })
+  if (schedule !== undefined) {
+    const source = await sourceOf(options)
+    const before = await readSchedule(source.data).catch(withoutFault)
+    await installBackupTimer({ ...source, ...schedule }, resultOf(backup.lost, Date.now(), before))
+  }
+  const isComplete = backup.lost.length === 0
+  // With --keep, a timer or cron runs the command, and nobody reads its output.
+  if (!isComplete && keep !== undefined) process.exitCode = 1
   if (options.json) return printJson({ ...backup, schedule })
   const { file, bytes, volumes, without, deleted } = backup
-  line(`\n  The backup is in ${paint('cyan', file)} (${sizeText(bytes)}), and has passed its check.`)
+  const verdict = isComplete ? 'and has passed its check' : `but it is ${paint('red', 'incomplete')}`
+  line(`\n  The backup is in ${paint('cyan', file)} (${sizeText(bytes)}), ${verdict}.`)
   if (volumes.length > 0) line(`  It contains the volumes of ${volumes.join(', ')}.`)
   for (const part of without) line(`  It does not contain ${printableText(part)}.`)
+  if (!isComplete) line(`  ${lostHint} Then make another backup.`)
   for (const old of deleted) line(`  Deleted ${old}.`)
   if (schedule !== undefined) line(`  Another one follows ${period}, and the newest ${keep} are kept.`)
   line('  It contains the keys of this edge. Keep it secret, and on another machine.\n')

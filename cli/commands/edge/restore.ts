@@ -5,8 +5,8 @@
 
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
-import { join, relative, resolve } from 'node:path'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import { isAbsolute, join, relative, resolve } from 'node:path'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import {
   isSystemError,
   makeFolder,
@@ -23,14 +23,14 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
-import { readSchedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
 import { requireVolumeTools } from '../../../services/hosting/io/volume-backup.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import { scheduleCommand } from './backup-timer.ts'
+import { installBackupTimer, scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
 import { installSandbox } from './install-engine.ts'
 import { identityIn } from './leave.ts'
@@ -58,7 +58,9 @@ interface Restored {
   readonly without: readonly string[]
   /** These files change the unit of systemd, as on the old server. */
   readonly dropIns: readonly string[]
-  /** The old server had a schedule of backups, which this command installs again. */
+  /** The server should have had these entries of `without`. */
+  readonly lost: readonly string[]
+  /** The old server had a schedule of backups. If that is off, this command installs it again. */
   readonly scheduleCommand: string | undefined
 }
 
@@ -78,7 +80,10 @@ export async function edgeRestore(
       await rememberNetwork({ ...network, addresses: network.addresses })
   }
   const isStarted = isService && options.start && (await startService(restored, true))
-  if (options.json) return printJson({ ...restored, isStarted })
+  // The timer of a backup that is only tried out would delete archives of the real server.
+  const schedule = isStarted ? await resumeSchedule(restored) : undefined
+  const command = schedule === undefined ? restored.scheduleCommand : undefined
+  if (options.json) return printJson({ ...restored, scheduleCommand: command, schedule, isStarted })
   const { line, paint } = createTerminal()
   line(
     `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
@@ -88,8 +93,11 @@ export async function edgeRestore(
   if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
   for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
-  if (restored.scheduleCommand !== undefined)
-    line(`  Schedule the backups again: ${paint('cyan', printableText(restored.scheduleCommand))}`)
+  if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} go on.`)
+  if (command !== undefined)
+    line(
+      `  The schedule of backups is off. When its folder is there, run: ${paint('cyan', printableText(command))}`,
+    )
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   const isUsual = isService && config === service.config
@@ -160,12 +168,34 @@ async function unpack(
   await syncFolder(data)
   if (server !== undefined) await writeServerFiles({ data, config }, server.derived, server.addresses)
   const dropIns = data === service.data && process.getuid?.() === 0 ? await placeDropIns(stage) : []
-  const { createdAt, without } = manifest
+  const { createdAt, without, lost } = manifest
   const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
-  return { data, config, createdAt, changes, volumes, without, dropIns, scheduleCommand }
+  return { data, config, createdAt, changes, volumes, without, lost, dropIns, scheduleCommand }
 }
 
-/** The folder of the backups may be on a disk that this machine lacks. So the edge asks for a person. */
+/** Installs the timer of the old server. Returns undefined if there was none, or its folder is not on this machine. */
+export async function resumeSchedule(
+  { data, config, createdAt, lost }: Restored,
+  install = installBackupTimer,
+) {
+  const schedule = await readSchedule(data).catch(withoutFault)
+  if (schedule === undefined) return undefined
+  const { folder, period, keep, hasContent } = schedule
+  // The archive chooses this text, which goes into a unit of systemd.
+  if (!isAbsolute(folder) || /\p{Cc}/u.test(folder)) return undefined
+  if (!(await fs.stat(folder).catch(() => undefined))?.isDirectory()) return undefined
+  try {
+    const last = resultOf(lost, Date.parse(createdAt) || 0, schedule)
+    await install({ data, config, folder, period, keep, hasContent }, last)
+    return { folder, period, keep }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    printWarning(`the timer of backups cannot be installed: ${error.message}`)
+    return undefined
+  }
+}
+
+/** Until the timer is installed, the edge asks for a person. */
 async function suspendSchedule(folder: string, paths: ServicePaths): Promise<string | undefined> {
   const schedule = await readSchedule(folder).catch(withoutFault)
   if (schedule === undefined) return undefined
