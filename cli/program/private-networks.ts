@@ -51,6 +51,11 @@ export function addEdgeJoin(edge: Command): void {
       'make this server an edge of a private network, and start it as a service; a second run follows new addresses',
     )
     .argument('[invitation]', `${invitation[1]}; a server that has joined needs none`)
+    .option(
+      '--yes',
+      'replace an edge that is registered at the address of this server, without a prompt',
+      false,
+    )
     .action(async (typed, options) => (await import('../commands/edge/join.ts')).edgeJoin(typed, options))
 }
 

@@ -104,7 +104,7 @@ export const serverEvents: Steps = {
     await server.install()
     const { result } = await soak.on(server, createWords(network), /exists already|already/)
     if (result === 'confirmed') throw new Violation(3, `${server} has founded a rival network`)
-    await soak.insist(() => soak.on(server, `edge join ${invitation} ${network.setUpOptions}`))
+    await soak.insist(() => soak.on(server, `edge join ${invitation} --yes ${network.setUpOptions}`))
     soak.backups.clear()
     await updateDelegations(soak, server)
     network.leftCount++

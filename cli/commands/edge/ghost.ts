@@ -1,10 +1,13 @@
 // The part of `inxt edge join` for a reinstalled server, whose earlier edge is still registered.
 
+import { Fault } from '../../../base/fault.ts'
 import type { Ghost } from '../../../client/io/join-network.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { isSamePlace, type Place } from '../../../registry-contract/built-in/whereabouts.ts'
-import { printWarning } from '../../terminal.ts'
+import { canAsk } from '../../command-caller.ts'
+import { askYesOrNo } from '../../cost-confirmation.ts'
+import { createTerminal, printWarning } from '../../terminal.ts'
 import { askForPorts } from './check-ports.ts'
 
 /** Returns the own place if an edge is registered there. `--address` may be a typo, so another edge confirms it. */
@@ -21,6 +24,23 @@ export async function takenPlace(
     `another edge is registered at ${own.address}, and stays: the network does not see this server at that address`,
   )
   return undefined
+}
+
+/** The address may have passed to this server from an edge that is only stopped. Fault input/declined. */
+export async function confirmReplacing({ address }: Place, yes: boolean): Promise<void> {
+  if (yes) return
+  const what = `another edge is registered at ${address}, and this server would replace it`
+  const meaning =
+    'That edge would be removed for good, also if it is only stopped. Its keys and invitations would end, and what ' +
+    'only it stores would be lost.'
+  const hint =
+    'If that edge still exists, start it and run `sudo inxt edge join` there, so that it registers its new address. ' +
+    `If it is gone, add --yes here, or run \`sudo inxt network remove ${address}\` on another server.`
+  if (canAsk()) {
+    createTerminal(process.stderr).line(`\n  Another edge is registered at ${address}.\n  ${meaning}\n`)
+    if (await askYesOrNo('  Replace it with this server?')) return
+  }
+  throw new Fault('input/declined', what, { meaning, hint })
 }
 
 export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): string {

@@ -5,7 +5,18 @@ import { test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import { TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
+import { confirmReplacing } from './ghost.ts'
 import { edgeJoin } from './join.ts'
+
+test('the edge at the address of a new server is replaced only with consent', async () => {
+  const place = { address: '192.0.2.1', httpPort: 80 }
+  await assert.rejects(confirmReplacing(place, false), {
+    code: 'input/declined',
+    message: /another edge is registered at 192\.0\.2\.1/,
+    hint: /--yes/,
+  })
+  await confirmReplacing(place, true)
+})
 
 test('a second set-up does not replace settings that it cannot find with defaults', async () => {
   await using network = await TestNetwork.found()

@@ -7,7 +7,7 @@ import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
-import { ghostText, takenPlace } from './ghost.ts'
+import { confirmReplacing, ghostText, takenPlace } from './ghost.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 
 const secondServerNote = `
@@ -17,7 +17,7 @@ const secondServerNote = `
 
 export async function edgeJoin(
   typed: string | undefined,
-  options: SetupOptions & { as?: string },
+  options: SetupOptions & { as?: string; yes?: boolean },
 ): Promise<void> {
   if (typed === undefined) return setUpAgain(options)
   const invitation = await readInvitation(typed)
@@ -41,6 +41,7 @@ export async function edgeJoin(
   const derived = await server.derive({ suffix: addresses.suffix, edges, authority, contact })
   const prepared = await server.prepare(derived, edges)
   const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
+  if (place !== undefined) await confirmReplacing(place, options.yes === true)
   if (
     joined === undefined &&
     network?.edges.length === 1 &&
