@@ -87,8 +87,13 @@ export const certificateSettings = {
 
 /** An invitation passes these on to a new edge. The usual authority is left out, which keeps the invitation short. */
 export function edgeDefaultsOf(
-  settings: Readonly<Record<`certificates.${'authority' | 'contact'}`, string>>,
+  settings: Readonly<Record<`certificates.${'authority' | 'contact'}` | 'origin.privateNetworks', string>>,
 ) {
   const { 'certificates.authority': authority, 'certificates.contact': contact } = settings
-  return { authority: authority === usualAuthority ? '' : authority, contact }
+  const privateNetworks = settings['origin.privateNetworks']
+  return {
+    authority: authority === usualAuthority ? '' : authority,
+    contact,
+    ...(privateNetworks !== '' && { privateNetworks }),
+  }
 }

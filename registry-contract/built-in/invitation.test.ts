@@ -23,6 +23,10 @@ test('an invitation can name the chain, which those of release 0.3.0 do not', ()
   assert.deepEqual(parseInvitation(formatInvitation(named)), named)
   const later = { ...named, chain: { ...named.chain, newest: { number: 9, hash: `0x${'cd'.repeat(16)}` } } }
   assert.deepEqual(parseInvitation(formatInvitation(later)), later)
+  for (const one of [invitation, named, later]) {
+    const withNetworks = { ...one, privateNetworks: '10.1.0.0/16,fd00::/8' }
+    assert.deepEqual(parseInvitation(formatInvitation(withNetworks)), withNetworks)
+  }
 })
 
 test('a cut or mistyped invitation is refused without being quoted', () => {

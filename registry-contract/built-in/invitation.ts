@@ -27,6 +27,8 @@ export interface Invitation {
   readonly authority: string
   /** A new edge gives this contact to the authority. It may be empty. */
   readonly contact: string
+  /** A new edge allows origins in these networks. Release 0.3.0 neither writes nor reads them. */
+  readonly privateNetworks?: string | undefined
   /** With these, a guest finds and verifies later edges. Release 0.3.0 neither writes nor reads them. */
   readonly chain?: ChainMarks
 }
@@ -72,17 +74,18 @@ export function formatInvitation({
   edges,
   authority,
   contact,
+  privateNetworks,
   chain,
 }: Invitation): string {
   const named = edges.slice(0, edgesMax)
-  const newest = chain?.newest ? [chain.newest.number, chain.newest.hash] : []
+  const added = [chain?.suffix, chain?.genesis, chain?.newest?.number, chain?.newest?.hash, privateNetworks]
   const body = concatBytes([
     Uint8Array.of(roles.indexOf(role)),
     numberBytes(chainId, 8),
     secret,
     Uint8Array.of(named.length),
     ...named.map(encodePeer),
-    utf8(JSON.stringify([authority, contact, ...(chain ? [chain.suffix, chain.genesis, ...newest] : [])])),
+    utf8(JSON.stringify([authority, contact, ...added.slice(0, added.findLastIndex(Boolean) + 1)])),
   ])
   return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
 }
@@ -101,22 +104,23 @@ export function parseInvitation(text: string): Invitation {
     })
   }
   const edges = decodePeers(body.subarray(headBytes, settingsAt))
-  const shortHash = v.optional(v.pipe(v.string(), v.length(hashLength)))
+  const shortHash = v.nullish(v.pipe(v.string(), v.length(hashLength)))
   const settings = v.tuple([
     v.string(),
     v.string(),
+    v.nullish(v.string()),
+    shortHash,
+    v.nullish(wholeNumber),
+    shortHash,
     v.optional(v.string()),
-    shortHash,
-    v.optional(wholeNumber),
-    shortHash,
   ])
-  const [authority, contact, suffix, genesis, number, hash] = parseJson(
+  const [authority, contact, suffix, genesis, number, hash, privateNetworks] = parseJson(
     settings,
     `${body.subarray(settingsAt)}`,
     'input/invalid',
     'the invitation',
   )
-  const newest = number !== undefined && hash !== undefined && { newest: { number, hash } }
+  const newest = typeof number === 'number' && hash && { newest: { number, hash } }
   const secret = Uint8Array.from(body.subarray(9, 9 + secretBytes))
   return {
     role,
@@ -125,6 +129,7 @@ export function parseInvitation(text: string): Invitation {
     edges,
     authority: authority!,
     contact: contact!,
-    ...(suffix !== undefined && genesis !== undefined && { chain: { suffix, genesis, ...newest } }),
+    ...(privateNetworks && { privateNetworks }),
+    ...(suffix && genesis && { chain: { suffix, genesis, ...newest } }),
   }
 }

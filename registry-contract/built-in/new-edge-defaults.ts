@@ -12,6 +12,8 @@ const schema = v.object({
   /** It is empty for the usual certificate authority. */
   authority: v.string(),
   contact: v.string(),
+  /** The setting origin.privateNetworks, unless it is empty. */
+  privateNetworks: v.optional(v.string()),
 })
 export type EdgeDefaults = Infer<typeof schema>
 export const noEdgeDefaults: EdgeDefaults = { authority: '', contact: '' }

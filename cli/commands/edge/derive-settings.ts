@@ -42,6 +42,7 @@ export interface Surroundings {
   readonly edges: readonly ChainPeer[]
   readonly authority?: string | undefined
   readonly contact?: string | undefined
+  readonly privateNetworks?: string | undefined
 }
 
 export interface ServerState {
@@ -156,6 +157,7 @@ function usualSettings(data: string, given: Partial<Settings>, network: Surround
     'http.tlsPort': hasTls ? 443 : 0,
     'certificates.authority': hasTls ? authority : 'none',
     'certificates.contact': network.contact ?? '',
+    'origin.privateNetworks': network.privateNetworks ?? '',
     'chain.addresses': join(data, 'contracts.json'),
   }
 }

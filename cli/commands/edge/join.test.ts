@@ -3,8 +3,10 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
+import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import { TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
+import { deriveSettings } from './derive-settings.ts'
 import { confirmReplacing } from './ghost.ts'
 import { edgeJoin } from './join.ts'
 
@@ -16,6 +18,21 @@ test('the edge at the address of a new server is replaced only with consent', as
     hint: /--yes/,
   })
   await confirmReplacing(place, true)
+})
+
+test('a new server inherits the private networks of origins, unless it names its own', async () => {
+  const name = 'origin.privateNetworks'
+  const defaults = edgeDefaultsOf({
+    'certificates.authority': 'none',
+    'certificates.contact': '',
+    [name]: '10.1.0.0/16',
+  })
+  const derive = async (...set: string[]) => {
+    const state = { data: '/data', config: 'edge.json', text: '{}', member: undefined }
+    const network = { suffix: 'cdn.example.org', edges: [], ...defaults }
+    return (await deriveSettings(state, { address: '127.0.0.1', set }, network)).settings[name]
+  }
+  assert.deepEqual([await derive(), await derive(`${name}=`)], ['10.1.0.0/16', ''])
 })
 
 test('a second set-up does not replace settings that it cannot find with defaults', async () => {

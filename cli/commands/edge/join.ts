@@ -38,7 +38,17 @@ export async function edgeJoin(
   const addresses = joined ?? network!.addresses
   const { authority, contact } = invitation
   const edges = network === undefined ? [] : parseEdgeUrls(network.urls)
-  const derived = await server.derive({ suffix: addresses.suffix, edges, authority, contact })
+  // The operator of a member may have removed the setting on purpose.
+  const privateNetworks = joined === undefined ? invitation.privateNetworks : undefined
+  const derived = await server.derive({
+    suffix: addresses.suffix,
+    edges,
+    authority,
+    contact,
+    privateNetworks,
+  })
+  if (privateNetworks !== undefined && derived.settings['origin.privateNetworks'] === privateNetworks)
+    server.terminal.line(`\n  As on the inviting server, origin.privateNetworks is ${privateNetworks}.`)
   const prepared = await server.prepare(derived, edges)
   const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
   if (place !== undefined) await confirmReplacing(place, options.yes === true)
