@@ -90,6 +90,7 @@ const leftOut = [
   'gateway/ipfs',
   'values.imported',
   '.backup-*',
+  '.restore',
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
   'hosting/lock',

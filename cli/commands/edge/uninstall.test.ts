@@ -7,7 +7,18 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
-import { edgeUninstall } from './uninstall.ts'
+import { service } from './settings-file.ts'
+import { deleteData, edgeUninstall } from './uninstall.ts'
+
+test('a backup in the folder of the service stays, and is named', async t => {
+  const data = await mkdtemp(join(tmpdir(), 'inxt-uninstall-'))
+  t.after(() => rm(data, { recursive: true }))
+  t.mock.property(service as { data: string }, 'data', data)
+  for (const name of ['a.tar.gz', 'backups/b.tar.gz', 'identity.pem', 'chain/blocks', '.restore/edge.json'])
+    await writeWhole(join(data, name), name)
+  assert.deepEqual(await deleteData(data, join(data, 'edge.json')), ['a.tar.gz', 'backups'])
+  assert.deepEqual(await readdir(data), ['a.tar.gz', 'backups'])
+})
 
 test('--yes deletes no key whose network is unknown, and no option deletes files of others', async t => {
   const data = await mkdtemp(join(tmpdir(), 'inxt-uninstall-'))

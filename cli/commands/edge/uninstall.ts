@@ -167,11 +167,10 @@ async function stopProcess(data: string): Promise<void> {
     if (realClock.now() > endsAt) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
 }
 
-/** Returns the names that stay. The folder of --data may have other files, and any folder may be a mount point. */
-async function deleteData(data: string, config: string): Promise<string[]> {
+/** Returns the names that stay. The folder may have files of the operator, and may be a mount point. */
+export async function deleteData(data: string, config: string): Promise<string[]> {
   const names = await readdir(data).catch(() => [])
-  const isOwn = (name: string): boolean =>
-    data === service.data || isEdgeFile(name) || join(data, name) === config
+  const isOwn = (name: string): boolean => isEdgeFile(name) || join(data, name) === config
   // With the identity in place, the command can continue after an interruption.
   const own = names.filter(isOwn).sort((a, b) => Number(a === 'identity.pem') - Number(b === 'identity.pem'))
   for (const name of own) await rm(join(data, name), { recursive: true, force: true })
