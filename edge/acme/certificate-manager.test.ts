@@ -219,6 +219,24 @@ describe('the certificate manager', () => {
     assert.deepEqual([orders, logged], [2, ['not delegated', 'no', 'no']])
   })
 
+  test('each check looks at eight failing hosts, in turn', async () => {
+    const asked: string[] = []
+    const { certificates, served, pass } = world({ isCauseGone: async host => asked.push(host) < 0 })
+    const hosts = Array.from({ length: 80 }, (_, i) => `s${i}.example`)
+    for (const host of hosts) served.add(host)
+    certificates.restore(
+      [],
+      hosts.map(host => ({ host, at: 1_000_000, tries: 10, isPlaced: false })),
+    )
+    for (let minutes = 1; minutes <= 10; minutes++) {
+      pass(60_000)
+      certificates.reconcile()
+      await new Promise(resolve => setImmediate(resolve))
+      assert.equal(asked.length, 8 * minutes)
+    }
+    assert.deepEqual(asked, hosts)
+  })
+
   test('names that keep failing hold up no renewal', async () => {
     const { certificates, served, pass, certificateFor } = world({
       async obtain(host) {
