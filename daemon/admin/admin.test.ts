@@ -12,6 +12,7 @@ const status = {
   version: '1.2.3',
   chain: { height: 42, healthy: true, behindMs: 1500, endpoints: [] },
   names: 7,
+  problems: [{ kind: 'backup', what: '', hint: '', isFailing: false }],
   serving: ['192.0.2.1', '192.0.2.2'],
   content: { blocks: 3, bytes: 300, bytesMax: 1000, holds: ['a'] },
   domains: { served: 1, problems: [] },
@@ -49,6 +50,7 @@ test('the admin interface shows health, status, metrics and the log level', asyn
     'inxt_ready 1',
     'inxt_build_info{version="1.2.3"} 1',
     'inxt_problem{kind="clock"} 0',
+    'inxt_warning{kind="backup"} 1',
     'inxt_chain_block 42',
     'inxt_chain_delay_seconds 1.5',
     'inxt_live_edges 2',
@@ -57,6 +59,7 @@ test('the admin interface shows health, status, metrics and the log level', asyn
     'inxt_events_total{event="http.limited.rate"} 2',
   ])
     assert.ok(metrics.split('\n').includes(line), line)
+  assert.doesNotMatch(metrics, /^inxt_problem\{.* 1$/m, 'a warning is no sickness')
   assert.doesNotMatch(metrics, /hurried/, 'old names are left out')
 
   assert.deepEqual(await request('/log-level', { method: 'PUT', body: 'debug' }), [200, 'debug\n'])

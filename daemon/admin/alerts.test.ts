@@ -49,6 +49,8 @@ test('every alert uses existing metrics', async () => {
   const rules = groups.flatMap(({ rules }) => rules)
   assert.ok(rules.length > 0)
   for (const { alert, expr } of rules)
-    for (const [name] of expr.replace(/\{.*?\}|(min|max) by \(\w+\)|time\(\)/g, '').matchAll(/[a-z_]{2,}/g))
+    for (const [name] of expr
+      .replace(/\{.*?\}|(min|max) by \(\w+\)|time\(\)| or /g, '')
+      .matchAll(/[a-z_]{2,}/g))
       assert.ok(known.has(name), `${alert}: ${name}`)
 })

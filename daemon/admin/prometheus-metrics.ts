@@ -15,6 +15,13 @@ type GaugeRow = readonly [
   labelNames?: string[],
 ]
 
+/** The alert rules of release 0.3.0 treat every kind of `inxt_problem` but `stale` as critical. */
+const sickKinds: readonly string[] = ['clock', 'disk', 'twin', 'changes', 'split', 'stale']
+
+function byKind(kinds: readonly string[]): (status: EdgeStatus) => Sample[] {
+  return ({ problems = [] }) => kinds.map(kind => [{ kind }, Number(problems.some(one => one.kind === kind))])
+}
+
 /** A null value leaves the sample out. */
 const gauges: readonly GaugeRow[] = [
   [
@@ -23,11 +30,11 @@ const gauges: readonly GaugeRow[] = [
     ({ version, commit }) => [[{ version, ...(commit && { commit }) }, 1]],
     ['version', 'commit'],
   ],
+  ['inxt_problem', '1 while the edge is sick with a problem of this kind', byKind(sickKinds), ['kind']],
   [
-    'inxt_problem',
-    '1 while the edge has or sees a problem of this kind',
-    ({ problems = [] }) =>
-      problemKinds.map(kind => [{ kind }, Number(problems.some(one => one.kind === kind))]),
+    'inxt_warning',
+    '1 while the edge has or sees a problem of this kind, which will need a person',
+    byKind(problemKinds.filter(kind => !sickKinds.includes(kind))),
     ['kind'],
   ],
   [

@@ -32,14 +32,14 @@ groups:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: Other edges have taken over its work. `inxt doctor` names the cause and the solution.
       - alert: EdgeNeedsAttention
-        expr: inxt_problem{kind=~"space|backup|sandbox|stale|webhook"} == 1
+        expr: inxt_warning{kind=~"space|backup|sandbox|webhook"} == 1 or inxt_problem{kind=~"stale"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: "`sudo inxt doctor` on that server names the cause and the solution."
       - alert: NetworkNeedsAttention
-        expr: max by (kind) (inxt_problem{kind=~"edge|certificate|signature|delegation|errors"}) == 1
+        expr: max by (kind) (inxt_warning{kind=~"edge|certificate|signature|delegation|errors"}) == 1
         for: 2m
         labels: { severity: warning }
         annotations:
