@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseName } from '../../resolver/wire/name.ts'
-import { compareDelegation, delegationResult, nameServersOf } from './delegation.ts'
+import { compareDelegation, delegationResult, isDelegable, nameServersOf } from './delegation.ts'
 
 test('a delegation fails if it leads to no edge, and is a warning if it only differs', () => {
   const suffix = 'cdn.example'
@@ -28,4 +28,12 @@ test('a delegation fails if it leads to no edge, and is a warning if it only dif
     assert.equal(result.state, state)
     assert.match(result.hint, hint)
   }
+})
+
+test('an internal suffix needs no delegation', () => {
+  const suffixes = ['inxt', 'cdn.internal', 'a.b.lan', 'cdn.home.arpa', 'internal.example.org', 'cdn.milan']
+  assert.deepEqual(
+    suffixes.filter(suffix => isDelegable(suffix, [{ dnsPort: 53 }])),
+    ['internal.example.org', 'cdn.milan'],
+  )
 })

@@ -1,5 +1,6 @@
 // The records that delegate the suffix to its edges, and how the parent zone differs from them.
 
+import { Resolver } from 'node:dns/promises'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
@@ -54,8 +55,11 @@ export async function checkDelegation(
   edges: readonly Edge[],
   roots: readonly string[],
 ): Promise<DelegationCheck> {
-  const finding = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
-  return compareDelegation(suffix, edges, finding)
+  return compareDelegation(suffix, edges, await readParent(suffix, roots))
+}
+
+export function readParent(suffix: string, roots: readonly string[]): Promise<LookupResult> {
+  return createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
 }
 
 export function compareDelegation(
@@ -86,9 +90,23 @@ export function compareDelegation(
   }
 }
 
-/** A suffix of one label has no parent zone, and resolvers ask no other port than 53. */
+/** The public DNS delegates nothing below these (RFC 6762 appendix G, RFC 8375). */
+const internalNames = /(^|\.)(internal|intranet|private|corp|home|lan|local|home\.arpa)$/
+
+/** A suffix of one label or an internal one has no parent zone, and resolvers ask no other port than 53. */
 export function isDelegable(suffix: string, edges: readonly Pick<Edge, 'dnsPort'>[]): boolean {
-  return suffix.includes('.') && edges.some(({ dnsPort }) => dnsPort === 53)
+  return suffix.includes('.') && !internalNames.test(suffix) && edges.some(({ dnsPort }) => dnsPort === 53)
+}
+
+/** The resolvers of a company may send the suffix to the edges at these addresses, without any public record. */
+export async function isResolvedInternally(
+  suffix: string,
+  parent: LookupResult,
+  addresses: readonly string[],
+): Promise<boolean> {
+  if (parent.kind !== 'undelegated') return false
+  const found = await new Resolver({ timeout: 1000, tries: 1 }).resolve4(suffix).catch((): string[] => [])
+  return found.some(address => addresses.includes(address))
 }
 
 export function delegationResult(

@@ -1,7 +1,6 @@
 // Takes the reader's path to the suffix and to domains: DNS (zone-path.ts), then each edge that DNS names
 // (visit-host.ts).
 
-import { Resolver } from 'node:dns/promises'
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -12,7 +11,12 @@ import { type CheckResult, ok, warning } from '../check-result.ts'
 import { caaObstacle, usualAuthority } from '../domains/caa.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
-import { compareDelegation, type DelegationCheck, delegationResult } from './delegation.ts'
+import {
+  compareDelegation,
+  type DelegationCheck,
+  delegationResult,
+  isResolvedInternally,
+} from './delegation.ts'
 import { doctorHint } from './edges.ts'
 import { glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
@@ -145,10 +149,8 @@ export class ReaderPath {
     const result = delegationResult(suffix, this.#delegation)
     if (parent.kind === 'unclear') return unknown('readers', result.name, result.what, result.hint)
     if (result.state !== 'failed') return result
-    // The resolvers of a company may send the suffix to the edges, without any public record.
-    const found = await new Resolver({ timeout: 1000, tries: 1 }).resolve4(suffix).catch((): string[] => [])
-    const isInternal = parent.kind === 'undelegated' && edges.some(({ address }) => found.includes(address))
-    if (!isInternal) return affecting('readers', result)
+    const addresses = edges.map(({ address }) => address)
+    if (!(await isResolvedInternally(suffix, parent, addresses))) return affecting('readers', result)
     return { ...asWarning(result), what: `${result.what}, but the resolver of this machine finds them` }
   }
 
