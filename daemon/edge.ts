@@ -41,10 +41,11 @@ import { createPendingCheck } from './dns/edge-authorization.ts'
 import { domainRoutes } from './domains/domain-routes.ts'
 import { DomainZones } from './domains/domain-zones.ts'
 import { openDomains } from './domains/domains.ts'
-import type { EdgeContext, ServiceContext } from './edge-context.ts'
+import { type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
+import { isThisMachine } from './health/public-status.ts'
 import { watchSandboxes } from './health/try-sandboxes.ts'
 import { zoneEnds } from './health/warnings.ts'
 import { type CheckSuffix, Watch } from './health/watch.ts'
@@ -333,7 +334,9 @@ function reportStatus(
     zones: () => naming.ownerZones.status(),
     certificates: naming.certificates?.status,
   })
-  return { reachability, status, watch }
+  const own = listenAddresses(context.settings)
+  const seesDetails = (client: string): boolean => chain.builtIn === undefined || isThisMachine(client, own)
+  return { reachability, status, seesDetails, watch }
 }
 
 /** Opens what an edge does for the owners of sites: payments, admission and the services. */

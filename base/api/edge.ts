@@ -112,7 +112,7 @@ const edgeStatus = v.object({
   ),
   problems: about(
     v.optional(v.array(edgeProblem)),
-    'What is wrong with the edge, and what its operator should do.',
+    'What is wrong, and what to do. In a private network, only the server itself gets names and paths.',
   ),
   chain: v.object({
     height: v.number(),
@@ -205,7 +205,7 @@ const edgeStatus = v.object({
   }),
   ends: about(
     v.optional(v.object({ certificates: ends, signatures: ends })),
-    'The 50 certificates, and the 50 zones with signatures, that expire first.',
+    'The 50 certificates and the 50 signed zones that expire first. A private network hides them from others.',
   ),
   disk: about(v.optional(v.object({ bytes: v.number(), freeBytes: v.number() })), 'It has the data folder.'),
   memoryBytes: v.number(),

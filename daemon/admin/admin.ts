@@ -5,7 +5,7 @@
 //
 //   GET /healthz            200 while the process answers
 //   GET /readyz             200 while the edge serves; 503 while it starts or stops
-//   GET /status             what /inxt/status shows
+//   GET /status             what /inxt/status shows to this machine
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`
 //

@@ -101,6 +101,8 @@ const texts: Record<ProblemKind, Kind> = {
   },
 }
 
+export const effectOf = (kind: ProblemKind): string => texts[kind].effect
+
 const causesMax = 3
 const subjectsMax = 50
 

@@ -94,6 +94,7 @@ function openEdge() {
     blocks: store as unknown as Blocks,
     access: accessFor(() => [owner, delegate]),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
+    seesDetails: () => true,
     status: () => {
       edge.at += statusMs
       return { names: ++edge.statusReads } as EdgeStatus

@@ -6,6 +6,7 @@ import type { ResponseOf } from '../../base/api/route.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { publicStatus } from '../health/public-status.ts'
 import { createClientLimits } from './api-rate-limits.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
@@ -18,6 +19,8 @@ import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
 export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions {
   readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
+  /** Other clients get the `publicStatus`. */
+  readonly seesDetails: (client: string) => boolean
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
@@ -29,8 +32,9 @@ export function createRoutes(options: RoutesOptions): Routes {
   const limits = createClientLimits(options.steadyNow)
   const granted = createGrantCheck(options, limits)
   const status = cacheStatus(options.status, options.steadyNow)
+  const reduced = cacheStatus(() => publicStatus(options.status()), options.steadyNow)
   return {
-    ...serve(edgeApi.status, status),
+    ...serve(edgeApi.status, ({ client }) => (options.seesDetails(client) ? status() : reduced())),
     ...serve(edgeApi.holders, async ({ params, client }) => {
       const cid = formatCid(parseCid(params.cid))
       const holders = await limits.lookUp(client, cid, () => options.holders(cid))

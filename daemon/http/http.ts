@@ -62,6 +62,7 @@ export interface HttpSources {
   readonly watch: Pick<Watch, 'onAnswers'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
+  readonly seesDetails: (client: string) => boolean
   /** The site that a domain is bound to. */
   readonly labelOf: (host: string) => string | undefined
   /** Called back when that changes. */
@@ -95,6 +96,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const sites = sitesOf(network, sources)
   const routes = createRoutes({
     status: sources.status,
+    seesDetails: sources.seesDetails,
     usage: context.usage,
     trafficDetails: context.trafficDetails,
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),

@@ -154,10 +154,9 @@ export class Lab {
     return readFile(this.member(machine).logFile, 'utf8')
   }
 
-  async metrics(machine: number): Promise<string> {
-    return (
-      await this.#run(['curl', '-s', '--noproxy', '*', `http://127.0.0.1:${adminPort}/metrics`], machine)
-    ).text
+  async admin(machine: number, path: '/metrics' | '/status'): Promise<string> {
+    const url = `http://127.0.0.1:${adminPort}${path}`
+    return (await this.#run(['curl', '-s', '--noproxy', '*', url], machine)).text
   }
 
   doctor(machine: number): Promise<Outcome> {

@@ -80,12 +80,11 @@ export class Trial {
   /** Waits until the status, the log, the metrics and `inxt doctor` of an edge name a problem. */
   async untilNamed(machine: number, kind: ProblemKind, cause: RegExp): Promise<void> {
     await until(`edge ${machine} reports its ${kind}`, deadlineMs, async () =>
-      (await this.lab.status(machine)).problems?.find(
-        problem => problem.kind === kind && cause.test(problem.what),
-      ),
+      (await this.lab.status(machine)).problems?.find(problem => problem.kind === kind),
     )
+    assert.match(await this.lab.admin(machine, '/status'), cause)
     assert.match(await this.lab.log(machine), cause)
-    assert.ok((await this.lab.metrics(machine)).includes(`inxt_problem{kind="${kind}"} 1`))
+    assert.ok((await this.lab.admin(machine, '/metrics')).includes(`inxt_problem{kind="${kind}"} 1`))
     assert.match((await this.lab.doctor(machine)).text, cause)
   }
 

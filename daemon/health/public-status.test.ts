@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { Problems } from './problems.ts'
+import { isThisMachine, publicStatus } from './public-status.ts'
+
+test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
+  const problems = new Problems(silentLog)
+  for (const kind of ['certificate', 'signature', 'delegation', 'errors', 'stale'] as const)
+    problems.setAll(kind, [{ subject: 'secret', cause: 'secret', hint: 'secret', isFailing: true }])
+  problems.set('backup', 'failed (secret)', 'Run `inxt edge backup /mnt/secret`.')
+  problems.set('disk', 'the disk of /srv/secret is full')
+  const trial = { works: true, what: 'use /opt/secret/engine in a sandbox' }
+  const obstacle = { what: 'cannot store changes (/srv/secret/role.json: EIO)', hint: 'Open 53/udp.' }
+  const status = {
+    problems: problems.list(),
+    chain: { obstacle },
+    sandbox: { functions: trial, stores: trial },
+    ends: { certificates: [{ name: 'secret', endsAt: 1 }], signatures: [] },
+  } as unknown as EdgeStatus
+  const shown = publicStatus(status)
+  assert.doesNotMatch(JSON.stringify(shown), /secret/)
+  const weights = (one: EdgeStatus) => one.problems!.map(({ kind, isFailing }) => [kind, isFailing])
+  assert.deepEqual(weights(shown), weights(status))
+  assert.deepEqual(shown.chain.obstacle, { what: 'cannot store changes ([path]: EIO)', hint: 'Open 53/udp.' })
+})
+
+test('only the addresses of the server count as its own', () => {
+  const clients = ['127.0.0.1', '::1', '::ffff:192.0.2.1', '192.0.2.2', '10.0.0.1', '']
+  assert.deepEqual(
+    clients.filter(client => isThisMachine(client, ['192.0.2.1'])),
+    clients.slice(0, 3),
+  )
+})

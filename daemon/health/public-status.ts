@@ -1,0 +1,47 @@
+// What other machines see of the status in a private network: which problems an edge has, without the sites, hosts
+// and files that they concern.
+
+import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
+import { effectOf } from './problems.ts'
+
+/** The texts of these kinds contain names. */
+const causes: Partial<Record<ProblemKind, string>> = {
+  stale: 'no edge delivers the present version of a site',
+  certificate: 'a certificate is missing, near its end or expired',
+  signature: 'a DNSSEC signature is near its end or expired',
+  delegation: 'a delegation differs from the edges',
+  errors: 'a site answers with server errors',
+  backup: 'the scheduled backup has failed or is overdue',
+  webhook: 'the webhook takes no message',
+}
+
+const detailsHint = '`sudo inxt doctor` on this server shows the details.'
+
+const withoutPaths = (text: string): string => text.replace(/(?<![\w:/.-])\/[\w.][^\s,:;)`'"]*/g, '[path]')
+
+function cleaned<T extends Pick<TrialResult, 'what' | 'hint'>>(one: T): T {
+  return { ...one, what: withoutPaths(one.what), ...(one.hint && { hint: withoutPaths(one.hint) }) }
+}
+
+function publicProblem(problem: EdgeProblem): EdgeProblem {
+  const kind = problem.kind as ProblemKind
+  const cause = causes[kind]
+  if (cause === undefined) return cleaned(problem)
+  return { kind, what: `${cause}: ${effectOf(kind)}`, hint: detailsHint, isFailing: problem.isFailing }
+}
+
+export function publicStatus({ ends: _, ...status }: EdgeStatus): EdgeStatus {
+  const { problems, chain, sandbox } = status
+  return {
+    ...status,
+    problems: problems?.map(publicProblem),
+    chain: { ...chain, obstacle: chain.obstacle && cleaned(chain.obstacle) },
+    sandbox: sandbox && { functions: cleaned(sandbox.functions), stores: cleaned(sandbox.stores) },
+  }
+}
+
+/** `own` are the addresses at which the edge listens. */
+export function isThisMachine(client: string, own: readonly string[]): boolean {
+  const address = client.replace(/^::ffff:/, '')
+  return address.startsWith('127.') || address === '::1' || own.includes(address)
+}
