@@ -36,7 +36,7 @@ export interface Gossip {
   refresh(): void
   /** Announces that this peer leaves. No edge names it any more, itself included; its records and connections stay. */
   leave(): void
-  /** Joins through these edges and those of `overlay.bootstrap`, if no member is known yet. */
+  /** Joins through these edges and those of `overlay.bootstrap`, whenever no member is alive. */
   join(addresses: readonly Address[]): void
 }
 
@@ -104,10 +104,7 @@ export async function openGossip(
     rttMs,
     blame: peer => driver.run(membership.reportUnreachable(peer, realClock.now())),
     refresh: () => driver.run(membership.refresh(realClock.now())),
-    join(addresses) {
-      if (membership.live().length === 0)
-        driver.run(membership.join([...bootstrap, ...addresses], realClock.now()))
-    },
+    join: addresses => driver.run(membership.join([...bootstrap, ...addresses], realClock.now())),
     leave() {
       leave()
       onMembers()

@@ -43,6 +43,7 @@ export class AntiEntropy {
     this.#bootstraps = addresses
       .filter(address => !sameAddress(address, this.#state.self))
       .slice(0, this.#tuning.bootstrapsMax)
+    if (this.#state.table.liveCount > 0) return []
     return this.#bootstraps.map(address => this.#request(address, '', this.#slicesMax(), now))
   }
 
@@ -60,9 +61,13 @@ export class AntiEntropy {
     const isNew = this.#syncGapMs < syncIntervalMs
     this.#syncGapMs = live.length === 0 ? joinRetryMs : Math.min(2 * this.#syncGapMs, syncIntervalMs)
     this.#syncAt = now + this.#syncGapMs * (0.75 + random.next() / 2)
-    if (live.length === 0) return this.#bootstraps.map(to => this.#request(to, '', this.#slicesMax(), now))
     const known = (a: Address): boolean => live.some(member => sameAddress(member, a))
     const dead = table.lost().filter(member => member.status === 'dead')
+    if (live.length === 0) {
+      const others = dead.filter(member => !this.#bootstraps.some(address => sameAddress(member, address)))
+      const asked = [...this.#bootstraps, ...sample(random, others, 1)]
+      return asked.map(to => this.#request(to, '', this.#slicesMax(), now))
+    }
     const lost = [...dead, ...this.#bootstraps.filter(address => !known(address))]
     const pool: readonly Address[] = lost.length > 0 && random.next() < syncLostShare ? lost : live
     const after = isNew ? '' : table.randomStart(membersPerFrameMax, random.next())

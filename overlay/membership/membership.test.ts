@@ -347,3 +347,25 @@ describe('membership', () => {
     assert.deepEqual(kinds(subject.wake(subject.wakeAt())), [])
   })
 })
+
+describe('a member that was cut off from all others', () => {
+  /** Returns the ports that get a request for their members in the ten seconds from `fromAt`. */
+  function askedPorts(subject: Membership, fromAt: number): number[] {
+    const ports = new Set<number>()
+    for (let now = 0; now < fromAt + 10_000; now = Math.max(now + 1, subject.wakeAt()))
+      for (const { to, message } of sends(subject.wake(now)))
+        if (now >= fromAt && message.kind === 'sync') ports.add(to.port)
+    assert.deepEqual(subject.live(), [])
+    return [...ports]
+  }
+
+  test('asks those that it takes for dead, although it has joined through nobody', () => {
+    assert.deepEqual(askedPorts(acquainted([1]), 120_000), [testMember(1).port])
+  })
+
+  test('asks an address that it was given among members, when it has forgotten them', () => {
+    const subject = acquainted([1], { ...fastTuning, forgetMs: 1000 })
+    assert.deepEqual(subject.join([testMember(2)], 0), [])
+    assert.deepEqual(askedPorts(subject, 120_000), [testMember(2).port])
+  })
+})

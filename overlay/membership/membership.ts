@@ -93,7 +93,10 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     return this.#awareness.multiplier
   }
 
-  /** Requests the members of these addresses, and again every `joinRetryMs` until a member is known. */
+  /**
+   * Requests the members of these addresses every `joinRetryMs` while no member is alive. Otherwise those that are no
+   * members are asked now and then, which ends a partition that has outlasted the memory of the dead.
+   */
   join(addresses: readonly Address[], now: number): MembershipEffect[] {
     this.#frames.tick(now)
     return this.#antiEntropy.join(addresses, now)
