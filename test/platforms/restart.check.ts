@@ -127,7 +127,7 @@ describe('a restart under systemd', () => {
     await first.run(`echo later >site/later.txt; ${laptop} publish site mysite`)
     second = await boot('second')
     const join = `inxt edge join ${invitations.edge} --address 127.0.0.5 --as second`
-    assert.match(await second.run(`${join} --authority local`), /need both/)
+    assert.match(await second.run(join), /need both/)
     await serves({ ...target, address: '127.0.0.5' })
     const counts = await readDuring(target, () => first.run(restart))
     const http = counts.find(({ kind }) => kind === 'HTTP')!
