@@ -129,6 +129,8 @@ describe('a restart under systemd', () => {
     const join = `inxt edge join ${invitations.edge} --address 127.0.0.5 --as second`
     assert.match(await second.run(join), /need both/)
     await serves({ ...target, address: '127.0.0.5' })
+    // The laptop learns of the second server when it next uses the network.
+    await first.run(`${laptop} status`)
     const counts = await readDuring(target, () => first.run(restart))
     const http = counts.find(({ kind }) => kind === 'HTTP')!
     assert.ok(http.outcomes['ECONNREFUSED']! > 0 && http.outcomes['lost'] === undefined, JSON.stringify(http))
