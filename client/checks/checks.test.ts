@@ -102,6 +102,7 @@ test('changes fail exactly if no edge could take one', () => {
     [[null, {}, {}], 'the sequencer 192.0.2.1 does not answer'],
     [[{ obstacle: 'no witness' }, {}], 'no witness'],
     [[{}, null], '1 of 2 edges can store a new version, and a publication needs 2'],
+    [[{}, { problem: 'clock' }], '1 of 2 edges can store a new version, and a publication needs 2'],
     [[{ problem: 'disk' }], '0 of 1 edges can store a new version, and a publication needs 1'],
     [[{}, {}, { problem: 'split' }], 'split'],
     [[null, { isEarlier: true, problem: 'changes' }], 'changes'],

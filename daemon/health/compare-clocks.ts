@@ -5,7 +5,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
-import { clockErrorMs } from '../../overlay/health/clock-vote.ts'
+import { clockErrorMs, clockToleranceMs, type TieEvidence } from '../../overlay/health/clock-vote.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 
@@ -19,18 +19,25 @@ const timeoutMs = 1500
 export async function compareClocks(
   others: readonly EdgeEndpoint[],
   endpoints: readonly Rpc[],
+  own: Pick<TieEvidence, 'hasJumped' | 'wasWrong'> = {},
 ): Promise<number | undefined> {
+  let areOthersWrong = true
   const offsetTo = async (edge: EdgeEndpoint): Promise<number[]> => {
     const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
-    return answer === undefined ? [] : [Date.now() - answer.now]
+    if (answer === undefined) return []
+    const offsetMs = Date.now() - answer.now
+    if (Math.abs(offsetMs) > clockToleranceMs && !answer.withdrawal.hasWrongClock) areOthersWrong = false
+    return [offsetMs]
   }
   const offsetsMs = (await Promise.all(sample(realRandom, others, votersMax).map(offsetTo))).flat()
   if (offsetsMs.length === 0) return undefined
-  const errorMs = clockErrorMs(offsetsMs)
+  const errorMs = clockErrorMs(offsetsMs, { ...own, areOthersWrong })
   if (errorMs !== 'tie') return errorMs
   const block = await firstAnswer(endpoints, rpc =>
     rpc.call('eth_getBlockByNumber', ['latest', false]),
   ).catch(withoutFault)
   const blockAt = 1000 * Number((block as { timestamp?: string } | null | undefined)?.timestamp)
-  return Number.isFinite(blockAt) ? Number(clockErrorMs(offsetsMs, Date.now() - blockAt)) : undefined
+  return Number.isFinite(blockAt)
+    ? Number(clockErrorMs(offsetsMs, { chainOffsetMs: Date.now() - blockAt }))
+    : undefined
 }

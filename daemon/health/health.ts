@@ -48,6 +48,7 @@ export class Health {
   #votedDriftMs = driftMs()
   #votedAt = 0
   #isClockInDoubt = false
+  #hasJumped = false
   #announcedAt = 0
   #isAnnounced = true
   #hasHttp3 = false
@@ -125,7 +126,9 @@ export class Health {
       members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
     const [drift, wasSet] = [driftMs(), this.#wasClockSet()]
     this.#isClockInDoubt = false
-    const errorMs = await compareClocks(voters, chain.endpoints)
+    const own = { hasJumped: this.#hasJumped || wasSet, wasWrong: this.problems.has('clock') }
+    const errorMs = await compareClocks(voters, chain.endpoints, own)
+    this.#hasJumped = own.hasJumped && (errorMs === undefined ? !wasSet : errorMs !== 0)
     // Without a vote, the verdict holds until somebody sets the clock.
     if (errorMs !== undefined || wasSet)
       this.problems.set('clock', errorMs ? clockErrorText(errorMs) : undefined)

@@ -22,7 +22,14 @@ describe('the vote on a clock', () => {
     ['the chain is nearer to this edge', [-hour], 12_000, 0],
   ]
   for (const [what, offsetsMs, chainOffsetMs, error] of rows)
-    test(what, () => assert.equal(clockErrorMs(offsetsMs, chainOffsetMs), error))
+    test(what, () => assert.equal(clockErrorMs(offsetsMs, { chainOffsetMs }), error))
+
+  test('a sequencer whose clock has jumped does not win a tie by its own next block', () => {
+    assert.equal(clockErrorMs([hour], { hasJumped: true, areOthersWrong: true, chainOffsetMs: 0 }), hour)
+    assert.equal(clockErrorMs([hour], { wasWrong: true, chainOffsetMs: 0 }), hour)
+    assert.equal(clockErrorMs([-hour], { wasWrong: true, areOthersWrong: true, chainOffsetMs: -hour }), 0)
+    assert.equal(clockErrorMs([0], { hasJumped: true, wasWrong: true }), 0)
+  })
 })
 
 describe('withdrawals', () => {
