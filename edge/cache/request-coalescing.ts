@@ -9,6 +9,7 @@
 import type { Clock } from '../../base/io/clock.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import { discard, noBody } from '../semantics/body.ts'
+import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { isNamed } from '../semantics/message.ts'
@@ -32,10 +33,11 @@ export interface CoalescerOptions extends StorageOptions {
   readonly after: Clock['after']
 }
 
-/** Forwards the request to the origin, with the given fields and signal. Others may wait for a shared one. */
+/** Forwards the request to the origin, with the given changes. Others may wait for a shared one. */
 export type FetchFromOrigin = (
-  request: Partial<IngressRequest>,
+  changes: Partial<Omit<IngressRequest, 'signal'>>,
   isShared?: boolean,
+  cancellation?: Cancellation,
 ) => Promise<IngressResponse>
 
 export type Outcome = StoredOutcome | PassedOutcome
@@ -62,7 +64,7 @@ interface PassedOutcome {
 interface Flight {
   readonly key: string
   readonly outcome: Promise<Outcome>
-  readonly abort: AbortController
+  readonly canceller: Canceller
   /** Clients that need the response; background requests count as one. */
   clients: number
   isStored: boolean
@@ -123,9 +125,9 @@ export class RequestCoalescer {
       previous = flight
     }
     const started = this.#start(key, request, fetchOrigin)
-    const leave = (): void => leaveFlight(started, request.signal.reason)
-    request.signal.addEventListener('abort', leave, { once: true })
-    return orAborted(started.outcome, request.signal)
+    const cancellation = cancellationOf(request)
+    cancellation.watch({ cancelled: reason => leaveFlight(started, reason) })
+    return orCancelled(started.outcome, cancellation)
   }
 
   /** Fetches for one request, without the means to share the response. It is still stored if that is allowed. */
@@ -224,16 +226,17 @@ export class RequestCoalescer {
     ms: number,
   ): Promise<StoredOutcome | 'late' | undefined> {
     flight.clients++
+    const cancellation = cancellationOf(request)
     const late = Promise.withResolvers<'late'>()
     const cancel = this.#options.after(ms, () => late.resolve('late'))
     try {
-      return await orAborted(
+      return await orCancelled(
         Promise.race([this.#sharedOutcome(flight, request), late.promise]),
-        request.signal,
+        cancellation,
       )
     } finally {
       cancel()
-      leaveFlight(flight, request.signal.reason)
+      leaveFlight(flight, cancellation.reason)
     }
   }
 
@@ -256,16 +259,16 @@ export class RequestCoalescer {
     const flightKey = store.flightKey(key, request.fields)
     const old = store.find(key, request.fields)
     const conditions = old && conditionsFor(old.fields)
-    const abort = new AbortController()
+    const canceller = new Canceller()
     const requestedAt = now()
     const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
     const isJoinable = !this.#isUnshared(flightKey) && !this.#flights.has(flightKey)
     // The body of a GET is not part of the key, so it is not forwarded.
-    const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody, signal: abort.signal }
-    const outcome = fetchOrigin(changes, isJoinable).then(response =>
+    const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody }
+    const outcome = fetchOrigin(changes, isJoinable, canceller).then(response =>
       this.#evaluate(flight, request, old, response, requestedAt),
     )
-    const flight: Flight = { key, outcome, abort, clients: 1, isStored: false, outdated: false }
+    const flight: Flight = { key, outcome, canceller, clients: 1, isStored: false, outdated: false }
     this.#running.add(flight)
     if (isJoinable) this.#flights.set(flightKey, flight)
     const finish = (): void => {
@@ -348,7 +351,8 @@ class LoneFetch implements Resource {
 
 /** Aborts a request that no client needs any more, unless its response is being stored. */
 function leaveFlight(flight: Flight, reason: unknown): void {
-  if (--flight.clients === 0 && !flight.isStored) flight.abort.abort(reason)
+  if (--flight.clients === 0 && !flight.isStored)
+    flight.canceller.cancel(reason ?? new DOMException('Nobody waits for the response.', 'AbortError'))
 }
 
 /** RFC 5861 §4 */
@@ -356,12 +360,11 @@ export function isError(status: number): boolean {
   return status === 500 || (status >= 502 && status <= 504)
 }
 
-/** The listener ends with the signal, which belongs to one request. */
-function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  if (signal.aborted) return Promise.reject(signal.reason)
+/** The watcher ends with the cancellation, which belongs to one request. */
+function orCancelled<T>(promise: Promise<T>, cancellation: Cancellation): Promise<T> {
+  if (cancellation.reason !== undefined) return Promise.reject(cancellation.reason)
   return new Promise((resolve, reject) => {
-    const leave = (): void => reject(signal.reason)
-    signal.addEventListener('abort', leave, { once: true })
+    cancellation.watch({ cancelled: reject })
     promise.then(resolve, reject)
   })
 }

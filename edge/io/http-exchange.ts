@@ -8,6 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { errorPage } from '../error-page.ts'
 import { noBody } from '../semantics/body.ts'
+import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
@@ -27,9 +28,7 @@ export class Exchange {
   /** An interim response after the final one would be read as that of the next request. */
   #isAnswered = false
   #dueAt: number
-  #reason: Fault | undefined
-  /** Created on demand: most responses come from memory, and the controller costs more than all else here. */
-  #controller: AbortController | undefined
+  readonly #canceller = new Canceller<Fault>()
   #chunks: Chunks | undefined
   #final: IngressResponse | undefined
   readonly begunAt: number
@@ -53,7 +52,7 @@ export class Exchange {
 
   /** Why the response is no longer needed; undefined while it is. */
   get reason(): Fault | undefined {
-    return this.#reason
+    return this.#canceller.reason
   }
 
   /** Aborts the request if its response is overdue. */
@@ -71,7 +70,7 @@ export class Exchange {
   /** The body of the response, until the client leaves. Call at most once. */
   chunks(response: IngressResponse): Chunks {
     this.#chunks = new Chunks(response)
-    if (this.#reason !== undefined) this.#chunks.stop(this.#reason)
+    if (this.reason !== undefined) this.#chunks.stop(this.reason)
     return this.#chunks
   }
 
@@ -92,15 +91,8 @@ export class Exchange {
   }
 
   #abort(reason: Fault): void {
-    this.#reason ??= reason
-    this.#controller?.abort(this.#reason)
-    this.#chunks?.stop(this.#reason)
-  }
-
-  #signal(): AbortSignal {
-    this.#controller ??= new AbortController()
-    if (this.#reason !== undefined) this.#controller.abort(this.#reason)
-    return this.#controller.signal
+    this.#canceller.cancel(reason)
+    this.#chunks?.stop(this.reason)
   }
 
   /** 429 for a client above its rate, 503 for a site above its share of responses; otherwise undefined. */
@@ -127,7 +119,7 @@ export class Exchange {
     const interim: ReceivedRequest['interim'] = (status, fields) => {
       if (!this.#isAnswered) received.interim(status, fields)
     }
-    const request = new ClientRequest(received, client, now, { interim, signal: () => this.#signal() })
+    const request = new ClientRequest(received, client, now, interim, this.#canceller)
     try {
       const response = this.#context.ingress(request)
       if (!(response instanceof Promise)) return this.#checked(response, request)
@@ -159,7 +151,7 @@ export class Exchange {
   #serverError(error: unknown, { target }: IngressRequest): IngressResponse {
     this.#settle()
     // After the client has left, the error of its aborted request is no bug.
-    if (this.#reason === undefined) {
+    if (this.reason === undefined) {
       this.#context.meter.count('http.bugs')
       this.#context.log.error({ err: error, target }, 'a request failed because of a bug')
     }
@@ -168,8 +160,7 @@ export class Exchange {
   }
 }
 
-/** A class, because an object with a getter of its own takes microseconds to create. */
-class ClientRequest implements IngressRequest {
+class ClientRequest extends CancellableRequest implements IngressRequest {
   readonly method: string
   readonly target: string
   readonly version: IngressRequest['version']
@@ -181,14 +172,15 @@ class ClientRequest implements IngressRequest {
   readonly secure: boolean
   readonly client: string
   readonly receivedAt: number
-  readonly #signal: () => AbortSignal
 
   constructor(
     { method, target, version, fields, body, trailers }: ReceivedRequest,
     { isSecure, address }: Client,
     receivedAt: number,
-    { interim, signal }: Pick<ReceivedRequest, 'interim'> & { readonly signal: () => AbortSignal },
+    interim: ReceivedRequest['interim'],
+    cancellation: Cancellation,
   ) {
+    super(cancellation)
     this.method = method
     this.target = target
     this.version = version
@@ -199,11 +191,6 @@ class ClientRequest implements IngressRequest {
     this.secure = isSecure
     this.client = address
     this.receivedAt = receivedAt
-    this.#signal = signal
-  }
-
-  get signal(): AbortSignal {
-    return this.#signal()
   }
 }
 

@@ -19,6 +19,7 @@ import {
   requestFields,
 } from '../proxy/origin-messages.ts'
 import { type RequestContext, required } from '../request-context.ts'
+import { CancellableRequest, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Field,
   fieldLines,
@@ -84,8 +85,7 @@ export function originRequest(
   return new ForwardedRequest(request, fields, body)
 }
 
-/** A class, because the signal is created on first use, and costs more than all else of a short request. */
-class ForwardedRequest implements OriginRequest {
+class ForwardedRequest extends CancellableRequest implements OriginRequest {
   readonly method: string
   readonly path: string
   readonly fields: readonly Field[]
@@ -93,9 +93,9 @@ class ForwardedRequest implements OriginRequest {
   readonly upgrade: string | undefined
   readonly client: string
   readonly interim: OriginRequest['interim'] & {}
-  readonly #received: IngressRequest
 
   constructor(received: IngressRequest, fields: readonly Field[], body: OriginRequest['body']) {
+    super(cancellationOf(received))
     this.method = received.method
     this.path = pathOf(received.target) ?? '*'
     this.fields = fields
@@ -103,11 +103,6 @@ class ForwardedRequest implements OriginRequest {
     this.upgrade = upgradeOf(received)
     this.client = received.client
     this.interim = forwardInterim(received)
-    this.#received = received
-  }
-
-  get signal(): AbortSignal {
-    return this.#received.signal
   }
 }
 

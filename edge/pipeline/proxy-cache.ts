@@ -85,8 +85,10 @@ class CacheRequest {
     return method === 'GET' ? this.#get() : this.#head()
   }
 
-  readonly #fetchOrigin: FetchFromOrigin = (changes, isShared = false) =>
-    Promise.resolve(this.#next({ ...this.#context, request: withChanges(this.#request, changes), isShared }))
+  readonly #fetchOrigin: FetchFromOrigin = (changes, isShared = false, cancellation) => {
+    const request = withChanges(this.#request, changes, cancellation)
+    return Promise.resolve(this.#next({ ...this.#context, request, isShared }))
+  }
 
   #get(): Answer {
     const { store, coalescer, meter, now, onBug } = this.#cache

@@ -5,6 +5,7 @@
 // never write to a connection: a body is bytes or a stream, and a tunnel is a function from incoming to outgoing bytes.
 
 import type { BodyPart } from '../../base/file-part.ts'
+import { CancellableRequest, type Cancellation, cancellationOf } from './cancellation.ts'
 
 export type Field = readonly [name: string, value: string]
 
@@ -62,12 +63,24 @@ export interface Proxied {
   readonly staleOnErrorMs?: number | undefined
 }
 
-/** A copy with changes. A spread alone would leave `signal` out, which can be a getter of a class. */
+/** A copy with changes, which creates no signal. `cancellation` replaces that of the request. */
 export function withChanges<Request extends { readonly signal: AbortSignal }>(
   request: Request,
-  changes: Partial<Request> = {},
+  changes: Partial<Omit<Request, 'signal'>>,
+  cancellation: Cancellation = cancellationOf(request),
 ): Request {
-  return { ...request, signal: request.signal, ...changes }
+  const own = request instanceof CancellableRequest ? request : withoutSignal(request)
+  const copy: { cancellation: Cancellation } = Object.assign(
+    new CancellableRequest(cancellation),
+    own,
+    changes,
+  )
+  copy.cancellation = cancellation
+  return copy as unknown as Request
+}
+
+function withoutSignal({ signal: _, ...rest }: { readonly signal: AbortSignal }): object {
+  return rest
 }
 
 export type Body = Uint8Array | AsyncIterable<BodyPart>
@@ -186,7 +199,7 @@ export function emptyResponse(status: number, fields: readonly Field[]): Ingress
   return { status, fields, body: undefined, sizeBytes: 0 }
 }
 
-/** Converts a list in which names and values alternate, as Node.js and undici give them. */
+/** Converts a list in which names and values alternate, as Node.js gives them. */
 export function fieldsFromRaw(raw: readonly (string | Buffer)[]): Field[] {
   const text = (part: string | Buffer): string => (typeof part === 'string' ? part : part.toString('latin1'))
   const fields: Field[] = []

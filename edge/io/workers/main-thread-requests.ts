@@ -2,6 +2,7 @@
 
 import type { Fault } from '../../../base/fault.ts'
 import type { BodyPart } from '../../../base/file-part.ts'
+import { CancellableRequest, Canceller } from '../../semantics/cancellation.ts'
 import type { Field, Handler, IngressRequest, IngressResponse, Tunnel } from '../../semantics/message.ts'
 import {
   type BodyMessage,
@@ -103,7 +104,7 @@ export class RequestHost {
   }
 }
 
-class RemoteRequest implements IngressRequest {
+class RemoteRequest extends CancellableRequest implements IngressRequest {
   readonly method: string
   readonly target: string
   readonly version: IngressRequest['version']
@@ -115,10 +116,10 @@ class RemoteRequest implements IngressRequest {
   readonly body: AsyncIterable<Uint8Array>
   readonly trailers: () => readonly Field[]
   readonly interim: (status: number, fields: readonly Field[]) => void
-  #controller: AbortController | undefined
-  #reason: Error | undefined
+  declare readonly cancellation: Canceller
 
   constructor(sent: SentRequest, body: RemoteBody, interim: RemoteRequest['interim']) {
+    super(new Canceller())
     this.method = sent.method
     this.target = sent.target
     this.version = sent.version
@@ -131,15 +132,8 @@ class RemoteRequest implements IngressRequest {
     this.interim = interim
   }
 
-  get signal(): AbortSignal {
-    this.#controller ??= new AbortController()
-    if (this.#reason !== undefined) this.#controller.abort(this.#reason)
-    return this.#controller.signal
-  }
-
   abort(reason: Error): void {
-    this.#reason ??= reason
-    this.#controller?.abort(this.#reason)
+    this.cancellation.cancel(reason)
   }
 }
 
