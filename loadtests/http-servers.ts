@@ -2,7 +2,9 @@
 //
 // Varnish is a cache, so it gets the files from nginx. It speaks no TLS. `cachingServers` are all caches of one origin.
 
-import { writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createTestCertificate } from '../base/io/testing-certificate.ts'
 import { inxtPath } from './devnet.ts'
@@ -117,4 +119,16 @@ http { access_log off; keepalive_requests 1000000000; keepalive_timeout 600; def
   ${servers} }`,
   )
   return ['-e', 'stderr', '-c', file]
+}
+
+/** Whether nginx can send precompressed Brotli files. It only checks a configuration for that. */
+export function hasNginxBrotli(): boolean {
+  const folder = mkdtempSync(join(tmpdir(), 'inxt-nginx-'))
+  try {
+    const words = ['-t', ...nginxWords(folder, 'check', 'brotli_static on;')]
+    const { error, stderr } = spawnSync('nginx', words, { encoding: 'utf8' })
+    return error === undefined && !stderr.includes('brotli')
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
 }

@@ -51,16 +51,21 @@ export async function whenAnswering(
   }
 }
 
-/**
- * CPU time that the server has used so far, in µs (proc(5): fields 14 and 15, in hundredths of a second).
- */
+/** CPU time that the server has used so far, in µs. */
 export function cpuTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
-  return treeOf(pid!).reduce((sum, id) => {
-    const fields = readFileSync(`/proc/${id}/stat`, 'utf8')
-      .replace(/^.*\) /, '')
-      .split(' ')
-    return sum + (Number(fields[11]) + Number(fields[12])) * 10_000
-  }, 0)
+  return treeOf(pid!).reduce((sum, id) => sum + cpuTimeIn(`/proc/${id}/stat`), 0)
+}
+
+export function mainThreadTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
+  return cpuTimeIn(`/proc/${pid}/task/${pid}/stat`)
+}
+
+/** proc(5): fields 14 and 15, in hundredths of a second. */
+function cpuTimeIn(statFile: string): number {
+  const fields = readFileSync(statFile, 'utf8')
+    .replace(/^.*\) /, '')
+    .split(' ')
+  return (Number(fields[11]) + Number(fields[12])) * 10_000
 }
 
 export function residentMb({ pid }: Pick<ChildProcess, 'pid'>): number {

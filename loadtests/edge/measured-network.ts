@@ -51,7 +51,7 @@ export class MeasuredNetwork implements AsyncDisposable {
   }
 
   /** Replaces the first edge. `nodeFlags` are for profiling. */
-  async startEdge(nodeFlags: readonly string[] = []): Promise<void> {
+  async startEdge(nodeFlags: readonly string[] = [], moreSettings: readonly string[] = []): Promise<void> {
     if (this.#edge !== undefined) await stop(this.#edge)
     else {
       const [first, ...others] = this.#devnet.edges
@@ -59,7 +59,7 @@ export class MeasuredNetwork implements AsyncDisposable {
       await endEdge(first!.pid)
     }
     const node = ['taskset', '-c', '0', process.execPath, ...nodeFlags]
-    this.#edge = await startInternetEdge(join(this.folder, 'edge-1'), settings, node)
+    this.#edge = await startInternetEdge(join(this.folder, 'edge-1'), [...settings, ...moreSettings], node)
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */

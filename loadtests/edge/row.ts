@@ -1,6 +1,6 @@
 // A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to a peer.
 
-import { cpuTimeUs } from '../server-process.ts'
+import { cpuTimeUs, mainThreadTimeUs } from '../server-process.ts'
 
 export interface Contender {
   /** The CPU time of this process and its descendants is measured. */
@@ -17,27 +17,45 @@ export interface Row {
   prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender }>
 }
 
-/** Times are the CPU time for one answer. The ratio is the median of the rounds' ratios. */
-export async function measureRow(
-  row: Row,
-  rounds: number,
-  seconds: number,
-): Promise<{ edgeUs: number; peerUs: number; ratio: number }> {
+/** Medians of the rounds. Times are the CPU time for one answer. */
+export interface Figures {
+  readonly edgeUs: number
+  readonly peerUs: number
+  readonly ratio: number
+  /** The part of the edge's CPU time that its main thread has used, from 0 to 1. */
+  readonly mainThreadShare: number
+}
+
+/** Caches fill and V8 compiles in a first round, which is not counted. */
+const warmUpS = 4
+
+export async function measureRow(row: Row, rounds: number, seconds: number): Promise<Figures> {
   const { edge, peer } = await row.prepare()
-  const measure = async (contender: Contender): Promise<number> => {
-    const before = cpuTimeUs(contender)
-    const answers = await contender.drive(seconds)
-    return (cpuTimeUs(contender) - before) / answers
+  await edge.drive(warmUpS)
+  await peer.drive(warmUpS)
+  const found: Figures[] = []
+  while (found.length < rounds) {
+    const { us: edgeUs, mainThreadShare } = await measure(edge, seconds)
+    const { us: peerUs } = await measure(peer, seconds)
+    found.push({ edgeUs, peerUs, ratio: edgeUs / peerUs, mainThreadShare })
   }
-  const times: [edge: number, peer: number][] = []
-  for (let round = 0; round <= rounds; round++) times.push([await measure(edge), await measure(peer)])
-  const median = (of: (round: [number, number]) => number): number =>
-    Math.round(
-      100 *
-        times
-          .slice(1)
-          .map(of)
-          .sort((a, b) => a - b)[rounds >> 1]!,
-    ) / 100
-  return { edgeUs: median(([us]) => us), peerUs: median(([, us]) => us), ratio: median(([a, b]) => a / b) }
+  const median = (key: keyof Figures): number =>
+    Math.round(100 * found.map(round => round[key]).sort((a, b) => a - b)[rounds >> 1]!) / 100
+  return {
+    edgeUs: median('edgeUs'),
+    peerUs: median('peerUs'),
+    ratio: median('ratio'),
+    mainThreadShare: median('mainThreadShare'),
+  }
+}
+
+async function measure(
+  contender: Contender,
+  seconds: number,
+): Promise<{ us: number; mainThreadShare: number }> {
+  const [allBefore, mainBefore] = [cpuTimeUs(contender), mainThreadTimeUs(contender)]
+  const answers = await contender.drive(seconds)
+  const mainUs = mainThreadTimeUs(contender) - mainBefore
+  const allUs = cpuTimeUs(contender) - allBefore
+  return { us: allUs / answers, mainThreadShare: mainUs / allUs }
 }
