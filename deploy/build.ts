@@ -40,7 +40,7 @@ const entryPoints = [
  * These libraries are not bundled. They have native code or threads, or few commands load them, or they are CommonJS
  * and imported on demand, in which case a bundle would lose their named exports.
  */
-const external = ['@chainsafe/blst', '@lodestar/*', 'esbuild', 'mmdb-lib', 'pino', 'solc', 'undici']
+const external = ['@chainsafe/blst', '@lodestar/*', 'esbuild', 'mmdb-lib', 'pino', 'solc']
 
 /**
  * Sources name files relative to themselves (`new URL('./zone-reader-worker.ts', import.meta.url)`), so each source

@@ -21,7 +21,9 @@ export interface ParserOptions {
 
 /** The size line of a chunk (RFC 9112 §7.1): up to 4 GiB, with extensions but without spaces. */
 const chunkLine =
-  /^([0-9a-fA-F]{1,8})(?:;[!#$%&'*+\-.^_`|~0-9A-Za-z]+(?:=(?:[!#$%&'*+\-.^_`|~0-9A-Za-z]+|"[\x20-\x7e]*"))?)*$/
+  /^([0-9a-fA-F]{1,8})((?:;[!#$%&'*+\-.^_`|~0-9A-Za-z]+(?:=(?:[!#$%&'*+\-.^_`|~0-9A-Za-z]+|"[\x20-\x7e]*"))?)*)$/
+/** Some servers pad sizes with zeros. */
+const paddedChunkLine = new RegExp(`^0*${chunkLine.source.slice(1)}`)
 const chunkLineBytesMax = 256
 /** Maximum size of all chunk extensions of a body. None has a meaning here. */
 const extensionBytesMax = 16 * 1024
@@ -41,11 +43,20 @@ export class Http1Parser {
   /** Missing bytes of the present body or chunk. */
   #missingBytes = 0
   #extensionBytes = 0
+  #chunkLine = chunkLine
   /** Whether the one empty line that may precede a request was skipped. */
   #hasSkippedLine = false
 
   constructor(options: ParserOptions) {
     this.#options = options
+  }
+
+  /** Returns a parser for the chunks and trailers of one response. */
+  static forChunksOfResponse(options: ParserOptions): Http1Parser {
+    const parser = new Http1Parser(options)
+    parser.#state = 'chunk size'
+    parser.#chunkLine = paddedChunkLine
+    return parser
   }
 
   /** A request is complete, and the next one is not parsed before `next`. */
@@ -154,9 +165,9 @@ export class Http1Parser {
         throw new InvalidRequest(400, 'A chunk has no size line.')
       return false
     }
-    const line = chunkLine.exec(this.#rest.toString('latin1', 0, end))
+    const line = this.#chunkLine.exec(this.#rest.toString('latin1', 0, end))
     if (line === null) throw new InvalidRequest(400, 'The size line of a chunk is not valid.')
-    this.#extensionBytes += end - line[1]!.length
+    this.#extensionBytes += line[2]!.length
     if (this.#extensionBytes > extensionBytesMax)
       throw new InvalidRequest(400, 'The chunk extensions are too long.')
     this.#missingBytes = Number.parseInt(line[1]!, 16)

@@ -42,12 +42,6 @@ export class BodyQueue {
     return this.#trailers
   }
 
-  /** Returns the whole body if it has arrived in one chunk or none. It can still be read from `stream`. */
-  get whole(): Uint8Array | undefined {
-    if (this.#state !== 'ended' || this.#isRequested || this.#chunks.length > 1) return undefined
-    return this.#chunks[0] ?? new Uint8Array(0)
-  }
-
   push(bytes: Uint8Array): void {
     if (this.#state === 'discarded') {
       this.#events.consumed(bytes.length)

@@ -6,17 +6,13 @@
 
 import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import { type Connector, failureOf } from './origin-connector.ts'
-
-interface Timeouts {
-  readonly headMs: number
-  readonly idleMs: number
-}
+import type { Timeouts } from './origin-exchange.ts'
 
 interface Connection {
   readonly session: Promise<ClientHttp2Session>
@@ -41,8 +37,8 @@ export class Http2Origin {
   readonly #usable = new Set<Connection>()
   readonly #sessions = new Set<ClientHttp2Session>()
 
-  constructor(url: string, connector: Connector, timeouts: Timeouts) {
-    this.#url = new URL(url)
+  constructor(connector: Connector, timeouts: Timeouts) {
+    this.#url = connector.url
     this.#connector = connector
     this.#timeouts = timeouts
   }
@@ -101,17 +97,11 @@ export class Http2Origin {
     return connection
   }
 
-  #openSocket(): Promise<Socket> {
-    const { hostname, host, protocol, port } = this.#url
-    const to = { hostname: hostname.replace(/^\[|\]$/g, ''), host, protocol, port }
-    return new Promise((resolve, reject) =>
-      this.#connector(to, (error, socket) => {
-        if (error !== null) return reject(error)
-        if (!('alpnProtocol' in socket) || socket.alpnProtocol === 'h2') return resolve(socket)
-        socket.destroy()
-        reject(new Error('it does not offer HTTP/2'))
-      }),
-    )
+  async #openSocket(): Promise<Duplex> {
+    const socket = await this.#connector.open('h2', this.#connector.serverName(this.#url.host))
+    if (!('alpnProtocol' in socket) || socket.alpnProtocol === 'h2') return socket
+    socket.destroy()
+    throw new Error('it does not offer HTTP/2')
   }
 
   /** Its running requests finish. */

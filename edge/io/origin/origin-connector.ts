@@ -1,8 +1,8 @@
 // Opens connections to an origin: to permitted addresses only, and with the TLS settings of its owner.
 
-import { isIP, type Socket } from 'node:net'
+import { connect as connectPlain, isIP, type OnReadOpts, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { buildConnector } from 'undici'
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
 import { type Guard, literalOf, lookupBy, NotPublic } from '../../../base/io/public-address.ts'
 import type { OriginFailure } from '../../proxy/origin-messages.ts'
 import type { ConnectionSettings } from '../../proxy/origin-server.ts'
@@ -17,51 +17,108 @@ export interface ConnectorOptions extends ConnectionSettings {
   readonly connect?: () => Promise<Duplex>
 }
 
-export type Connector = buildConnector.connector
+/** TLS sessions belong to one client certificate and one server name. */
+interface Credentials {
+  readonly pem: string | undefined
+  readonly context: SecureContext
+  last?: { readonly name: string; readonly session: Buffer }
+}
 
-export async function createConnector(
-  options: ConnectorOptions,
-  protocol: 'http/1.1' | 'h2',
-): Promise<Connector> {
-  const { connectMs, guard, ca, tlsName, clientCertificate, socketPath, connect } = options
-  const { default: build } = await import('undici/lib/core/connect.js')
-  const common = {
-    timeout: connectMs,
-    allowH2: protocol === 'h2',
-    preferH2: true,
-    ...(guard && { lookup: lookupBy(guard) }),
-    ...(ca !== undefined && { ca }),
-    ...(socketPath !== undefined && { socketPath }),
+/** The kernel probes a silent connection after this time. */
+const probeAfterMs = 60_000
+
+/** All sockets read into this buffer. A stream would allocate 64 KiB for each read. */
+let shared: Buffer | undefined
+
+export class Connector {
+  readonly url: URL
+  readonly #options: ConnectorOptions
+  readonly #isSecure: boolean
+  readonly #hostname: string
+  #credentials: Credentials | undefined
+
+  constructor(url: string, options: ConnectorOptions) {
+    this.url = new URL(url)
+    this.#options = options
+    this.#isSecure = this.url.protocol === 'https:'
+    this.#hostname = literalOf(this.url.hostname) ?? this.url.hostname
   }
-  // The connector keeps TLS sessions, which belong to one client certificate.
-  let current: { readonly pem: string | undefined; readonly open: Connector } | undefined
-  const open: Connector = (to, done) => {
-    const pem = clientCertificate?.()
-    if (current === undefined || current.pem !== pem)
-      current = { pem, open: build({ ...common, ...(pem !== undefined && { cert: pem, key: pem }) }) }
-    // An address is never sent as the server name (RFC 6066 §3).
-    const isAddress = tlsName !== undefined && isIP(tlsName) !== 0
-    current.open(tlsName === undefined ? to : { ...to, servername: isAddress ? '' : tlsName }, done)
+
+  /** The name that TLS sends for a request with this Host field, or ''. It is never an address (RFC 6066 §3). */
+  serverName(host: string): string {
+    if (!this.#isSecure) return ''
+    const name = this.#options.tlsName ?? host.replace(/:\d*$/, '')
+    if (name !== '' && literalOf(name) === undefined) return name
+    return isIP(this.#hostname) === 0 ? this.#hostname : ''
   }
-  return (to, done) => {
-    const fail = (error: Error): void => queueMicrotask(() => done(error, null))
-    const literal = guard && literalOf(to.hostname)
+
+  /** With `received`, that function gets all bytes, and the socket is no readable stream. */
+  async open(protocol: 'http/1.1' | 'h2', name: string, received?: (bytes: Buffer) => void): Promise<Duplex> {
+    const { connectMs, guard, socketPath, connect } = this.#options
+    const host = this.#hostname
     // For an IP address, the look-up function is not called.
-    if (literal !== undefined && !guard!.permits(literal)) return fail(new NotPublic())
-    if (connect !== undefined) return void connect().then(socket => done(null, socket as Socket), fail)
+    if (guard !== undefined && isIP(host) !== 0 && !guard.permits(host)) throw new NotPublic()
+    if (connect !== undefined) {
+      const stream = await connect()
+      return received === undefined ? stream : stream.on('data', received)
+    }
+    const to = {
+      host,
+      port: Number(this.url.port) || (this.#isSecure ? 443 : 80),
+      ...(guard && { lookup: lookupBy(guard) }),
+      ...(socketPath !== undefined && { path: socketPath }),
+      ...(received && { onread: readInto(received) }),
+    }
+    const socket = this.#isSecure ? this.#connectTls(to, protocol, name) : connectPlain(to)
+    socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
+    const timer = setTimeout(() => socket.destroy(new Error('no connection in time')), connectMs)
+    return new Promise<Socket>((resolve, reject) => {
+      socket.once(this.#isSecure ? 'secureConnect' : 'connect', () => resolve(socket)).on('error', reject)
+    }).finally(() => clearTimeout(timer))
+  }
+
+  #connectTls(to: { host: string; port: number }, protocol: 'http/1.1' | 'h2', name: string): Socket {
+    const credentials = this.#currentCredentials()
+    const { context, last } = credentials
+    return connectTls({
+      ...to,
+      secureContext: context,
+      ALPNProtocols: protocol === 'h2' ? ['h2', 'http/1.1'] : ['http/1.1'],
+      ...(name !== '' && { servername: name }),
+      ...(last?.name === name && { session: last.session }),
+    }).on('session', session => {
+      credentials.last = { name, session }
+    })
+  }
+
+  #currentCredentials(): Credentials {
+    const { ca, clientCertificate } = this.#options
+    const pem = clientCertificate?.()
+    if (this.#credentials !== undefined && this.#credentials.pem === pem) return this.#credentials
     try {
-      open(to, done)
+      return (this.#credentials = { pem, context: createSecureContext({ ca, cert: pem, key: pem }) })
     } catch (cause) {
-      fail(new Error('the client certificate is not a key with its certificate in PEM format', { cause }))
+      throw new Error('the client certificate is not a key with its certificate in PEM format', { cause })
     }
   }
 }
 
+function readInto(received: (bytes: Buffer) => void): OnReadOpts {
+  const buffer = (shared ??= Buffer.allocUnsafeSlow(64 * 1024))
+  return {
+    buffer,
+    callback(size) {
+      const bytes = Buffer.allocUnsafe(size)
+      buffer.copy(bytes, 0, 0, size)
+      received(bytes)
+      return true
+    },
+  }
+}
+
 export function failureOf(error: Error & { code?: string }, connected: boolean): OriginFailure {
-  const what = error.message.toLowerCase().replace(/\.$/, '')
-  if (error.code === 'UND_ERR_HEADERS_TIMEOUT') return { failure: 'silent', what: 'no response in time' }
+  // The error for several addresses has no message.
+  const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
-  if (!connected) return { failure: 'down', what }
-  const malformed = error.name === 'HTTPParserError' || error.code === 'UND_ERR_HEADERS_OVERFLOW'
-  return { failure: malformed ? 'malformed' : 'broken', what }
+  return { failure: connected ? 'broken' : 'down', what }
 }

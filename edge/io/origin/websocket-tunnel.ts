@@ -43,7 +43,7 @@ async function* receiveAll(socket: Duplex): AsyncGenerator<Uint8Array> {
   }
 }
 
-function drained(socket: Duplex): Promise<void> {
+export function drained(socket: Duplex): Promise<void> {
   return new Promise(resolve => {
     const done = (): void => {
       socket.off('drain', done).off('close', done)

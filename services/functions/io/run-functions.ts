@@ -5,7 +5,7 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import { installPackage } from '../../../base/io/optional-packages.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
-import { createOrigin, loadClient } from '../../../edge/io/origin/origin-client.ts'
+import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Origin, OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
@@ -220,7 +220,7 @@ export class FunctionRunner implements SiteFunctions {
     })
     const table = program && new ProgramTable(program)
     // The visitor of a page will soon call its functions.
-    if (table?.program !== undefined) Promise.all([this.#openSandbox(), loadClient()]).catch(() => {})
+    if (table?.program !== undefined) this.#openSandbox().catch(() => {})
     this.#tables.set(root, table ?? 'none', { size: 100 + (table?.bytes ?? 0) })
     return table
   }
@@ -327,7 +327,7 @@ export class FunctionRunner implements SiteFunctions {
     const { label, tenure, root, isPreview } = site
     const { settings, meter, log, keysOf, rules, onLog, onSent } = this.#sources
     const sandbox = await this.#openSandbox()
-    const [{ program, filesRoot }] = await Promise.all([this.#programOf(site), loadClient()])
+    const { program, filesRoot } = await this.#programOf(site)
     const internet = createOutbound(settings, rules)
     const counted =
       (binding: Binding): Binding =>

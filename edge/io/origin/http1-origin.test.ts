@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import { delay } from '../../../base/io/clock.ts'
+import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
+import type { OriginRequest } from '../../proxy/origin-messages.ts'
+import { collect } from '../../semantics/body.ts'
+import { createOrigin, type OriginOptions } from './origin-client.ts'
+
+const ok = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'
+const plain = { method: 'GET', path: '/', fields: [], body: undefined, upgrade: undefined, client: '' }
+
+/** An origin that calls `answer` for each head of a request, and its client. With `ca`, it has TLS. */
+async function open(
+  t: TestContext,
+  answer: (socket: Socket, text: string) => unknown,
+  options: Partial<OriginOptions> & { key?: string } = {},
+) {
+  const sockets: Socket[] = []
+  const accept = (socket: Socket): void => {
+    sockets.push(socket)
+    socket.on('error', () => {})
+    socket.on('data', bytes => bytes.includes(' HTTP/1.1\r\n') && answer(socket, String(bytes)))
+  }
+  const { ca, key } = options
+  const server = ca === undefined ? createServer(accept) : createTlsServer({ cert: ca, key }, accept)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `${ca === undefined ? 'http' : 'https'}://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const origin = createOrigin({ url, connectMs: 20_000, headMs: 20_000, idleMs: 20_000, ...options })
+  t.after(async () => {
+    await origin.close()
+    for (const socket of sockets) socket.destroy()
+    server.close()
+  })
+  const request = (more: Partial<OriginRequest> = {}) =>
+    origin.request({ ...plain, signal: new AbortController().signal, ...more })
+  /** Resolves to the body, or to the kind of the failure. */
+  const read = async (more?: Partial<OriginRequest>): Promise<string> => {
+    const outcome = await request(more)
+    return 'failure' in outcome
+      ? outcome.failure
+      : Buffer.from(await collect(outcome.body, 1 << 24)).toString()
+  }
+  return { origin, sockets, request, read }
+}
+
+async function* parts(...texts: string[]): AsyncGenerator<Uint8Array> {
+  for (const text of texts) yield Buffer.from(text)
+}
+
+const head = (...lines: string[]): string => `HTTP/1.1 ${lines.join('\r\n')}\r\n\r\n`
+const reuses: [what: string, connections: number, response: string, request?: Partial<OriginRequest>][] = [
+  ['a length', 1, ok],
+  ['chunks', 1, `${head('200 OK', 'Transfer-Encoding: chunked')}2\r\nok\r\n0\r\n\r\n`],
+  ['an upload', 1, ok, { method: 'POST', body: { [Symbol.asyncIterator]: () => parts('a') } }],
+  ['100 Continue', 1, head('100 Continue') + ok],
+  ['204', 1, head('204 No Content')],
+  ['a second response', 2, ok + ok.replace(/ok$/, 'no')],
+  ['one byte too many', 2, `${ok}\n`],
+  ['Connection: close', 2, `${head('200 OK', 'Connection: a, Close', 'Content-Length: 2')}ok`],
+  ['HTTP/1.0', 2, ok.replace('1.1', '1.0')],
+  ['a short Keep-Alive', 2, `${head('200 OK', 'Keep-Alive: timeout=1', 'Content-Length: 2')}ok`],
+  ['304 with a length', 2, head('304 Not Modified', 'Content-Length: 2')],
+  ['HEAD', 2, head('200 OK', 'Content-Length: 2'), { method: 'HEAD' }],
+  ['GET with a body', 2, ok, { body: { [Symbol.asyncIterator]: () => parts('a') } }],
+  [
+    'an unfinished upload',
+    2,
+    ok,
+    { method: 'POST', body: { [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) } },
+  ],
+]
+for (const [what, connections, response, request] of reuses)
+  test(`a connection is ${connections === 1 ? '' : 'not '}used again after ${what}`, async t => {
+    const { sockets, read } = await open(t, socket => socket.write(response))
+    const body = response.includes('ok') ? 'ok' : ''
+    assert.deepEqual([await read(request), await read(request), sockets.length], [body, body, connections])
+  })
+
+test('bytes or an end that wait on an unused connection are noticed before the next request', async t => {
+  const { sockets, read } = await open(t, socket => socket.write(ok))
+  await read()
+  await new Promise(resolve => setImmediate(resolve))
+  sockets[0]!.write(ok.replace(/ok$/, 'no'))
+  assert.equal(await read(), 'ok')
+  await new Promise(resolve => setImmediate(resolve))
+  sockets[1]!.destroy()
+  assert.equal(await read({ method: 'POST' }), 'ok')
+  assert.equal(sockets.length, 3)
+})
+
+test('after one dead connection, the next request gets a new one', async t => {
+  const dead = new Set<Socket>()
+  const { sockets, read } = await open(t, socket =>
+    dead.has(socket) ? socket.resetAndDestroy() : socket.write(ok),
+  )
+  await Promise.all([read(), read(), read()])
+  for (const socket of sockets) dead.add(socket)
+  assert.deepEqual([await read(), await read()], ['broken', 'ok'])
+})
+
+test('nothing is sent for a request that could be read as two', async t => {
+  const { sockets, read } = await open(t, socket => socket.write(ok))
+  const requests: Partial<OriginRequest>[] = [
+    { path: '/ HTTP/1.1\r\n' },
+    { method: 'GET /' },
+    { upgrade: 'a\r\nb: c' },
+    { fields: [['A', 'b\r\nc: d']] },
+    { fields: [['A', '\u010a']] },
+    { fields: [['A: b', 'c']] },
+    { fields: [['Content-Length', '-1']] },
+    ...['Host', 'Content-Length'].map(name => ({ fields: Array(2).fill([name, '1']) })),
+  ]
+  for (const request of requests) assert.equal(await read(request), 'malformed', JSON.stringify(request))
+  assert.equal(sockets.length, 0)
+})
+
+test('an upload must have its announced length', async t => {
+  const { read } = await open(t, () => {})
+  for (const body of [parts('a'), parts('a', 'bc')])
+    assert.equal(await read({ method: 'PUT', fields: [['Content-Length', '2']], body }), 'broken')
+})
+
+test('a silent origin fails in time, also on a used connection and within a body', async t => {
+  const answer = (socket: Socket, text: string) =>
+    text.includes('/silent') || socket.write(text.includes('/half') ? ok.slice(0, -1) : ok)
+  const { read } = await open(t, answer, { headMs: 300, idleMs: 50 })
+  await read()
+  assert.equal(await read({ path: '/silent' }), 'silent')
+  await assert.rejects(read({ path: '/half' }), { code: 'net/unreachable' })
+})
+
+test('the time that the origin waits for a slow client does not count', async t => {
+  const answer = (socket: Socket) =>
+    socket.on('data', bytes => bytes.includes('0\r\n\r\n') && socket.write(ok))
+  const { read } = await open(t, answer, { headMs: 300 })
+  async function* slowly(): AsyncGenerator<Uint8Array> {
+    await delay(400)
+    yield* parts('a')
+  }
+  assert.equal(await read({ method: 'POST', body: slowly() }), 'ok')
+})
+
+test('a client that leaves ends the connection', async t => {
+  const left = new AbortController()
+  const { sockets, request } = await open(t, () => left.abort(new Error('gone')))
+  await assert.rejects(request({ signal: left.signal }), /gone/)
+  await once(sockets[0]!, 'close')
+})
+
+test('closing can let requests finish', async t => {
+  const { origin, read } = await open(t, socket => socket.write(ok))
+  const running = read()
+  await origin.close('finish')
+  assert.deepEqual([await running, await read()], ['ok', 'down'])
+})
+
+test('TLS: a connection serves one name, and a large body arrives whole after a pause', async t => {
+  const { chain, key } = createTestCertificate('a.example')
+  const large = Array.from({ length: 400_000 }, (_, i) => i).join()
+  const answer = (socket: Socket) => socket.write(head('200 OK', `Content-Length: ${large.length}`) + large)
+  const { sockets, request, read } = await open(t, answer, { ca: chain, key })
+  const fields = [['Host', 'a.example:8443']] as const
+  const outcome = await request({ fields })
+  assert.ok(!('failure' in outcome))
+  assert.equal(await Promise.race([outcome.ended, delay(100).then(() => 'paused')]), 'paused')
+  assert.ok(Buffer.from(await collect(outcome.body, 1 << 24)).toString() === large)
+  assert.ok((await read({ fields })) === large)
+  assert.deepEqual(
+    sockets.map(socket => (socket as TLSSocket).servername),
+    ['a.example'],
+  )
+  assert.equal(await read({ fields: [['Host', 'b.example']] }), 'down')
+})

@@ -1,0 +1,97 @@
+// The HTTP/1.1 client for origins: a pool of connections, each with one request at a time.
+//
+// The number of connections is limited in proxy/request-slots.ts, which knows long responses. Requests are sent at the
+// end of a turn of the event loop. By then the edge has read what was waiting on its unused connections: a connection
+// that the origin has closed, or on which it has sent anything, is no longer in the pool.
+
+import { requestHead } from '../../http1/request-head.ts'
+import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import { cancellationOf } from '../../semantics/cancellation.ts'
+import { OriginConnection, type Pool } from './origin-connection.ts'
+import type { Connector } from './origin-connector.ts'
+import { OriginExchange, type Timeouts } from './origin-exchange.ts'
+
+const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
+
+export class Http1Origin implements Pool {
+  readonly #connector: Connector
+  readonly #host: string
+  readonly #timeouts: Timeouts
+  readonly #all = new Set<OriginConnection>()
+  /** The last one was used most recently. */
+  readonly #unused: OriginConnection[] = []
+  #unsent: OriginExchange[] = []
+  /** It is set once the pool is closing. */
+  #closed: PromiseWithResolvers<void> | undefined
+
+  constructor(connector: Connector, timeouts: Timeouts) {
+    this.#connector = connector
+    this.#host = connector.url.host
+    this.#timeouts = timeouts
+  }
+
+  request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
+    const cancellation = cancellationOf(request)
+    if (cancellation.reason !== undefined) return Promise.reject(cancellation.reason)
+    if (this.#closed !== undefined) return Promise.resolve(closing)
+    const head = requestHead(request, this.#host)
+    if (head === undefined)
+      return Promise.resolve({ failure: 'malformed', what: 'the request for it is not valid HTTP' })
+    const exchange = new OriginExchange(request, head, cancellation, this.#timeouts)
+    if (this.#unsent.push(exchange) === 1) setImmediate(this.#sendAll)
+    return exchange.outcome
+  }
+
+  /** Ends the requests in progress, or with 'finish' lets them finish. */
+  close(requests?: 'finish'): Promise<void> {
+    this.#closed ??= Promise.withResolvers()
+    if (requests !== 'finish') for (const exchange of this.#unsent.splice(0)) exchange.fail(closing)
+    for (const connection of [...(requests === 'finish' ? this.#unused : this.#all)])
+      connection.close(closing.what)
+    this.#reportClosed()
+    return this.#closed.promise
+  }
+
+  released(connection: OriginConnection): void {
+    if (this.#closed === undefined) this.#unused.push(connection)
+    else connection.close()
+  }
+
+  removed(connection: OriginConnection, wasStale: boolean): void {
+    this.#all.delete(connection)
+    const at = this.#unused.indexOf(connection)
+    if (at !== -1) this.#unused.splice(at, 1)
+    // The others are likely to be dead too, and a request is repeated only once.
+    if (wasStale) for (const other of this.#unused.splice(0)) other.close()
+    this.#reportClosed()
+  }
+
+  #reportClosed(): void {
+    if (this.#all.size === 0 && this.#unsent.length === 0) this.#closed?.resolve()
+  }
+
+  readonly #sendAll = (): void => {
+    const exchanges = this.#unsent
+    for (const exchange of exchanges) if (!exchange.isOver) this.#send(exchange)
+    this.#unsent = []
+    this.#reportClosed()
+  }
+
+  #send(exchange: OriginExchange): void {
+    const name = this.#connector.serverName(exchange.head.host)
+    // A tunnel needs a socket that is a stream.
+    const unused = exchange.isUpgrade ? undefined : this.#take(name)
+    if (unused !== undefined) unused.send(exchange)
+    else this.#all.add(new OriginConnection(this, this.#connector, name, exchange))
+  }
+
+  #take(name: string): OriginConnection | undefined {
+    const unused = this.#unused
+    if (unused.at(-1)?.serverName === name) return unused.pop()
+    const at = unused.findLastIndex(connection => connection.serverName === name)
+    if (at !== -1) return unused.splice(at, 1)[0]
+    // Visitors may choose the name, so a connection for a new one replaces another.
+    unused[0]?.close()
+    return undefined
+  }
+}

@@ -1,0 +1,141 @@
+// A connection to an origin with HTTP/1.1: its socket, its one timer, and the exchange that uses it.
+
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import type { OriginFailure } from '../../proxy/origin-messages.ts'
+import { type Connector, failureOf } from './origin-connector.ts'
+import type { Line, OriginExchange } from './origin-exchange.ts'
+
+export interface Pool {
+  /** The connection can take another request. */
+  released(connection: OriginConnection): void
+  /** `wasStale`: it had been used before, and broke without a byte of the response. */
+  removed(connection: OriginConnection, wasStale: boolean): void
+}
+
+/** Node.js, Apache and workerd close an unused connection after five seconds. */
+const unusedMs = 4000
+const unusedMsMax = 600_000
+/** A connection is closed this long before its server would close it. */
+const marginMs = 2000
+const never = Number.POSITIVE_INFINITY
+const ignore = (): void => {}
+
+export class OriginConnection implements Line {
+  readonly serverName: string
+  readonly #pool: Pool
+  /** Streams of the encrypted channel lack the methods of sockets. */
+  #socket: (Duplex & Partial<Pick<Socket, 'ref' | 'unref'>>) | undefined
+  #exchange: OriginExchange | undefined
+  /** It came from the pool, and has received nothing since. */
+  #mayBeStale = false
+  #isClosed = false
+  #dueAt = never
+  /** The timer is set again only for an earlier time, so most requests do not touch it. */
+  #timer: NodeJS.Timeout | undefined
+  #timerAt = never
+
+  constructor(pool: Pool, connector: Connector, serverName: string, first: OriginExchange) {
+    this.serverName = serverName
+    this.#pool = pool
+    this.#exchange = first
+    connector.open('http/1.1', serverName, first.isUpgrade ? undefined : this.#received).then(
+      socket => this.#opened(socket),
+      (error: Error) => this.#fail(failureOf(error, false)),
+    )
+  }
+
+  send(exchange: OriginExchange): void {
+    this.#exchange = exchange
+    this.#socket!.ref?.()
+    exchange.start(this, this.#socket!)
+  }
+
+  expectWithin(ms: number): void {
+    this.#dueAt = performance.now() + ms
+    if (this.#dueAt < this.#timerAt) this.#setTimer(ms)
+  }
+
+  release(keepAliveS: number | undefined): void {
+    const ms = keepAliveS === undefined ? unusedMs : Math.min(1000 * keepAliveS - marginMs, unusedMsMax)
+    const socket = this.#socket!
+    this.#exchange = undefined
+    if (ms <= 0 || socket.readableLength > 0 || socket.writableLength > 0 || !socket.writable) {
+      this.close()
+      return
+    }
+    this.#mayBeStale = true
+    socket.unref?.()
+    this.expectWithin(ms)
+    this.#pool.released(this)
+  }
+
+  detach(): void {
+    this.#socket!.pause().off('data', this.#received).off('end', this.#ended).off('close', this.#broke)
+    this.#socket = this.#exchange = undefined
+    this.close()
+  }
+
+  close(what = 'the edge has closed the connection'): void {
+    this.#mayBeStale = false
+    this.#fail({ failure: this.#socket === undefined ? 'down' : 'broken', what })
+  }
+
+  #opened(socket: Duplex): void {
+    const exchange = this.#exchange
+    socket.on('error', ignore)
+    if (exchange === undefined) {
+      socket.destroy()
+      return
+    }
+    this.#socket = socket
+    if (exchange.isUpgrade) socket.on('data', this.#received)
+    socket.on('end', this.#ended).on('error', this.#broke).on('close', this.#broke).resume()
+    if (!socket.readable || !socket.writable) this.#broke()
+    else if (!exchange.isOver) this.send(exchange)
+    else if (exchange.isUpgrade) this.close()
+    else this.release(undefined)
+  }
+
+  readonly #received = (bytes: Buffer): void => {
+    this.#mayBeStale = false
+    if (this.#exchange !== undefined && this.#socket !== undefined) this.#exchange.received(bytes)
+    else this.#fail({ failure: 'malformed', what: 'it sent a response without a request' })
+  }
+
+  readonly #ended = (): void => {
+    this.#exchange?.ended()
+    this.#broke()
+  }
+
+  readonly #broke = (error?: unknown): void =>
+    this.#fail(
+      error instanceof Error
+        ? failureOf(error, true)
+        : { failure: 'broken', what: 'it closed the connection' },
+    )
+
+  #fail(failure: OriginFailure): void {
+    if (this.#isClosed) return
+    const exchange = this.#exchange
+    this.#isClosed = true
+    this.#exchange = undefined
+    clearTimeout(this.#timer)
+    this.#socket?.destroy()
+    this.#pool.removed(this, this.#mayBeStale && exchange !== undefined && failure.failure === 'broken')
+    exchange?.fail(failure)
+  }
+
+  #setTimer(ms: number): void {
+    clearTimeout(this.#timer)
+    this.#timerAt = this.#dueAt
+    this.#timer = setTimeout(this.#checkTime, Math.min(Math.ceil(ms), 0x7fffffff)).unref()
+  }
+
+  readonly #checkTime = (): void => {
+    const leftMs = this.#dueAt - performance.now()
+    this.#timerAt = never
+    if (leftMs <= 0) this.#fail({ failure: 'silent', what: 'no response in time' })
+    else if (leftMs !== never) this.#setTimer(leftMs)
+  }
+}

@@ -1,0 +1,269 @@
+// One request to an origin over HTTP/1.1, and its response.
+//
+// A response that is complete when its head is read becomes plain bytes. Any other gets a body that is read on demand,
+// and the origin waits while much of it is unread.
+
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import type { ResponseHead } from '../../http1/parse-response-head.ts'
+import type { RequestHead } from '../../http1/request-head.ts'
+import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
+import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import { noBody, noTrailers } from '../../semantics/body.ts'
+import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
+import { type Field, hasField } from '../../semantics/message.ts'
+import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
+import { failureOf } from './origin-connector.ts'
+import { drained, tunnelOver } from './websocket-tunnel.ts'
+
+export interface Timeouts {
+  /** The header of the response must arrive within this time. */
+  readonly headMs: number
+  /** A body may pause for this long. */
+  readonly idleMs: number
+}
+
+/** What an exchange needs from its connection. */
+export interface Line {
+  /** The exchange fails after this time, unless this is called again. */
+  expectWithin(ms: number): void
+  /** The exchange is over, and another one may follow. */
+  release(keepAliveS: number | undefined): void
+  /** The socket now belongs to the exchange. */
+  detach(): void
+  close(): void
+}
+
+/** The origin has to wait when nobody has read this many of its bytes. */
+const unreadBytesMax = 256 * 1024
+const never = Number.POSITIVE_INFINITY
+const noBytes = new Uint8Array(0)
+const hasEnded = Promise.resolve()
+
+export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher {
+  readonly head: RequestHead
+  readonly isUpgrade: boolean
+  readonly outcome: Promise<OriginAnswer | OriginFailure>
+  isOver = false
+  readonly #request: OriginRequest
+  readonly #cancellation: Cancellation
+  readonly #timeouts: Timeouts
+  readonly #parser: ResponseParser
+  #resolve!: (outcome: OriginAnswer | OriginFailure) => void
+  #reject!: (reason: unknown) => void
+  #line: Line | undefined
+  #socket: Duplex | undefined
+  /** `waiting`: the origin has all that the client has sent so far. */
+  #upload: 'waiting' | 'sending' | 'sent' = 'sent'
+  /** The content that arrived together with the head. */
+  #first: Buffer[] | undefined
+  #body: BodyQueue | undefined
+  #onEnd: (() => void) | undefined
+  #unreadBytes = 0
+  #isPaused = false
+
+  constructor(request: OriginRequest, head: RequestHead, cancellation: Cancellation, timeouts: Timeouts) {
+    this.head = head
+    this.isUpgrade = request.upgrade !== undefined
+    this.outcome = new Promise((resolve, reject) => {
+      this.#resolve = resolve
+      this.#reject = reject
+    })
+    this.#request = request
+    this.#cancellation = cancellation
+    this.#timeouts = timeouts
+    this.#parser = new ResponseParser(request.method, this)
+    cancellation.watch(this)
+  }
+
+  start(line: Line, socket: Duplex): void {
+    const { body } = this.#request
+    this.#line = line
+    this.#socket = socket
+    if (body !== undefined) {
+      this.#sendWith(body, socket).catch((error: Error) => this.fail(failureOf(error, true)))
+      return
+    }
+    this.#expectMore()
+    socket.write(this.head.text, 'latin1')
+  }
+
+  received(bytes: Buffer): void {
+    const parser = this.#parser
+    try {
+      parser.receive(bytes)
+    } catch (error) {
+      this.fail({ failure: 'malformed', what: (error as Error).message })
+    }
+    const { head } = parser
+    if (head === undefined || this.isOver) return
+    if (head.status === 101) this.#switch(head)
+    else {
+      if (this.#body === undefined) this.#answer(head)
+      if (parser.isComplete) this.#complete()
+      else this.#regulate()
+    }
+  }
+
+  /** The origin has ended its side. */
+  ended(): void {
+    this.#parser.end()
+    if (this.#parser.isComplete && !this.isOver) this.#complete()
+  }
+
+  /** Has no effect on what is complete already. */
+  fail(failure: OriginFailure): void {
+    if (this.isOver) return
+    this.#end()
+    this.#resolve(failure)
+    this.#body?.fail(new Fault('net/unreachable', `The origin ended its response early: ${failure.what}.`))
+    this.#line?.close()
+  }
+
+  interim(status: number, fields: readonly Field[]): void {
+    this.#expectMore()
+    this.#request.interim?.(status, fields)
+  }
+
+  data(bytes: Buffer): void {
+    this.#unreadBytes += bytes.length
+    if (this.#body !== undefined) this.#body.push(bytes)
+    else if (this.#first === undefined) this.#first = [bytes]
+    else this.#first.push(bytes)
+  }
+
+  consumed(bytes: number): void {
+    this.#unreadBytes -= bytes
+    if (!this.#isPaused || this.isOver || this.#unreadBytes > unreadBytesMax / 2) return
+    this.#isPaused = false
+    this.#expectMore()
+    this.#socket!.resume()
+  }
+
+  abandoned(): void {
+    this.fail({ failure: 'broken', what: 'the response is no longer needed' })
+  }
+
+  cancelled(reason: unknown): void {
+    this.#reject(reason)
+    this.abandoned()
+  }
+
+  /** The origin gets no time limit while it waits for the client. */
+  #expectMore(): void {
+    const { headMs, idleMs } = this.#timeouts
+    if (this.isOver) return
+    if (this.#body !== undefined) this.#line!.expectWithin(this.#isPaused ? never : idleMs)
+    else this.#line!.expectWithin(this.#upload === 'waiting' ? never : headMs)
+  }
+
+  #regulate(): void {
+    if (this.#unreadBytes > unreadBytesMax) {
+      this.#isPaused = true
+      this.#socket!.pause()
+    }
+    this.#expectMore()
+  }
+
+  async #sendWith(body: AsyncIterable<Uint8Array>, socket: Duplex): Promise<void> {
+    const { text, body: size } = this.head
+    const enter = (upload: 'waiting' | 'sending' | 'sent'): void => {
+      this.#upload = upload
+      this.#expectMore()
+    }
+    enter('waiting')
+    // A body that has arrived already shares a packet with the head.
+    socket.cork()
+    setImmediate(() => socket.uncork())
+    socket.write(text, 'latin1')
+    let sentBytes = 0
+    for await (const chunk of body) {
+      if (this.isOver) return
+      sentBytes += chunk.length
+      if (size !== 'chunked' && sentBytes > size) break
+      if (chunk.length === 0) continue
+      socket.cork()
+      if (size === 'chunked') socket.write(`${chunk.length.toString(16)}\r\n`, 'latin1')
+      socket.write(chunk)
+      if (size === 'chunked') socket.write('\r\n', 'latin1')
+      socket.uncork()
+      if (!socket.writableNeedDrain) continue
+      enter('sending')
+      await drained(socket)
+      if (this.isOver) return
+      enter('waiting')
+    }
+    if (this.isOver) return
+    if (size === 'chunked') socket.write('0\r\n\r\n', 'latin1')
+    else if (sentBytes !== size) throw new Error('the body of the request does not have the announced length')
+    enter('sent')
+  }
+
+  #answer({ status, fields }: ResponseHead): void {
+    const first = this.#first
+    const bytes = first && (first.length === 1 ? first[0] : Buffer.concat(first))
+    this.#first = undefined
+    if (this.#parser.isComplete && this.#parser.trailers.length === 0) {
+      const body = bytes === undefined ? noBody : new WholeBody(bytes)
+      this.#resolve({ status, fields, body, whole: bytes ?? noBytes, trailers: noTrailers, ended: hasEnded })
+      return
+    }
+    const queue = new BodyQueue(this)
+    const ended = new Promise<void>(resolve => {
+      this.#onEnd = resolve
+    })
+    this.#body = queue
+    if (bytes !== undefined) queue.push(bytes)
+    this.#resolve({
+      status,
+      fields,
+      body: queue.stream,
+      whole: undefined,
+      trailers: () => queue.trailers,
+      ended,
+    })
+  }
+
+  #switch({ status, fields }: ResponseHead): void {
+    if (!this.isUpgrade || !hasField(fields, 'upgrade') || this.#upload !== 'sent') {
+      this.fail({ failure: 'malformed', what: 'it switched to a protocol that was not requested' })
+      return
+    }
+    const socket = this.#socket!
+    const { rest } = this.#parser
+    this.#end()
+    this.#line!.detach()
+    if (rest.length > 0) socket.unshift(rest)
+    const ended = new Promise<void>(resolve => socket.once('close', () => resolve()))
+    const tunnel = tunnelOver(socket, this.#timeouts.idleMs)
+    this.#resolve({ status, fields, body: noBody, trailers: noTrailers, tunnel, ended })
+  }
+
+  #complete(): void {
+    const parser = this.#parser
+    this.#end()
+    this.#body?.end(parser.trailers)
+    if (this.head.persists && this.#upload === 'sent' && parser.leavesConnectionClean) {
+      if (this.#isPaused) this.#socket!.resume()
+      this.#line!.release(parser.head!.keepAliveS)
+    } else this.#line!.close()
+  }
+
+  #end(): void {
+    this.isOver = true
+    this.#cancellation.unwatch(this)
+    this.#onEnd?.()
+  }
+}
+
+class WholeBody implements AsyncIterable<Uint8Array> {
+  readonly #bytes: Uint8Array
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    yield this.#bytes
+  }
+}
