@@ -32,8 +32,7 @@ export class InvalidRequest extends Error {
   }
 }
 
-const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/
-const visible = /^[\x21-\x7e\x80-\xff]+$/
+const requestLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+) ([\x21-\x7e\x80-\xff]+) HTTP\/(\d\.\d)(?:\r\n|$)/
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern excludes them
 const fieldLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*([^\0-\x08\x0a-\x1f\x7f]*)$/
 
@@ -43,9 +42,13 @@ const fieldLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*([^\0-\x08\x0a-\x1f\x7f
  */
 export function parseHead(text: string, fieldsMax: number, previous?: Head): Head {
   if (previous?.text === text) return previous
-  const end = text.indexOf('\r\n')
-  const { method, target, version } = parseLine(end === -1 ? text : text.slice(0, end))
-  const fieldText = end === -1 ? '' : text.slice(end + 2)
+  const line = requestLine.exec(text)
+  if (line === null) throw new InvalidRequest(400, 'The request line is not valid.')
+  // Later steps compare the method often, and a literal is compared by its address.
+  const method = line[1] === 'GET' ? 'GET' : line[1]!
+  const target = encodeOctets(line[2]!)
+  const version = versionOf(line[3]!)
+  const fieldText = text.slice(line[0].length)
   // What follows a CONNECT is not meant for this server, whatever it answers (RFC 9110 §9.3.6).
   const isTunnel = method === 'CONNECT'
   if (
@@ -70,15 +73,10 @@ export function parseHead(text: string, fieldsMax: number, previous?: Head): Hea
   }
 }
 
-function parseLine(line: string): Pick<Head, 'method' | 'target' | 'version'> {
-  const [first, second] = [line.indexOf(' '), line.lastIndexOf(' ')]
-  const [method, target] = [line.slice(0, first), line.slice(first + 1, second)]
-  const version = /^HTTP\/(\d\.\d)$/.exec(line.slice(second + 1))?.[1]
-  if (first === second || version === undefined || !token.test(method) || !visible.test(target))
-    throw new InvalidRequest(400, 'The request line is not valid.')
-  if (version !== '1.1' && version !== '1.0')
-    throw new InvalidRequest(505, 'This version of HTTP is not supported.')
-  return { method, target: encodeOctets(target), version }
+function versionOf(text: string): Head['version'] {
+  if (text === '1.1') return '1.1'
+  if (text === '1.0') return '1.0'
+  throw new InvalidRequest(505, 'This version of HTTP is not supported.')
 }
 
 /** Header fields in the order of the text. Throws InvalidRequest. */

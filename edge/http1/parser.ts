@@ -124,9 +124,11 @@ export class Http1Parser {
       this.#rest = this.#rest.subarray(2)
       this.#hasSkippedLine = true
     }
-    const firstEnd = this.#rest.indexOf(lf)
+    if (this.#rest.length === 0) return false
+    const sole = this.#soleHead()
+    const firstEnd = sole === undefined ? this.#rest.indexOf(lf) : -1
     const isBare = firstEnd > 0 && this.#rest[firstEnd - 1] !== cr
-    const text = isBare ? this.#bareBlock() : this.#block()
+    const text = sole ?? (isBare ? this.#bareBlock() : this.#block())
     if (text === undefined) return false
     const head = parseHead(text, this.#options.fieldsMax, this.#head)
     if (isBare && head.body !== 0) throw new InvalidRequest(400, bareLine)
@@ -137,6 +139,17 @@ export class Http1Parser {
     if (head.body === 'chunked') this.#state = 'chunk size'
     else this.#expect(head.body, events)
     return true
+  }
+
+  /** Takes the usual input, one whole head and nothing else. Searching a string costs less than searching a buffer. */
+  #soleHead(): string | undefined {
+    const rest = this.#rest
+    if (rest.length > this.#options.headBytesMax || rest[rest.length - 1] !== lf) return undefined
+    const text = rest.toString('latin1')
+    const end = text.indexOf('\r\n\r\n')
+    if (end === -1 || end + 4 !== text.length || text[text.indexOf('\n') - 1] !== '\r') return undefined
+    this.#rest = empty
+    return text.slice(0, end)
   }
 
   #expect(bytes: number, events: ParserEvent[]): void {

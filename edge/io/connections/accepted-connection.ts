@@ -8,6 +8,7 @@ import { clientOf, type Remote, type ServerContext } from '../client-limits.ts'
 import { Http1Connection } from '../http1-connection.ts'
 import { Http2Connection } from '../http2-connection.ts'
 import { ClientSocket, type HttpConnection } from './client-socket.ts'
+import { readDirectly } from './direct-reading.ts'
 import type { OpenConnection } from './open-connections.ts'
 
 export class AcceptedConnection implements OpenConnection {
@@ -49,6 +50,7 @@ export class AcceptedConnection implements OpenConnection {
 
   #begin(stream: Socket, isHttp2: boolean, isSecure: boolean): void {
     const client = clientOf(this.#context, this.#remote, isSecure)
+    readDirectly(stream)
     if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, client)
     else {
       const socket = new ClientSocket(stream)
