@@ -9,9 +9,13 @@ export interface Share {
   release(amount: number): void
 }
 
+/** Users who hold nothing stay in the table up to this number: a Map that shrinks and grows allocates each time. */
+const idleUsersMax = 64
+
 export class FairShare {
   #max: number
   readonly #byUser = new Map<string, number>()
+  #users = 0
   #total = 0
 
   constructor(max: number) {
@@ -29,9 +33,10 @@ export class FairShare {
     const held = this.#byUser.get(user) ?? 0
     const total = this.#total + amount
     if (total > this.#max * 0.75) {
-      const share = this.#max / (this.#byUser.size + 1)
+      const share = this.#max / (this.#users + 1)
       if (total > this.#max || held + amount > share) return false
     }
+    if (held === 0) this.#users++
     this.#byUser.set(user, held + amount)
     this.#total = total
     return true
@@ -40,7 +45,8 @@ export class FairShare {
   release(user: string, amount = 1): void {
     if (amount === 0) return
     const remaining = this.#byUser.get(user)! - amount
-    if (remaining === 0) this.#byUser.delete(user)
+    if (remaining === 0) this.#users--
+    if (remaining === 0 && this.#byUser.size - this.#users > idleUsersMax) this.#byUser.delete(user)
     else this.#byUser.set(user, remaining)
     this.#total -= amount
   }
