@@ -20,20 +20,37 @@ export interface RequestContext {
   readonly target?: Target
   readonly authority?: Authority
   /** Set by `findSite`. */
-  readonly site?: Site
+  readonly site?: Site | undefined
   /** Set by `earlierFiles` for a version that may not run: the request reaches neither functions nor origins. */
-  readonly isInert?: boolean
+  readonly isInert?: boolean | undefined
   /** Set by `rulesAndSecurityHeaders`. */
-  readonly rules?: SiteRules
+  readonly rules?: SiteRules | undefined
   /** Set by `accessRules`: the value of the Authorization field, which it has checked and removed. */
   readonly password?: string | undefined
   /** Set by `fileOrRedirect`. */
-  readonly file?: SiteFile
+  readonly file?: SiteFile | undefined
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */
-  readonly representation?: Representation
+  readonly representation?: Representation | undefined
   readonly variant?: Variant | undefined
   /** Set by `proxyCache` if other visitors are likely to get the same response. */
-  readonly isShared?: boolean
+  readonly isShared?: boolean | undefined
+}
+
+/** The result has every property. V8 copies it quickly, while each added property would enlarge the copy again. */
+export function contextOf(request: IngressRequest, target: Target, authority: Authority): RequestContext {
+  return {
+    request,
+    target,
+    authority,
+    site: undefined,
+    isInert: undefined,
+    rules: undefined,
+    password: undefined,
+    file: undefined,
+    representation: undefined,
+    variant: undefined,
+    isShared: undefined,
+  }
 }
 
 /** The requested URL, for the rules of the site. */

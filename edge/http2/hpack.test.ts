@@ -135,3 +135,22 @@ function third(): Field[] {
     ['custom-key', 'custom-value'],
   ]
 }
+
+test('a field object that responses share is sent again after it has left the table', () => {
+  const shared: Field[] = [
+    ['via', '1.1 edge'],
+    ['x-edge', 'a'],
+  ]
+  const step = fc.record({ fillers: fc.nat(6), tableBytes: fc.option(fc.nat(4096), { freq: 2 }) })
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30 }), steps => {
+      const [encoder, decoder] = [new Encoder(), new Decoder(bounds)]
+      for (const [i, { fillers, tableBytes }] of steps.entries()) {
+        if (tableBytes !== null) encoder.resize(tableBytes)
+        const own = Array.from({ length: fillers }, (_, n): Field => ['x-own', `${i} ${n}`.padEnd(700, '.')])
+        const fields = [...own, ...shared]
+        assert.deepEqual(decoder.decode(encoder.encode({ fields })).fields, fields)
+      }
+    }),
+  )
+})

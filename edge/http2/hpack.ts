@@ -6,6 +6,7 @@
 
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, type IngressResponse, preparedPart } from '../semantics/message.ts'
+import { RecentFields } from '../semantics/recent-fields.ts'
 import { huffmanDecode } from './huffman.ts'
 import { connectionFields } from './parse-request.ts'
 
@@ -236,6 +237,7 @@ export class Encoder {
   readonly #table = new Table()
   /** By name and value, the number of each entry, counted from the first one ever added. */
   readonly #numbers = new Map<string, Map<string, number>>()
+  readonly #recentNumbers = new RecentFields<number>()
   #added = 0
   #announcedSize = tableBytesDefault
   /** The smallest size since the last block, which the next block must announce first (§4.2). */
@@ -252,7 +254,7 @@ export class Encoder {
   encode(head: Head): Buffer {
     const { status, fields } = head
     const prepared = preparedPart(head)
-    const first = prepared === undefined ? '' : (prepared.encoded.http2 ??= literals(prepared.fields))
+    const first = prepared === undefined ? '' : (prepared.derived.http2 ??= literals(prepared.fields))
     const skipped = prepared?.fields.length ?? 0
     const start = reserve(fields, skipped, first.length + 32)
     const { bytesMax } = this.#table
@@ -265,27 +267,40 @@ export class Encoder {
       else writeInteger(0x80, 7, index)
     }
     if (first !== '') at += slab.write(first, at, 'latin1')
-    for (let i = skipped; i < fields.length; i++) this.#field(fields[i]![0], fields[i]![1])
+    for (let i = skipped; i < fields.length; i++) {
+      const recent = this.#recentNumbers.get(fields, i)
+      if (recent !== undefined && this.#added - recent <= this.#table.length) this.#indexed(recent)
+      else {
+        const number = this.#field(fields[i]![0], fields[i]![1])
+        if (number !== undefined) this.#recentNumbers.set(fields, i, number)
+      }
+    }
     return slab.subarray(start, at)
   }
 
-  #field(text: string, value: string): void {
+  #indexed(number: number): void {
+    writeInteger(0x80, 7, fixed.length + this.#added - number)
+  }
+
+  /** Returns the number of the field's entry in the table, if it has one. */
+  #field(text: string, value: string): number | undefined {
     const { name, index, isIndexed, isDropped } = encodingOf(text)
-    if (isDropped) return
+    if (isDropped) return undefined
     const number = isIndexed ? this.#numbers.get(name)?.get(value) : undefined
     if (number !== undefined) {
-      writeInteger(0x80, 7, fixed.length + this.#added - number)
-      return
+      this.#indexed(number)
+      return number
     }
     const isAdded = isIndexed && name.length + value.length + entryOverhead <= this.#table.bytesMax / 4
     if (isAdded) writeInteger(0x40, 6, index)
     else writeInteger(0, 4, index)
     if (index === 0) writeText(name)
     writeText(value)
-    if (!isAdded) return
+    if (!isAdded) return undefined
     this.#table.add([name, value], this.#forget)
     const values = this.#numbers.get(name) ?? new Map<string, number>()
-    this.#numbers.set(name, values.set(value, this.#added++))
+    this.#numbers.set(name, values.set(value, this.#added))
+    return this.#added++
   }
 
   readonly #forget = (field: Field): void => {
@@ -329,7 +344,11 @@ function writeInteger(pattern: number, prefixBits: number, value: number): void 
   slab[at++] = left
 }
 
+/** A loop copies this many characters faster than a call of `write`. */
+const loopCharactersMax = 24
+
 function writeText(text: string): void {
   writeInteger(0, 7, text.length)
-  at += slab.write(text, at, 'latin1')
+  if (text.length > loopCharactersMax) at += slab.write(text, at, 'latin1')
+  else for (let i = 0; i < text.length; i++) slab[at++] = text.charCodeAt(i)
 }

@@ -41,14 +41,21 @@ function isValidValue(value: string): boolean {
   )
 }
 
-/** Returns undefined for a malformed request, a stream error of type PROTOCOL_ERROR (§8.1.1). */
-export function parseRequest(all: readonly Field[]): RequestHead | undefined {
+/**
+ * Returns undefined for a malformed request, a stream error of type PROTOCOL_ERROR (§8.1.1). `accepted` are the fields
+ * of an earlier, valid request. HPACK gives the same object for a repeated field, which is not validated again.
+ */
+export function parseRequest(
+  all: readonly Field[],
+  accepted: readonly Field[] = [],
+): RequestHead | undefined {
   const pseudo: (string | undefined)[] = [undefined, undefined, undefined, undefined]
   let at = 0
   for (; at < all.length && all[at]![0][0] === ':'; at++) {
     const field = all[at]!
     const index = pseudoFields.indexOf(field[0])
-    if (index === -1 || pseudo[index] !== undefined || !isValidValue(field[1])) return undefined
+    if (index === -1 || pseudo[index] !== undefined) return undefined
+    if (field !== accepted[at] && !isValidValue(field[1])) return undefined
     pseudo[index] = field[1]
   }
   const [method, scheme, authority, path] = pseudo
@@ -62,8 +69,8 @@ export function parseRequest(all: readonly Field[]): RequestHead | undefined {
   let sizeBytes: number | undefined
   for (; at < all.length; at++) {
     const field = all[at]!
-    if (!isValidField(field)) return undefined
     const name = field[0]
+    if (field === accepted[at] ? name[0] === ':' : !isValidField(field)) return undefined
     const value = field[1]
     if (name === 'content-length') {
       if (sizeBytes !== undefined || !/^\d{1,15}$/.test(value)) return undefined

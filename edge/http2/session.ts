@@ -39,6 +39,8 @@ export class Session {
   #out: Uint8Array[]
   #untakenBytes = 0
   #events: SessionEvent[] = []
+  /** The fields of the last valid request. */
+  #accepted: readonly Field[] = []
   #now = 0
   #hasSettings = false
   #lastStream = 0
@@ -276,7 +278,8 @@ export class Session {
       this.#afterEnd(id)
     } else {
       this.#lastStream = id
-      const head = isTruncated ? undefined : parseRequest(fields)
+      const head = isTruncated ? undefined : parseRequest(fields, this.#accepted)
+      if (head !== undefined) this.#accepted = fields
       const short = ends && (head?.sizeBytes ?? 0) !== 0
       // §6.8: requests after the last GOAWAY are ignored; the client repeats them on another connection.
       if (this.#drainState === 'yes') return

@@ -8,6 +8,7 @@ import type { Head } from '../http1/parse-head.ts'
 import { kindOfName } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
 import { preparedPart } from '../semantics/message.ts'
+import { RecentFields } from '../semantics/recent-fields.ts'
 
 const { STATUS_CODES } = http
 
@@ -22,18 +23,23 @@ export function headText(
 ): string {
   const { status, fields } = response
   const prepared = preparedPart(response)
-  const first = prepared === undefined ? '' : (prepared.encoded.http1 ??= linesOf(prepared.fields, 0))
+  const first =
+    prepared === undefined ? '' : (prepared.derived.http1 ??= prepared.fields.map(lineOf).join(''))
   const rest = linesOf(fields, prepared?.fields.length ?? 0)
   return `${startLines[status] ?? startLine(status)}${first}${rest}${ownFields}\r\n`
 }
 
+const recentLines = new RecentFields<string>()
+
 function linesOf(fields: readonly Field[], skipped: number): string {
-  const lines: string[] = []
-  for (let i = skipped; i < fields.length; i++) {
-    const field = fields[i]!
-    if (kindOfName(field[0]) !== 'of the connection') lines.push(field[0], ': ', field[1], '\r\n')
-  }
-  return lines.join('')
+  let lines = ''
+  for (let i = skipped; i < fields.length; i++)
+    lines += recentLines.get(fields, i) ?? recentLines.set(fields, i, lineOf(fields[i]!))
+  return lines
+}
+
+function lineOf(field: Field): string {
+  return kindOfName(field[0]) === 'of the connection' ? '' : `${field[0]}: ${field[1]}\r\n`
 }
 
 /** The header fields about connection and framing. */

@@ -8,9 +8,10 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { IngressStep } from '../request-context.ts'
 import {
   type Field,
-  hasField,
   type IngressRequest,
   type IngressResponse,
+  isNamed,
+  preparedPart,
   type Source,
 } from '../semantics/message.ts'
 
@@ -28,22 +29,45 @@ export function finisher(
   return ({ method, receivedAt }, response) => {
     const { status, sizeBytes, fields: own } = response
     const fields = own.slice()
-    if (!hasField(own, 'date')) fields.push(dateField(receivedAt))
-    if (edge !== undefined && !hasField(own, 'x-inxt-edge')) fields.push(edge)
+    const has = commonFieldsOf(response)
+    if (!(has & bits.date)) fields.push(dateField(receivedAt))
+    if (edge !== undefined && !(has & bits.edge)) fields.push(edge)
     const source = response.isRelayed ? undefined : response.source?.()
     if (source !== undefined) {
       const [cacheStatus, timing] = source.from === 'memory' ? fromMemory : provenance(source)
-      if (!hasField(own, 'cache-status')) fields.push(cacheStatus)
-      if (!hasField(own, 'server-timing')) fields.push(timing)
+      if (!(has & bits.cacheStatus)) fields.push(cacheStatus)
+      if (!(has & bits.timing)) fields.push(timing)
     }
     // RFC 9110 §8.6: no Content-Length in 1xx and 204; in a 304 it would have to be the length of the 200.
     const hasNoContent = status < 200 || status === 204 || status === 304
-    if (!hasNoContent && sizeBytes !== undefined && !hasField(own, 'content-length'))
+    if (!hasNoContent && sizeBytes !== undefined && !(has & bits.length))
       fields.push(['Content-Length', String(sizeBytes)])
     // Via lists earlier proxies first.
     fields.push(via)
     return { ...response, fields, body: hasNoContent || method === 'HEAD' ? undefined : response.body }
   }
+}
+
+const bits = { date: 1, edge: 2, cacheStatus: 4, timing: 8, length: 16 } as const
+
+/** Returns the bits of the fields that the response has already. */
+function commonFieldsOf(response: IngressResponse): number {
+  const prepared = preparedPart(response)
+  if (prepared?.fields !== response.fields) return bitsOf(response.fields)
+  return (prepared.derived.common ??= bitsOf(prepared.fields))
+}
+
+function bitsOf(fields: readonly Field[]): number {
+  let found = 0
+  for (const field of fields) {
+    const name = field[0]
+    if (isNamed(name, 'date')) found |= bits.date
+    else if (isNamed(name, 'x-inxt-edge')) found |= bits.edge
+    else if (isNamed(name, 'cache-status')) found |= bits.cacheStatus
+    else if (isNamed(name, 'server-timing')) found |= bits.timing
+    else if (isNamed(name, 'content-length')) found |= bits.length
+  }
+  return found
 }
 
 let latest: { readonly second: number; readonly field: Field } | undefined

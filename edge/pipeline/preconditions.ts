@@ -7,7 +7,15 @@
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, required } from '../request-context.ts'
 import { matchesStrongly, matchingTag } from '../semantics/entity-tag.ts'
-import { type Field, fieldValue, type IngressResponse, type Representation } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  type IngressResponse,
+  isNamed,
+  nothingDerived,
+  type PreparedFields,
+  type Representation,
+} from '../semantics/message.ts'
 import { acceptedCodings } from '../sites/accept-encoding.ts'
 import { codingOfTag } from '../sites/compressed-variants.ts'
 
@@ -21,7 +29,7 @@ export function failedCondition(
   request: readonly Field[],
   representation: Representation,
 ): IngressResponse | undefined {
-  const { status, tag, cid, isNegotiated, notModifiedFields } = representation
+  const { status, tag, cid, isNegotiated, derived } = representation
   if (status !== 200) return undefined
   const match = fieldValue(request, 'if-match')
   if (match !== undefined && !matchesStrongly(match, tag)) {
@@ -42,6 +50,15 @@ export function failedCondition(
   }
   const matched = noneMatch === tag ? tag : matchingTag(noneMatch, tag, isAccepted)
   if (matched === undefined) return undefined
-  const fields: Field[] = [['ETag', matched], ...notModifiedFields]
+  const own = (derived.notModified ??= notModified(representation)).fields
+  const fields = matched === tag ? own : own.with(0, ['ETag', matched])
   return { status: 304, fields, body: undefined, sizeBytes: 0, representation }
+}
+
+function notModified({ fields, tag, coding }: Representation): PreparedFields {
+  const isKept = ([name]: Field): boolean =>
+    name !== 'ETag' &&
+    !isNamed(name, 'content-type') &&
+    (name !== 'Content-Encoding' || coding === 'identity')
+  return { fields: [['ETag', tag], ...fields.filter(isKept)], derived: nothingDerived() }
 }

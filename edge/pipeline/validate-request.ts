@@ -5,7 +5,7 @@
 
 import { type Fault, isFault } from '../../base/fault.ts'
 import { errorPage } from '../error-page.ts'
-import { type IngressStep, required } from '../request-context.ts'
+import { contextOf, type IngressStep, required } from '../request-context.ts'
 import { type Authority, validateHead } from '../semantics/host-and-port.ts'
 import { emptyResponse, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 import { malformedTarget, parseTarget, type Target } from '../semantics/request-target.ts'
@@ -25,7 +25,7 @@ export function validateRequest(): IngressStep {
     }
     // "OPTIONS *" is about the server, not about a resource (RFC 9110 §9.3.7).
     if (admitted.target.form === 'asterisk') return emptyResponse(204, [['Allow', siteMethods.join(', ')]])
-    return next({ request: context.request, target: admitted.target, authority: admitted.authority })
+    return next(contextOf(context.request, admitted.target, admitted.authority))
   }
 }
 

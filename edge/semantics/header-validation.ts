@@ -4,6 +4,7 @@
 
 import { memoized } from './memoized.ts'
 import type { Field } from './message.ts'
+import { RecentFields } from './recent-fields.ts'
 
 export type FieldNameKind = 'plain' | 'of the connection' | 'malformed'
 
@@ -16,9 +17,14 @@ export const kindOfName = memoized((name): FieldNameKind => {
   return ofConnections.has(name.toLowerCase()) ? 'of the connection' : 'plain'
 })
 
+const valid = new RecentFields<true>()
+
 /** The first `skipped` fields are known to be valid. */
 export function areValid(fields: readonly Field[], skipped = 0): boolean {
-  for (let i = skipped; i < fields.length; i++)
+  for (let i = skipped; i < fields.length; i++) {
+    if (valid.get(fields, i)) continue
     if (kindOfName(fields[i]![0]) === 'malformed' || badValue.test(fields[i]![1])) return false
+    valid.set(fields, i, true)
+  }
   return true
 }

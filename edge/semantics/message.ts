@@ -95,8 +95,26 @@ export interface Source {
   readonly which?: string
 }
 
+/** Valid header fields that many responses begin with. */
+export interface PreparedFields {
+  readonly fields: readonly Field[]
+  /** Holds what follows from `fields`. Each part is computed when it is first needed. */
+  readonly derived: {
+    /** These two are the fields as each protocol writes them, in Latin-1. */
+    http1: string | undefined
+    http2: string | undefined
+    /** Has a bit for each of the fields that `finishResponse` would add. */
+    common: number | undefined
+    notModified: PreparedFields | undefined
+  }
+}
+
+export function nothingDerived(): PreparedFields['derived'] {
+  return { http1: undefined, http2: undefined, common: undefined, notModified: undefined }
+}
+
 /** One coding of a file (RFC 9110 §3.2). It is plain data, so threads can copy it. */
-export interface Representation {
+export interface Representation extends PreparedFields {
   readonly cid: string
   readonly status: number
   readonly coding: string
@@ -108,10 +126,6 @@ export interface Representation {
   readonly isNegotiated: boolean
   /** The fields of a response with content, including the changes of `_headers`. */
   readonly fields: readonly Field[]
-  /** The servers keep `fields` here as each protocol writes them, in Latin-1. */
-  readonly encoded: { http1: string | undefined; http2: string | undefined }
-  /** The fields of a 304, except its ETag. */
-  readonly notModifiedFields: readonly Field[]
   /** Identifies the site version, if host, scheme and path alone lead to the file while that version is served. */
   readonly version: string | undefined
 }
@@ -142,13 +156,20 @@ export interface IngressResponse {
   readonly tunnel?: Tunnel
 }
 
-/** Returns the representation whose `fields` the response begins with. They are valid, and are encoded only once. */
+/** Returns the prepared fields that the response begins with. */
 export function preparedPart({
   fields,
   representation,
-}: Pick<IngressResponse, 'fields' | 'representation'>): Representation | undefined {
-  const last = (representation?.fields.length ?? 0) - 1
-  return last >= 0 && fields[last] === representation!.fields[last] ? representation : undefined
+}: Pick<IngressResponse, 'fields' | 'representation'>): PreparedFields | undefined {
+  if (representation === undefined) return undefined
+  const { notModified } = representation.derived
+  // The first field of a 304 is an object of its own.
+  const prepared =
+    notModified !== undefined && fields[0] === notModified.fields[0] ? notModified : representation
+  const last = prepared.fields.length - 1
+  return last >= 0 && fields[0] === prepared.fields[0] && fields[last] === prepared.fields[last]
+    ? prepared
+    : undefined
 }
 
 /** Synchronous if nothing had to be waited for; such a response is sent in the same turn of the event loop. */
@@ -185,10 +206,15 @@ export function withFields(response: IngressResponse, fields: readonly Field[]):
   return { ...response, fields: [...response.fields, ...added] }
 }
 
-/** `name` is lower case. Length and first letter tell most names apart, without a copy in lower case. */
+/** `name` is lower case. Length and first letter tell most names apart. */
 export function isNamed(key: string, name: string): boolean {
   if (key.length !== name.length || (key.charCodeAt(0) | 0x20) !== (name.charCodeAt(0) | 0x20)) return false
-  return key === name || key.toLowerCase() === name
+  if (key === name) return true
+  for (let at = 0; at < name.length; at++) {
+    const code = key.charCodeAt(at)
+    if ((code >= 0x41 && code <= 0x5a ? code | 0x20 : code) !== name.charCodeAt(at)) return false
+  }
+  return true
 }
 
 export function bytesResponse(status: number, fields: readonly Field[], body: Uint8Array): IngressResponse {

@@ -9,7 +9,7 @@ import type { Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { tagOf } from '../semantics/entity-tag.ts'
 import { areValid } from '../semantics/header-validation.ts'
-import type { Field, Representation } from '../semantics/message.ts'
+import { type Field, nothingDerived, type Representation } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { type Coding, isCompressible } from './accept-encoding.ts'
 import type { Variant } from './compressed-variants.ts'
@@ -73,8 +73,7 @@ export class SiteFile {
       mediaType,
       isNegotiated: false,
       fields,
-      encoded: { http1: undefined, http2: undefined },
-      notModifiedFields: fields.filter(field => field[0] !== 'ETag' && !isContentType(field)),
+      derived: nothingDerived(),
       version,
     }
   }
@@ -90,9 +89,7 @@ export class SiteFile {
     fields.push(varyField)
     if (coding !== 'identity') fields.push(['Content-Encoding', coding])
     const sizeBytes = variant?.bytes.length ?? plain.sizeBytes
-    const notModifiedFields = [...plain.notModifiedFields, varyField]
-    const encoded = { http1: undefined, http2: undefined }
-    const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, encoded, notModifiedFields }
+    const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, derived: nothingDerived() }
     return ((this.#negotiated ??= {})[coding] = made)
   }
 }
