@@ -1,6 +1,6 @@
-// `npm run load -- edge|dns|http`: drives our servers and those of others in turn on the same cores, and prints ratios.
+// `npm run load -- edge|steady|dns|http`: drives our servers and those of others in turn on the same cores, and prints ratios.
 //
-// Each kind has a file of its own, which describes its flags. `edge-load.ts` measures an edge of a network;
+// Each kind has a file of its own, which describes its flags. `edge-load.ts` and `steady-load.ts` measure an edge;
 // `dns-load.ts` and `http-load.ts` measure the servers of `inxt serve`.
 
 import { existsSync } from 'node:fs'
@@ -10,6 +10,6 @@ const kind = process.argv[2] ?? ''
 const file = join(import.meta.dirname, `${kind}-load.ts`)
 if (/^[a-z]+$/.test(kind) && existsSync(file)) await import(file)
 else {
-  console.error('usage: npm run load -- edge|dns|http [--json]')
+  console.error('usage: npm run load -- edge|steady|dns|http [--json]')
   process.exitCode = 2
 }

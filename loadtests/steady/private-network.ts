@@ -1,0 +1,168 @@
+// A private network on loopback addresses, set up by its commands. The sequencer has core 0. The other edges, the
+// commands and this process share core 1 with the probe.
+
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { inxtPath } from '../devnet.ts'
+import { stop } from '../server-process.ts'
+import { isRealTime, type Target } from './probe.ts'
+
+export const suffix = 'cdn.test'
+/** The edges ask this address in place of the root servers. */
+export const rootAddress = '127.0.96.53'
+const [dnsPort, httpPort] = [5396, 8096]
+const addressOf = (edge: number): string => `127.0.96.${edge}`
+
+/** All load comes from one address. */
+const settings = [
+  `dns.port=${dnsPort}`,
+  `http.port=${httpPort}`,
+  'overlay.port=4096',
+  'redis.port=8596',
+  'admin.port=0',
+  `domains.roots=${rootAddress}`,
+  'domains.retryMs=2s',
+  'http.requestsPerClientPerS=1000000',
+  'dns.rrl.responsesPerS=0',
+  'edge.shutdownDelayMs=0',
+]
+const inBackground = [...(isRealTime ? [] : ['nice', '-n', '10']), 'taskset', '-c', '1', process.execPath]
+const onCore0 = ['taskset', '-c', '0', process.execPath]
+
+export async function until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
+  for (const endAt = performance.now() + 120_000; !(await isDone()); await delay(200))
+    if (performance.now() > endAt) throw new Error(`Gave up waiting until ${what}.`)
+}
+
+export class PrivateNetwork implements AsyncDisposable {
+  readonly folder = mkdtempSync(join(tmpdir(), 'inxt-bench-'))
+  readonly sequencerData = join(this.folder, 'edge-1')
+  sequencer!: ChildProcess
+  readonly #sequencerNode: readonly string[]
+  readonly #children: ChildProcess[] = []
+  #edgeCount = 1
+  #edgeInvitation = ''
+  #earlierPeakMib = 0
+
+  constructor(profileFolder: string | undefined) {
+    const flags = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]
+    this.#sequencerNode = [...onCore0, ...flags]
+    for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(this.folder, 'user')
+    execFileSync('taskset', ['-a', '-c', '-p', '1', `${process.pid}`])
+    process.once('SIGINT', () => void this[Symbol.asyncDispose]().finally(() => process.exit(130)))
+  }
+
+  /** Founds the network with three edges, and joins it as a publisher. */
+  async start(): Promise<void> {
+    const found = ['network', 'create', '--domain', suffix, '--authority', 'none', ...this.#setUpFlags(1)]
+    const { child, output } = await this.#serve(this.#sequencerNode, found, /(inxt1_\S+\s.*){2}/s)
+    const [ofEdges, ofPublishers] = output.match(/inxt1_\S+/g)!
+    this.sequencer = child
+    this.#edgeInvitation = ofEdges!
+    await this.addEdge()
+    await this.addEdge()
+    await this.command('network', 'join', ofPublishers!)
+  }
+
+  async addEdge(): Promise<void> {
+    const words = ['edge', 'join', this.#edgeInvitation, ...this.#setUpFlags(++this.#edgeCount)]
+    await this.#serve(inBackground, words, /the edge serves/)
+  }
+
+  async restartSequencer(setting: string): Promise<void> {
+    this.#earlierPeakMib = this.peakMib()
+    await stop(this.sequencer)
+    const words = ['edge', '--data', this.sequencerData, '--config', join(this.sequencerData, 'edge.json')]
+    const { child } = await this.#serve(this.#sequencerNode, [...words, '--set', setting], /the edge serves/)
+    this.sequencer = child
+  }
+
+  /** Starts another server of `inxt`, which ends with the network. */
+  async startServer(words: readonly string[], ready: RegExp): Promise<void> {
+    await this.#serve(inBackground, words, ready)
+  }
+
+  /** Runs a command of the publisher, and returns its JSON output. */
+  command<T>(...words: readonly string[]): Promise<T> {
+    return this.#run(inBackground, words)
+  }
+
+  /** Runs a command as the operator of the sequencer does, on its core. */
+  commandOnSequencer<T>(...words: readonly string[]): Promise<T> {
+    return this.#run(onCore0, [...words, '--data', this.sequencerData])
+  }
+
+  /** Returns the folder of a new site. */
+  writeSite(name: string, files: Iterable<readonly [string, string | Uint8Array]>): string {
+    const folder = join(this.folder, 'sites', name)
+    for (const [path, content] of [['index.html', `<p>${name}`] as const, ...files]) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true })
+      writeFileSync(join(folder, path), content)
+    }
+    return folder
+  }
+
+  async publishPage(name: string): Promise<void> {
+    await this.command('publish', this.writeSite(name, []), name)
+  }
+
+  target(site: string): Target {
+    return { address: addressOf(1), dnsPort, httpPort, host: `${site}.${suffix}` }
+  }
+
+  /** The sequencer is edge 1. */
+  status(edge = 1): Promise<EdgeStatus> {
+    return callEdge({ address: addressOf(edge), httpPort }, edgeApi.status, { timeoutMs: 30_000 })
+  }
+
+  /** Waits until no edge has stored anything new for three seconds, so that a row does not get the work of another. */
+  async settle(): Promise<void> {
+    let [stored, changedAt] = ['', 0]
+    await until('the edges are idle', async () => {
+      const all = await Promise.all(Array.from({ length: this.#edgeCount }, (_, i) => this.status(i + 1)))
+      const now = all.map(({ content }) => content.bytes).join()
+      if (now !== stored) [stored, changedAt] = [now, performance.now()]
+      await delay(500)
+      return performance.now() > changedAt + 3000
+    })
+  }
+
+  peakMib(): number {
+    const kib = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.sequencer.pid}/status`, 'utf8'))![1])
+    return Math.max(this.#earlierPeakMib, Math.round(kib / 1024))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#children.map(stop))
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+
+  #setUpFlags(edge: number): string[] {
+    const [address, data] = [addressOf(edge), join(this.folder, `edge-${edge}`)]
+    const place = ['--address', address, '--listen', address, '--data', data, '--foreground']
+    return [...place, ...settings.flatMap(setting => ['--set', setting])]
+  }
+
+  async #run<T>([program, ...node]: readonly string[], words: readonly string[]): Promise<T> {
+    const options = { cwd: this.folder, maxBuffer: 2 ** 28 }
+    const running = promisify(execFile)(program!, [...node, inxtPath, ...words, '--json'], options)
+    this.#children.push(running.child)
+    return JSON.parse((await running).stdout)
+  }
+
+  async #serve([program, ...node]: readonly string[], words: readonly string[], ready: RegExp) {
+    const child = spawn(program!, [...node, inxtPath, ...words], { stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#children.push(child)
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
+    await until(`inxt ${words[0]} has started`, () => ready.test(output) || child.exitCode !== null)
+    if (child.exitCode !== null) throw new Error(`inxt ${words[0]} has ended:\n${output}`)
+    return { child, output }
+  }
+}

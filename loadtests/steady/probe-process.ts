@@ -1,0 +1,81 @@
+// The probe: sends 400 DNS queries and 100 HTTP requests a second, whether or not the earlier ones have an answer.
+
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Target, Wait, Waits } from './probe.ts'
+
+const { address, dnsPort, httpPort, host } = JSON.parse(process.argv[2]!) as Target
+const queryEveryUs = 2500
+const queriesPerRequest = 4
+const warmUpMs = 500
+const patienceMs = 3000
+
+const nowUs = (): number => Number(process.hrtime.bigint() / 1000n)
+const waitSince = (dueUs: number): Wait => ({ dueUs, ms: (nowUs() - dueUs) / 1000 })
+const [dns, http]: [Wait[], Wait[]] = [[], []]
+/** The values are the times at which the open queries and requests were due. */
+const queries = new Map<number, number>()
+const requests = new Map<object, number>()
+
+const labels = [...host.split('.'), ''].map(label => String.fromCharCode(label.length) + label).join('')
+const question = Buffer.from(`\0\0\0\0\0\x01\0\0\0\0\0\0${labels}\0\x01\0\x01`, 'latin1')
+const udp = createSocket('udp4').on('message', answer => {
+  const dueUs = queries.get(answer.readUInt16BE(0))
+  if (dueUs === undefined || answer.readUInt16BE(6) === 0) return
+  queries.delete(answer.readUInt16BE(0))
+  dns.push(waitSince(dueUs))
+})
+
+function query(id: number, dueUs: number): void {
+  const packet = Buffer.from(question)
+  packet.writeUInt16BE(id)
+  queries.set(id, dueUs)
+  udp.send(packet, dnsPort, address)
+}
+
+const idle = new Set<Socket>()
+
+/** A request never waits for a connection that is in use. The page fits one segment. */
+function request(dueUs: number): void {
+  const socket = idle.values().next().value ?? open()
+  idle.delete(socket)
+  requests.set(socket, dueUs)
+  socket.write(`GET / HTTP/1.1\r\nHost: ${host}\r\n\r\n`)
+}
+
+function open(): Socket {
+  const socket = connect({ host: address, port: httpPort, noDelay: true })
+  socket.on('error', () => {}).on('close', () => idle.delete(socket))
+  return socket.on('data', data => {
+    if (data.toString('latin1', 0, 12) !== 'HTTP/1.1 200') return
+    http.push(waitSince(requests.get(socket)!))
+    requests.delete(socket)
+    idle.add(socket)
+  })
+}
+
+const startUs = nowUs()
+let sent = 0
+const timer = setInterval(() => {
+  for (; startUs + sent * queryEveryUs <= nowUs(); sent++) {
+    const dueUs = startUs + sent * queryEveryUs
+    query(sent % 65_536, dueUs)
+    if (sent % queriesPerRequest === 0) request(dueUs)
+  }
+}, 1)
+
+await delay(warmUpMs)
+const fromUs = nowUs()
+process.send!('ready')
+await once(process, 'message')
+clearInterval(timer)
+for (let ms = 0; ms < patienceMs && queries.size + requests.size > 0; ms += 10) await delay(10)
+const counted = (answered: readonly Wait[], open: Iterable<number>): Wait[] =>
+  [...answered, ...Array.from(open, waitSince)].filter(({ dueUs }) => dueUs >= fromUs)
+process.send!({
+  dns: counted(dns, queries.values()),
+  http: counted(http, requests.values()),
+  lost: queries.size + requests.size,
+} satisfies Waits)

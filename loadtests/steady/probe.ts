@@ -1,0 +1,46 @@
+// Runs the probe (probe-process.ts) on core 1 for as long as some work takes.
+
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+
+export interface Target {
+  readonly address: string
+  readonly dnsPort: number
+  readonly httpPort: number
+  readonly host: string
+}
+
+/** A wait counts from the time at which the request was due, so a stall delays every request in it. */
+export interface Wait {
+  readonly dueUs: number
+  readonly ms: number
+}
+
+export interface Waits {
+  readonly dns: readonly Wait[]
+  readonly http: readonly Wait[]
+  /** These got a wrong answer or none. They count with the time until the probe gave up. */
+  readonly lost: number
+}
+
+/** Only root gets a real-time priority. Without it, the other programs on the core get a higher niceness. */
+export const isRealTime = spawnSync('chrt', ['-f', '1', 'true']).status === 0
+const realTime = isRealTime ? ['chrt', '-f', '1'] : []
+
+export async function probeDuring<T>(target: Target, work: () => Promise<T>): Promise<Waits & { result: T }> {
+  const program = [process.execPath, join(import.meta.dirname, 'probe-process.ts'), JSON.stringify(target)]
+  const probe = spawn('taskset', ['-c', '1', ...realTime, ...program], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  })
+  const ended = once(probe, 'exit').then(() => Promise.reject(new Error('The probe has ended.')))
+  const message = async (): Promise<unknown> => (await Promise.race([once(probe, 'message'), ended]))[0]
+  try {
+    await message()
+    const result = await work()
+    probe.send('stop')
+    return { ...((await message()) as Waits), result }
+  } finally {
+    probe.kill()
+  }
+}

@@ -1,0 +1,220 @@
+// The kinds of work during which the waits of readers are measured.
+
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { get, type IncomingMessage } from 'node:http'
+import { join } from 'node:path'
+import { delay } from '../../base/io/clock.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { openNetwork, publish } from '../../client/inxt.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { cpuTimeUs } from '../server-process.ts'
+import { type PrivateNetwork, rootAddress, suffix, until } from './private-network.ts'
+
+/** It may return further figures. */
+type Work = () => Promise<Readonly<Record<string, number>> | undefined>
+
+export interface Row {
+  readonly name: string
+  readonly meanwhile: string
+  /** What this does before it returns the work is not measured. */
+  readonly prepare: (network: PrivateNetwork) => Promise<Work>
+}
+
+export const probedSite = 'probed'
+
+/** Later rows use what the earlier ones have stored. */
+export function rowsOf({ records, sites }: { readonly records: number; readonly sites: number }): Row[] {
+  const row = (name: string, meanwhile: string, prepare: Row['prepare']): Row => ({
+    name,
+    meanwhile,
+    prepare,
+  })
+  return [
+    row('nothing', 'nothing', nothing),
+    row('pages', 'new one-page sites', newPages),
+    row('file', 'a file of 400 MB is published', network => publication(network, 'file', largeFile(400))),
+    row('files', '10,000 files are published', network => publication(network, 'files', pages(10_000))),
+    row('replication', '100 MB and 5,000 files come from another edge', replication),
+    row('zone', `a signed zone of ${records} records is imported and changed`, one => zone(one, records)),
+    row('compression', '100 new scripts of 300 kB are read with Brotli', compression),
+    row('backup', 'a backup of the edge', backup),
+    row('join', 'a fourth edge joins and fetches its sites', joining),
+    row('list', `${sites} sites are listed`, network => list(network, sites)),
+    row('scrub', 'stored blocks are checked at 64 MiB a second', scrub),
+  ]
+}
+
+type Files = Iterable<readonly [string, string | Uint8Array]>
+
+function* largeFile(megabytes: number): Files {
+  yield ['large.bin', randomBytes(megabytes * 1e6)]
+}
+
+function* pages(count: number): Files {
+  for (let i = 0; i < count; i++)
+    yield [`part-${Math.floor(i / 100)}/page-${i}.html`, `<pre>${randomBytes(4500).toString('base64')}`]
+}
+
+const secondsSince = (startedAt: number): number => Math.round((performance.now() - startedAt) / 10) / 100
+
+async function nothing(network: PrivateNetwork): Promise<Work> {
+  await network.settle()
+  return async () => void (await delay(5000))
+}
+
+/** The CPU time for each site is what the sequencer uses above that for the probe. */
+async function newPages(network: PrivateNetwork): Promise<Work> {
+  const count = 10
+  await network.publishPage('page-first')
+  await network.settle()
+  const timed = async (work: () => Promise<unknown>) => {
+    const [startedAt, usedUs] = [performance.now(), cpuTimeUs(network.sequencer)]
+    await work()
+    return { s: secondsSince(startedAt), cpuS: (cpuTimeUs(network.sequencer) - usedUs) / 1e6 }
+  }
+  return async () => {
+    const idle = await timed(() => delay(2000))
+    const busy = await timed(async () => {
+      for (let i = 0; i < count; i++) await network.publishPage(`page-${i}`)
+    })
+    const each = (total: number): number => Math.round((100 * total) / count) / 100
+    return { siteS: each(busy.s), siteCpuS: each(busy.cpuS - (idle.cpuS * busy.s) / idle.s) }
+  }
+}
+
+/** The work includes the copies that the other edges fetch afterwards. */
+async function publication(network: PrivateNetwork, name: string, files: Files): Promise<Work> {
+  const folder = network.writeSite(name, files)
+  return async () => {
+    const startedAt = performance.now()
+    const { uploadedTo } = await network.command<{ uploadedTo: string }>('publish', folder, name)
+    const publishS = secondsSince(startedAt)
+    if (uploadedTo !== network.target(name).address) throw new Error(`The upload went to ${uploadedTo}.`)
+    await network.settle()
+    return { publishS }
+  }
+}
+
+async function replication(network: PrivateNetwork): Promise<Work> {
+  const folder = network.writeSite('copied', [...largeFile(100), ...pages(5000)])
+  const profile = await openNetwork(suffix)
+  const { address } = network.target('copied')
+  // The first edge gets the upload.
+  const edges = profile.edges.toSorted(
+    (a, b) => Number(a.address === address) - Number(b.address === address),
+  )
+  return async () => {
+    const { root, uploadedTo } = await publish(folder, 'copied', { network: { ...profile, edges } })
+    if (uploadedTo === address) throw new Error('The upload went to the sequencer.')
+    await until('the sequencer has its copy', async () =>
+      (await network.status()).content.holds.includes(root),
+    )
+    await network.settle()
+    return undefined
+  }
+}
+
+/** The root server needs port 53, and so the rights of root. */
+async function zone(network: PrivateNetwork, records: number): Promise<Work> {
+  const domain = 'large.test'
+  const { servers } = await network.command<{ servers: { host: string; addresses: string[] }[] }>(
+    ...['domain', 'claim', domain, probedSite, '--yes'],
+  )
+  const zoneFile = (name: string, lines: readonly string[]): string => {
+    const file = join(network.folder, `${name}.zone`)
+    const head = ['$TTL 300', '@ SOA ns.test. hostmaster.test. 1 3600 600 1209600 60', '@ NS ns.test.']
+    writeFileSync(file, [...head, ...lines, ''].join('\n'))
+    return file
+  }
+  const cut = servers.flatMap(({ host, addresses }) => [
+    `${domain}. NS ${host}.`,
+    `${host}. A ${addresses[0]}`,
+  ])
+  const root = zoneFile('root', [`ns.test. A ${rootAddress}`, ...cut])
+  await network.startServer(['serve', 'dns', `.=${root}`, '--dns', `${rootAddress}:53`], /127\.0\.96\.53/)
+  const { address: server, dnsPort: port } = network.target(probedSite)
+  const served = (name: string): Promise<void> =>
+    until(`${name} is served`, async () => {
+      const reply = await queryDns({ server, port, name, type: types.A, timeoutMs: 10_000 })
+      return reply.answers.length > 0
+    })
+  await served(domain)
+  const hosts = Array.from({ length: records }, (_, i) => `host-${i} A 198.51.100.${i % 250}`)
+  const file = zoneFile(domain, hosts)
+  return async () => {
+    const startedAt = performance.now()
+    await network.command('domain', 'import', domain, file)
+    await served(`host-${records - 1}.${domain}`)
+    const [importS, changedAt, changes] = [secondsSince(startedAt), performance.now(), 5]
+    for (let i = 0; i < changes; i++) {
+      await network.command('dns', 'add', domain, `added-${i}`, 'A', '203.0.113.1')
+      await served(`added-${i}.${domain}`)
+    }
+    return { importS, changeS: Math.round((100 * secondsSince(changedAt)) / changes) / 100 }
+  }
+}
+
+async function compression(network: PrivateNetwork): Promise<Work> {
+  const paths = Array.from({ length: 100 }, (_, i) => `script-${i}.js`)
+  const line = (): string => `export const value${randomBytes(4).toString('hex')} = compute(document.body)\n`
+  const files = paths.map(path => [path, Array.from({ length: 6000 }, line).join('')] as const)
+  await network.command('publish', network.writeSite('scripts', files), 'scripts')
+  await network.settle()
+  const { address, httpPort: port, host } = network.target('scripts')
+  return async () => {
+    for (const path of [...paths, ...paths]) {
+      const request = get({
+        host: address,
+        port,
+        path: `/${path}`,
+        headers: { host, 'accept-encoding': 'br' },
+      })
+      const [response] = (await once(request, 'response')) as [IncomingMessage]
+      if (response.statusCode !== 200) throw new Error(`${path} has the status ${response.statusCode}.`)
+      await once(response.resume(), 'end')
+    }
+    // The edge goes on with the best compression.
+    return void (await delay(4000))
+  }
+}
+
+async function backup(network: PrivateNetwork): Promise<Work> {
+  const archive = join(network.folder, 'backup.tar.gz')
+  return async () => void (await network.commandOnSequencer('edge', 'backup', archive))
+}
+
+async function joining(network: PrivateNetwork): Promise<Work> {
+  return async () => {
+    await network.addEdge()
+    return void (await network.settle())
+  }
+}
+
+/** The names are registered with the content of the probed site, which is faster than a publication for each. */
+async function list(network: PrivateNetwork, sites: number): Promise<Work> {
+  await using chain = await openChainFor({})
+  const { registrar } = await chain.openRegistrar()
+  const { contenthash } = await registrar.record(probedSite)
+  for (let i = 0; i < sites; i++) await registrar.register(`listed-${i}`, { contenthash })
+  return async () => {
+    const startedAt = performance.now()
+    await network.command('sites')
+    const listS = secondsSince(startedAt)
+    await network.command('sites')
+    return { listS }
+  }
+}
+
+/** A pass over the store begins with the start of the edge. */
+async function scrub(network: PrivateNetwork): Promise<Work> {
+  await network.restartSequencer('store.scrubBytesPerS=64MiB')
+  const scrubbed = async (): Promise<number> => (await network.status()).counts['store.scrubbed'] ?? 0
+  return async () => {
+    const before = await scrubbed()
+    await delay(8000)
+    return { blocks: (await scrubbed()) - before }
+  }
+}
