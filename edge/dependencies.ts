@@ -65,6 +65,8 @@ export interface BlockRequester {
 export interface Content {
   /** `path` is the decoded segments joined by '/', or '' for the root itself. Faults: content/*, net/unreachable. */
   resolve(root: string, path: string, signal: AbortSignal): Promise<Resolved>
+  /** Returns what `resolve` does if that needs no waiting, else undefined. A wrapper of one must wrap both. */
+  resolveNow?(root: string, path: string): Resolved | undefined
   /**
    * Bytes [start, end) of a file. Throws Fault 'content/missing' at any point if no provider is left. `onSource` is
    * called before the first chunk if the source of the bytes is known.
@@ -78,6 +80,8 @@ export interface Content {
   ): AsyncIterable<Uint8Array>
   /** Returns a whole file if memory has it in one piece. Callers must not change the bytes. */
   inMemory?(cid: string): Uint8Array | undefined
+  /** Returns a whole file if the disk has it in one piece, and delivers it without waiting. */
+  fromDisk?(root: string, cid: string): Uint8Array | undefined
   /** Returns what `read` returns, but may return a stored file in place of its bytes. */
   readonly readParts?: (...args: Parameters<Content['read']>) => AsyncIterable<BodyPart>
   /**

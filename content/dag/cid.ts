@@ -90,9 +90,22 @@ for (const [value, code] of base32.entries()) base32Values[code] = value
 
 /** Decodes the usual spelling, for which the library takes ten times as long. Undefined for all others. */
 function parseCanonical(text: string): CID | undefined {
+  const codec = decodeCanonical(text)
+  if (codec === undefined) return undefined
+  const bytes = decoded.slice()
+  const multihash = new digest.Digest(sha256Code, sha256Bytes, bytes.subarray(4), bytes.subarray(2))
+  const cid = new CID(1, codec, multihash, bytes)
+  texts.set(cid, text)
+  return cid
+}
+
+const decoded = new Uint8Array(canonicalBytes)
+const decodedDigest = decoded.subarray(4)
+
+/** Writes the binary CID to `decoded`. */
+function decodeCanonical(text: string): Codec | undefined {
   const codec = text.length === canonicalLength ? canonicalStarts.get(text.slice(0, 7)) : undefined
   if (codec === undefined) return undefined
-  const bytes = new Uint8Array(canonicalBytes)
   let [length, bits, rest] = [0, 0, 0]
   for (let i = 1; i < canonicalLength; i++) {
     const value = base32Values[text.charCodeAt(i)] ?? -1
@@ -101,14 +114,10 @@ function parseCanonical(text: string): CID | undefined {
     bits += 5
     if (bits < 8) continue
     bits -= 8
-    bytes[length++] = rest >>> bits
+    decoded[length++] = rest >>> bits
   }
   // Two bits are left over, which must be zero: otherwise one CID would have four spellings.
-  if (bytes[3] !== sha256Bytes || (rest & ((1 << bits) - 1)) !== 0) return undefined
-  const multihash = new digest.Digest(sha256Code, sha256Bytes, bytes.subarray(4), bytes.subarray(2))
-  const cid = new CID(1, codec, multihash, bytes)
-  texts.set(cid, text)
-  return cid
+  return decoded[3] === sha256Bytes && (rest & ((1 << bits) - 1)) === 0 ? codec : undefined
 }
 
 /** The canonical spelling, used in maps, URLs and records: version 1 in base32. */
@@ -146,6 +155,12 @@ export function verifies(cid: CID, bytes: Uint8Array): boolean {
   const { code, digest: expected } = cid.multihash
   const found = code === identityCode ? bytes : hashFunctions.get(code)?.digestOf(bytes)
   return found !== undefined && equalBytes(expected, found)
+}
+
+/** `verifies` for the text of a CID, without the time that it takes to create one. Throws as `parseCid`. */
+export function verifiesText(text: string, bytes: Uint8Array): boolean {
+  if (decodeCanonical(text) === undefined) return verifies(parseCid(text), bytes)
+  return equalBytes(decodedDigest, sha256(bytes))
 }
 
 /** The content of an identity CID; undefined for all others. */

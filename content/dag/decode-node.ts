@@ -10,7 +10,7 @@ import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import { type Block, blockOf } from './block.ts'
-import { dagPbCodec, rawCodec, supportedCid } from './cid.ts'
+import { dagPbCodec, formatCid, rawCodec, supportedCid } from './cid.ts'
 import { encodeDagPb } from './encode-node.ts'
 import { labelLength, murmurCode } from './sharded-directory.ts'
 import { decodeUnixfs, encodeUnixfs, type Unixfs } from './unixfs.ts'
@@ -74,7 +74,7 @@ export function createDecoder(options: { bytesMax: number }): typeof decodeNode 
   })
   return (cid, bytes) => {
     if (cid.code === rawCodec) return decodeNode(cid, bytes)
-    const key = cid.toString()
+    const key = formatCid(cid)
     const cached = cache.get(key)
     if (cached !== undefined) return cached
     const node = decodeNode(cid, bytes)

@@ -8,7 +8,7 @@ import { buildDirectory } from './build-dag.ts'
 import { cidOf, formatCid, rawCodec } from './cid.ts'
 import { createDecoder, decodeNode, encodeNode } from './decode-node.ts'
 import { listDirectory } from './list-directory.ts'
-import { resolvePath } from './resolve-path.ts'
+import { resolvePath, resolvePathNow } from './resolve-path.ts'
 import { murmurCode, shardFanout } from './sharded-directory.ts'
 import { buildFixture, buildSymlink, getFrom, type Tree } from './testing-dags.ts'
 
@@ -118,6 +118,8 @@ describe('paths', () => {
     for (const [path, real] of Object.entries(same)) {
       assert.notEqual((await resolve(real)).kind, 'missing')
       assert.deepEqual(await resolve(path), await resolve(real), path)
+      const now = resolvePathNow(block => all.get(formatCid(block))?.bytes, cid, path)
+      assert.equal(now, undefined, path)
     }
     for (const path of ['out', 'abs', 'loop', 'no', 'file/', 'file/x', 'top/out/a.txt'])
       assert.equal((await resolve(path)).kind, 'missing', path)

@@ -54,18 +54,40 @@ export async function resolvePath(
   path: string,
   decode: Decode = decodeNode,
 ): Promise<Resolved> {
-  const isRoot = path === '' || path === '/'
-  const isValid =
-    isRoot ||
-    path
-      .replace(/^\/|\/$/g, '')
-      .split('/')
-      .every(isSegment)
-  const terminus = isValid ? await followSymlinks(get, root, path, decode) : undefined
-  if (terminus === undefined) return { kind: 'missing' }
-  const { cid, node } = terminus
+  return resolvedAs(isValidPath(path) ? await followSymlinks(get, root, path, decode) : undefined, path)
+}
+
+/** `resolvePath` without waiting. Returns undefined if `get` lacks a block, for a symlink, and if the root is a file. */
+export function resolvePathNow(
+  get: (cid: CID) => Uint8Array | undefined,
+  root: CID,
+  path: string,
+  decode: Decode = decodeNode,
+): Resolved | undefined {
+  if (!isValidPath(path)) return { kind: 'missing' }
+  const segments = segmentsOf(path)
+  const steps = descendToLeaf(root, segments, decode)
+  let step = steps.next()
+  while (!step.done) {
+    const bytes = get(step.value[0])
+    if (bytes === undefined) return undefined
+    step = steps.next(bytes)
+  }
+  const end = step.value
+  if (end?.node.kind === 'symlink' || (end?.node.kind === 'file' && end.roots.length === 1)) return undefined
+  return resolvedAs(end?.roots.length === segments.length + 1 ? end : undefined, path)
+}
+
+function resolvedAs(end: PathEnd | undefined, path: string): Resolved {
+  if (end === undefined) return { kind: 'missing' }
+  const { cid, node } = end
   if (node.kind !== 'file') return { kind: 'directory', cid }
   return path.endsWith('/') ? { kind: 'missing' } : { kind: 'file', cid, sizeBytes: node.sizeBytes }
+}
+
+/** No segment is empty, '.' or '..', or contains NUL. */
+function isValidPath(path: string): boolean {
+  return !/\/\/|(?:^|\/)\.\.?(?:\/|$)|\0/.test(path)
 }
 
 async function followSymlinks(
@@ -147,7 +169,7 @@ function* open(decode: Decode, cid: CID, rest: string | undefined): PathWalk<Nod
 
 /** The link with this name in a directory or in the root of a sharded directory. */
 function* entry(decode: Decode, node: Node, name: string): PathWalk<Link | undefined> {
-  if (node.kind === 'directory') return node.links.find(link => link.name === name)
+  if (node.kind === 'directory') return linkNamed(node.links, name)
   if (node.kind !== 'shard') return undefined
   const { fanout } = node
   for (const label of slotLabels(name, fanout)) {
@@ -159,8 +181,15 @@ function* entry(decode: Decode, node: Node, name: string): PathWalk<Link | undef
   return undefined
 }
 
-function isSegment(segment: string): boolean {
-  return segment !== '' && segment !== '.' && segment !== '..' && !segment.includes('\0')
+/** Larger directories get an index, which lasts while a decoder caches them. */
+const searchedLinksMax = 32
+const indexes = new WeakMap<readonly Link[], ReadonlyMap<string, Link>>()
+
+/** Of two links with one name, the first counts. */
+function linkNamed(links: readonly Link[], name: string): Link | undefined {
+  if (links.length <= searchedLinksMax) return links.find(link => link.name === name)
+  if (!indexes.has(links)) indexes.set(links, new Map(links.toReversed().map(link => [link.name, link])))
+  return indexes.get(links)!.get(name)
 }
 
 function segmentsOf(path: string): string[] {

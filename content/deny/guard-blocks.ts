@@ -2,7 +2,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { dagPbCodec, formatCid } from '../dag/cid.ts'
+import { dagPbCodec, formatCid, parseCid } from '../dag/cid.ts'
 import { walk } from '../dag/walk-blocks.ts'
 import type { PinnedSites } from '../replication/pinned-sites.ts'
 import type { BlockStore } from '../store/block-store.ts'
@@ -35,6 +35,10 @@ export function guardBlocks(blocks: Blocks, denied: DeniedContent, onDenied: (ci
     get: (cid, context) => refuse(cid, context?.root) ?? blocks.get(cid, context),
     getOfSite: (cid, request) => refuse(cid, request.root) ?? blocks.getOfSite(cid, request),
     file: cid => (denied.hasBlock(cid) ? undefined : blocks.file(cid)),
+    fromDisk: (cid, root) =>
+      !denied.isEmpty && (denied.hasRoot(root) || denied.hasBlock(parseCid(cid)))
+        ? undefined
+        : blocks.fromDisk(cid, root),
     local: cid => (denied.hasBlock(cid) ? Promise.resolve(undefined) : blocks.local(cid)),
   }
 }

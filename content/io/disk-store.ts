@@ -100,8 +100,10 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   const files = new BlockFileReader(verified)
   const put = createPut(options, { ...parts, erase })
 
-  const read = async (cid: CID, key: string): Promise<Uint8Array | undefined> => {
-    const bytes = await files.read(blockPathOf(folder, key), cid, eviction.sizeBytes(key) ?? blockBytesMax)
+  const readNow = (key: string): Uint8Array | undefined =>
+    files.readNow(blockPathOf(folder, key), key, eviction.sizeBytes(key) ?? blockBytesMax)
+  const read = async (key: string): Promise<Uint8Array | undefined> => {
+    const bytes = readNow(key) ?? (await files.read(blockPathOf(folder, key), key))
     if (typeof bytes !== 'string') return bytes
     // It was evicted while it was being read.
     if (!eviction.has(key)) return undefined
@@ -122,12 +124,17 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
       const key = formatCid(cid)
       if (!eviction.has(key)) return undefined
       eviction.touch(key)
-      return read(cid, key)
+      return read(key)
+    },
+    getNow(key) {
+      if (!eviction.has(key)) return undefined
+      eviction.touch(key)
+      return readNow(key)
     },
     async check(cid) {
       const key = formatCid(cid)
       verified.delete(key)
-      return eviction.has(key) ? (await read(cid, key))?.length : undefined
+      return eviction.has(key) ? (await read(key))?.length : undefined
     },
     file(cid) {
       const key = formatCid(cid)

@@ -10,6 +10,9 @@ type Reference = {
   readonly length: number
 }
 
+/** A weak reference costs the garbage collector more than it costs to read a smaller block again. */
+const sizeBytesMin = 64 * 1024
+
 export class BlocksInUse {
   readonly #references = new Map<string, Reference>()
   readonly #collected = new FinalizationRegistry<string>(key => {
@@ -24,6 +27,7 @@ export class BlocksInUse {
   }
 
   set(key: string, { buffer, byteOffset, length }: Uint8Array): void {
+    if (length < sizeBytesMin) return
     this.#references.set(key, { buffer: new WeakRef(buffer), byteOffset, length })
     this.#collected.register(buffer, key)
   }

@@ -51,6 +51,8 @@ export class EvictionPolicy {
 
   /** Moves a block to the part for its pins, as the most recently used one. */
   touch(key: string): void {
+    // Pinned blocks have no order.
+    if (this.#pinned.entries.has(key) && this.#ownerCounts.has(key)) return
     const entry = this.#takeUnpinned(key) ?? this.#pinned.take(key)
     if (entry !== undefined) this.add(key, entry.sizeBytes)
   }

@@ -134,12 +134,14 @@ describe('blocks', () => {
   })
 
   test('an evicted block that a reader still uses is not read again', async () => {
-    const other = Array.from({ length: 40 }, (_, seed) => blockOf(rawCodec, noise(seed + 9, 5000)))
-    const { blocks, meter, store } = world([], { memoryBytesMax: 50_000 })
-    for (const one of [block, ...other]) await store.put(one)
-    const held = await blocks.get(block.cid)
+    const large = blockOf(rawCodec, noise(8, 70_000))
+    const other = Array.from({ length: 40 }, (_, seed) => blockOf(rawCodec, noise(seed + 9, 10_000)))
+    const { blocks, meter, store } = world([], { memoryBytesMax: 300_000 })
+    for (const one of [large, ...other]) await store.put(one)
+    const held = await blocks.get(large.cid)
     for (const { cid } of other) await blocks.get(cid)
-    assert.equal((await blocks.get(block.cid)).buffer, held.buffer)
+    assert.equal(blocks.inMemory(formatCid(large.cid)), undefined)
+    assert.equal((await blocks.get(large.cid)).buffer, held.buffer)
     assert.equal(meter.read()['blocks.disk'], 41)
   })
 

@@ -62,6 +62,8 @@ export type Blocks = {
   file(cid: CID): StoredFile | undefined
   /** Returns a block that is in memory. `cid` is written as by `formatCid`. */
   inMemory(cid: string): Uint8Array | undefined
+  /** Returns a block of the site `root` from the disk, if that needs no waiting. Otherwise `get` has to. */
+  fromDisk(cid: string, root: string): Uint8Array | undefined
   /** Returns a block of this machine or the warm-up block, and never fetches one. */
   local(cid: CID): Promise<Uint8Array | undefined>
   /** Verifies and stores a block. Throws as `Store.put`. */
@@ -142,6 +144,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
       return file
     },
     inMemory: here.inMemory,
+    fromDisk: here.fromDisk,
     local: async cid => (await here.find(cid))?.bytes ?? warmupBlock(cid),
     put: here.put,
     forget: here.forget,
@@ -192,8 +195,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
 function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
   const memory = createSieve<Uint8Array>({ bytesMax: memoryBytesMax, bytesOf: bytes => bytes.length })
   const inUse = new BlocksInUse()
-  const remember = (cid: CID, bytes: Uint8Array): void => {
-    const key = formatCid(cid)
+  const remember = (key: string, bytes: Uint8Array): void => {
     memory.set(key, bytes)
     inUse.set(key, bytes)
   }
@@ -215,13 +217,20 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
   return {
     hot,
     inMemory: memory.get,
+    fromDisk(key: string): Uint8Array | undefined {
+      const bytes = store.getNow?.(key)
+      if (bytes === undefined) return undefined
+      meter.count('blocks.disk')
+      remember(key, bytes)
+      return bytes
+    },
     async find(cid: CID): Promise<Found | undefined> {
       const cached = hot(cid)
       if (cached !== undefined) return { bytes: cached, source: fromMemory }
       const bytes = await store.get(cid)
       if (bytes === undefined) return undefined
       meter.count('blocks.disk')
-      remember(cid, bytes)
+      remember(formatCid(cid), bytes)
       return { bytes, source: fromDisk }
     },
     write,
@@ -230,12 +239,12 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       inUse.delete(formatCid(cid))
     },
     keep({ cid, bytes }: Block, isCommon: boolean): Promise<void> {
-      remember(cid, bytes)
+      remember(formatCid(cid), bytes)
       return write({ cid, bytes }, isCommon)
     },
     async put({ cid, bytes }: Block): Promise<void> {
       await store.put(verifiedBlock(cid, bytes))
-      remember(cid, bytes)
+      remember(formatCid(cid), bytes)
     },
     usage() {
       const { bytes, entries } = memory.usage()

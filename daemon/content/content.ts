@@ -12,7 +12,7 @@ import { runInSlices } from '../../base/io/yield.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
 import { readParts } from '../../content/dag/read-file.ts'
-import { type GetOnPath, resolvePath } from '../../content/dag/resolve-path.ts'
+import { type GetOnPath, resolvePath, resolvePathNow } from '../../content/dag/resolve-path.ts'
 import type { DeniedContent } from '../../content/deny/denied-content.ts'
 import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-blocks.ts'
 import type { Gateway } from '../../content/fetch/gateway-interface.ts'
@@ -38,6 +38,7 @@ import type { ServedVersions } from '../../content/replication/served-versions.t
 import type { BlockStore } from '../../content/store/block-store.ts'
 import { type Blocks, createBlocks, type Source } from '../../content/store/get-block.ts'
 import type { Content } from '../../edge/dependencies.ts'
+import { memoized } from '../../edge/semantics/memoized.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, nearestStable } from '../live-edges.ts'
@@ -384,8 +385,9 @@ const peerRequestsFactor = 4
 const arrivalsMax = 1000
 
 type ContentSource = Pick<ContentPart, 'isResponsible'> & {
-  readonly blocks: Pick<Blocks, 'get' | 'local' | 'file' | 'inMemory'>
-  readonly denied?: Pick<DeniedContent, 'hasPath' | 'hasBlock' | 'markPartial'>
+  readonly blocks: Pick<Blocks, 'get' | 'local' | 'file' | 'inMemory'> & Partial<Pick<Blocks, 'fromDisk'>>
+  readonly denied?: Pick<DeniedContent, 'hasPath' | 'hasBlock' | 'markPartial'> &
+    Partial<Pick<DeniedContent, 'hasRoot'>>
   readonly replication: Pick<ReplicationController, 'siteRequested'>
 }
 
@@ -400,6 +402,7 @@ export function contentFor(
     meter,
   })
   const decode = createDecoder({ bytesMax: directoryBytesMax })
+  const parseRoot = memoized(parseCid)
   const arrivals = new LRUCache<string, Source>({ max: arrivalsMax })
   async function* readFrom(
     [root, cid, { start, end }, signal, onSource]: Parameters<Content['read']>,
@@ -449,7 +452,25 @@ export function contentFor(
           return found
       }
     },
+    resolveNow(root, path) {
+      // Refusals are left to `resolve`.
+      if (denied?.hasRoot?.(root) || denied?.hasPath(root, path)) return undefined
+      const get = (cid: CID): Uint8Array | undefined => {
+        const key = formatCid(cid)
+        return denied?.hasBlock(cid) ? undefined : (blocks.inMemory(key) ?? blocks.fromDisk?.(key, root))
+      }
+      const found = resolvePathNow(get, parseRoot(root), path, decode)
+      if (found === undefined || found.kind === 'missing') return found
+      const cid = formatCid(found.cid)
+      if (found.kind === 'directory') return { kind: 'directory', cid }
+      return denied?.hasBlock(found.cid) ? undefined : { kind: 'file', cid, sizeBytes: found.sizeBytes }
+    },
     inMemory: cid => (isRawCid(cid) ? blocks.inMemory(cid) : undefined),
+    fromDisk(root, cid) {
+      const bytes = isRawCid(cid) ? blocks.fromDisk?.(cid, root) : undefined
+      if (bytes !== undefined) replication.siteRequested(root)
+      return bytes
+    },
     read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,
     readParts: (...request) => readFrom(request, blocks.file),
     async block(cid, site, asker) {

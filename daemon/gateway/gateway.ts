@@ -194,6 +194,7 @@ export class Gateway {
     })
     return {
       ...content,
+      resolveNow: () => undefined,
       async resolve(root, path, signal) {
         const whole = path === 'index.html' ? await content.resolve(root, '', signal) : undefined
         const found = whole?.kind === 'file' ? whole : await content.resolve(root, path, signal)

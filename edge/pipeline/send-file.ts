@@ -1,7 +1,7 @@
 // Last step of a site: the bytes of the file, exactly as many as announced, or an error.
 //
-// A file that the content has in memory needs no promise, so its response leaves in the turn of the event loop that
-// brought the request. Other bodies are lazy streams, so HEAD and disconnected clients cause no fetch.
+// A file in memory, or a small one on the disk, needs no promise, so its response leaves in the turn of the event loop
+// that brought the request. Other bodies are lazy streams, so HEAD and disconnected clients cause no fetch.
 
 import type { BodyPart } from '../../base/file-part.ts'
 import type { Content } from '../dependencies.ts'
@@ -23,13 +23,17 @@ export type ReadPart = (
 /** Files up to this size are read as blocks, which brings them into memory. Larger ones are sent from the disk. */
 export const smallFileBytesMax = 256 * 1024
 
-export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory'>): ReadPart {
+export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory' | 'fromDisk'>): ReadPart {
   return (context, part, acceptsFiles = context.request.acceptsFiles) => {
     const { cid, sizeBytes, site } = required(context, 'file')
     const { start, end } = part
-    const bytes = context.variant?.bytes ?? content.inMemory?.(cid)
-    if (bytes?.length === required(context, 'representation').sizeBytes)
-      return { body: end - start === bytes.length ? bytes : bytes.subarray(start, end), source: fromMemory }
+    const cached = context.variant?.bytes ?? content.inMemory?.(cid)
+    const bytes =
+      cached ?? (context.request.method === 'HEAD' ? undefined : content.fromDisk?.(site.root, cid))
+    if (bytes?.length === required(context, 'representation').sizeBytes) {
+      const body = end - start === bytes.length ? bytes : bytes.subarray(start, end)
+      return { body, source: cached === undefined ? fromDisk : fromMemory }
+    }
     const read = (acceptsFiles && sizeBytes > smallFileBytesMax && content.readParts) || content.read
     let source: Source | undefined
     const onSource = (found: Source): void => {
@@ -44,6 +48,8 @@ export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory
 
 const memory: Source = { from: 'memory' }
 export const fromMemory = (): Source => memory
+const disk: Source = { from: 'disk' }
+const fromDisk = (): Source => disk
 const noBytes = { body: new Uint8Array(0), source: () => undefined }
 
 export function sendFile(read: ReadPart): (context: RequestContext) => IngressResponse {

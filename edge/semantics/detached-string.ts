@@ -4,5 +4,6 @@
 // KiB) in memory, a thousand times its size. Everything that outlives the request is therefore copied.
 
 export function detachedString(piece: string): string {
-  return Buffer.from(piece).toString()
+  // `join` writes a new string if it has two parts that are not empty.
+  return [piece.slice(0, 1), piece.slice(1)].join('')
 }

@@ -42,6 +42,10 @@ export interface SiteVersion {
 
 type Found = Omit<FoundFile, 'status'>
 
+/** The file of a path, and whether its canonical URL ends in a slash. */
+type Page = { readonly file: Found; readonly slash: boolean }
+type MaybePage = Page | undefined | Promise<Page | undefined>
+
 /** Deeper paths only try the root's 404.html. */
 const levelsMax = 8
 
@@ -60,15 +64,25 @@ export function locate(site: SiteVersion, address: RequestedAddress): Located | 
   )
 }
 
-async function pageOrRule(site: SiteVersion, address: RequestedAddress): Promise<Located> {
-  const page = (await findPage(site, address)) ?? (await findOtherForm(site, address))
-  if (page === undefined) return ruleOrError(site, address)
-  if (page.slash === hasSlash(address)) return { kind: 'file', file: { ...page.file, status: 200 } }
-  return {
-    kind: 'redirect',
-    status: 301,
-    location: `${formatPath(address.segments, page.slash)}${address.query}`,
-  }
+function pageOrRule(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
+  const found = orElse(findPage(site, address), () => findOtherForm(site, address))
+  return andThen(found, (page): Located | Promise<Located> => {
+    if (page === undefined) return ruleOrError(site, address)
+    if (page.slash === hasSlash(address)) return { kind: 'file', file: withStatus(page.file, 200) }
+    return {
+      kind: 'redirect',
+      status: 301,
+      location: `${formatPath(address.segments, page.slash)}${address.query}`,
+    }
+  })
+}
+
+function orElse(first: MaybePage, second: () => MaybePage): MaybePage {
+  return andThen(first, page => page ?? second())
+}
+
+function withStatus({ cid, sizeBytes, segments, mediaType }: Found, status: FoundFile['status']): FoundFile {
+  return { cid, sizeBytes, segments, mediaType, status }
 }
 
 function ruleOrError(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
@@ -93,41 +107,31 @@ function applyRule(
 ): Located | Promise<Located> {
   if (outcome.kind !== 'rewrite') return outcome
   const { status, target } = outcome
-  return findPage(site, target).then((found): Located | Promise<Located> => {
-    if (found !== undefined) return { kind: 'file', file: { ...found.file, status } }
+  return andThen(findPage(site, target), (found): Located | Promise<Located> => {
+    if (found !== undefined) return { kind: 'file', file: withStatus(found.file, status) }
     return status === 200 ? notFound(site, address) : { kind: 'missing', status }
   })
 }
 
-/** The file of a path, and whether its canonical URL ends in a slash. */
-async function findPage(
-  site: SiteVersion,
-  address: Pick<RequestedAddress, 'segments' | 'directory'>,
-): Promise<{ file: Found; slash: boolean } | undefined> {
+function findPage(site: SiteVersion, address: Pick<RequestedAddress, 'segments' | 'directory'>): MaybePage {
   const { segments } = address
-  const [parent, name] = [segments.slice(0, -1), segments.at(-1)]
-  const one = async (path: readonly string[], slash: boolean) => {
-    const file = await resolveFile(site, path)
-    return typeof file === 'object' ? { file, slash } : undefined
-  }
-  if (name === undefined) return one(['index.html'], true)
-  if (hasSlash(address)) {
-    return (await one([...segments, 'index.html'], true)) ?? (await one([...parent, `${name}.html`], false))
-  }
-  const exact = await resolveFile(site, segments)
-  if (typeof exact === 'object') return { file: exact, slash: false }
-  const page = await one([...parent, `${name}.html`], false)
-  return page ?? (exact === 'directory' ? one([...segments, 'index.html'], true) : undefined)
+  const one = (path: readonly string[], slash: boolean): MaybePage =>
+    andThen(resolveFile(site, path), file => (typeof file === 'object' ? { file, slash } : undefined))
+  const asFolder = () => one([...segments, 'index.html'], true)
+  const asPage = () => one([...segments.slice(0, -1), `${segments.at(-1)}.html`], false)
+  if (segments.length === 0) return asFolder()
+  if (hasSlash(address)) return orElse(asFolder(), asPage)
+  return andThen(resolveFile(site, segments), exact => {
+    if (typeof exact === 'object') return { file: exact, slash: false }
+    return exact === 'directory' ? orElse(asPage(), asFolder) : asPage()
+  })
 }
 
 /**
  * Some programs of macOS write "é" into a file name as two characters, while links have one. Both look the same, and
  * macOS opens the file by either.
  */
-async function findOtherForm(
-  site: SiteVersion,
-  { segments, directory }: RequestedAddress,
-): ReturnType<typeof findPage> {
+function findOtherForm(site: SiteVersion, { segments, directory }: RequestedAddress): MaybePage {
   const path = segments.join('/')
   const other = ['NFC', 'NFD'].map(form => path.normalize(form)).find(one => one !== path)
   return other === undefined ? undefined : findPage(site, { segments: other.split('/'), directory })
@@ -141,21 +145,21 @@ async function notFound(site: SiteVersion, { segments }: RequestedAddress): Prom
   const levels = segments.length > levelsMax ? 0 : segments.length
   for (let level = levels; level >= 0; level--) {
     const found = await resolveFile(site, [...segments.slice(0, level), '404.html'])
-    if (typeof found === 'object') return { kind: 'file', file: { ...found, status: 404 } }
+    if (typeof found === 'object') return { kind: 'file', file: withStatus(found, 404) }
   }
   return { kind: 'missing', status: 404 }
 }
 
-async function resolveFile(
-  { resolve }: SiteVersion,
-  segments: readonly string[],
-): Promise<Found | 'directory' | 'missing'> {
+type Entry = Found | 'directory' | 'missing'
+
+function resolveFile({ resolve }: SiteVersion, segments: readonly string[]): Entry | Promise<Entry> {
   // "a//b": no folder has an entry without a name.
   if (segments.includes('') || isRuleFile(segments)) return 'missing'
-  const found = await resolve(segments.join('/'))
-  if (found.kind !== 'file') return found.kind
-  const { cid, sizeBytes, mediaType = mediaTypeOf(segments.at(-1)!) } = found
-  return { cid, sizeBytes, segments, mediaType }
+  return andThen(resolve(segments.join('/')), (found): Entry => {
+    if (found.kind !== 'file') return found.kind
+    const { cid, sizeBytes, mediaType = mediaTypeOf(segments.at(-1)!) } = found
+    return { cid, sizeBytes, segments, mediaType }
+  })
 }
 
 function isRuleFile(segments: readonly string[]): boolean {

@@ -3,6 +3,7 @@
 // A version never changes, so nothing here expires. SIEVE bounds the memory, and keeps the paths that visitors request
 // again while somebody invents new ones.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import type { Content, Resolved, Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
@@ -16,7 +17,7 @@ const pathsBytesMax = 4 * 1024 * 1024
 const keyCharactersMax = 512
 
 export class SiteVersions {
-  readonly #content: Pick<Content, 'resolve'>
+  readonly #content: Pick<Content, 'resolve' | 'resolveNow'>
   readonly #files = createSieve<SiteFile>({
     bytesMax: filesBytesMax,
     bytesOf: ({ plain }) => memoryBytesOf(plain),
@@ -24,7 +25,7 @@ export class SiteVersions {
   readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 200 })
   #clearings = 0
 
-  constructor(content: Pick<Content, 'resolve'>) {
+  constructor(content: Pick<Content, 'resolve' | 'resolveNow'>) {
     this.#content = content
   }
 
@@ -46,23 +47,23 @@ export class SiteVersions {
       this.#files.set(detachedString(key), file)
   }
 
-  /** Returns what `Content.resolve` returns, synchronously if it is known. */
+  /** Returns what `Content.resolve` returns, synchronously if this machine has the blocks. */
   resolve(
     root: string,
     path: string,
     request: { readonly signal: AbortSignal },
   ): Resolved | Promise<Resolved> {
     const key = `${root}/${path}`
+    const known = this.#paths.get(key)
+    if (known !== undefined) return known
     const clearings = this.#clearings
-    return (
-      this.#paths.get(key) ??
-      this.#content.resolve(root, path, request.signal).then(found => {
-        // Files are kept with their header fields instead.
-        if (found.kind !== 'file' && key.length <= keyCharactersMax && clearings === this.#clearings)
-          this.#paths.set(detachedString(key), found)
-        return found
-      })
-    )
+    const content = this.#content
+    return andThen(content.resolveNow?.(root, path) ?? content.resolve(root, path, request.signal), found => {
+      // Files are kept with their header fields instead.
+      if (found.kind !== 'file' && key.length <= keyCharactersMax && clearings === this.#clearings)
+        this.#paths.set(detachedString(key), found)
+      return found
+    })
   }
 
   /** Forgets everything, because content that was served may now be refused. */

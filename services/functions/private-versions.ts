@@ -97,6 +97,8 @@ export class PrivateVersions {
       read: (root, cid, ...rest) =>
         cid.startsWith(mark) ? decrypt(root, cid, ...rest) : content.read(publicRoot(root), cid, ...rest),
       ...(inMemory && { inMemory: cid => (cid.startsWith(mark) ? undefined : inMemory(cid)) }),
+      resolveNow: (root, path) => (root.includes(mark) ? undefined : content.resolveNow?.(root, path)),
+      fromDisk: (root, cid) => (cid.startsWith(mark) ? undefined : content.fromDisk?.(publicRoot(root), cid)),
       ...(readParts && {
         readParts: (root, cid, ...rest) =>
           cid.startsWith(mark) ? decrypt(root, cid, ...rest) : readParts(publicRoot(root), cid, ...rest),

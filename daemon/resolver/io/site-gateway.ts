@@ -127,6 +127,7 @@ export async function openSiteGateway(
     ),
     content: {
       ...content,
+      resolveNow: (root, path) => (withheld.has(root) ? undefined : content.resolveNow?.(root, path)),
       resolve: async (root, ...rest) =>
         withheld.has(root) ? { kind: 'missing' } : content.resolve(root, ...rest),
     },
