@@ -10,12 +10,10 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
-import type { ServedVersion } from '../../content/replication/served-versions.ts'
 import type { Routes, Sites } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
-import { detachedString } from '../../edge/semantics/detached-string.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
@@ -51,6 +49,7 @@ import { openOrigins } from './origins.ts'
 import { withLimitLog } from './refused-requests-log.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
 import type { CidSubdomains } from './roots-with-subdomain.ts'
+import { createSiteTable } from './served-sites.ts'
 import type { UploadsOptions } from './upload-routes.ts'
 
 export interface HttpSources {
@@ -226,12 +225,7 @@ async function listen(
   await listeners.openHttp3(isRunning => health.setHttp3(isRunning))
 }
 
-/** The root of each name, cached until the registry changes or the second ends, because names expire with time. */
 function sitesOf(network: Network, { labelOf: bound, payments, content, otherVersions }: HttpSources): Sites {
-  const known = new Map<string, ServedVersion>()
-  let second = 0
-  network.onChange(() => known.clear())
-  content.onDenyListChange(() => known.clear())
   return {
     ...(bound && { labelOfDomain: bound }),
     pending: label => content.versions.pending(label),
@@ -244,21 +238,18 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
       return name === undefined || payments.isRefused(name) ? undefined : site
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
-    find(label) {
-      const now = Math.floor(realClock.now() / 1000)
-      if (now !== second) known.clear()
-      second = now
-      const before = known.get(label)
-      if (before !== undefined) return before
-      const name = network.name(label)
-      if (name === undefined) return 'unknown'
-      if (content.denied.sites().has(label)) return 'denied'
-      const site = content.versions.find(label)
-      if (site === undefined) return 'empty'
-      if (payments.isRefused(name)) return 'unpaid'
-      known.set(detachedString(label), site)
-      return site
-    },
+    find: createSiteTable({
+      name: label => network.name(label),
+      versions: content.versions,
+      isDenied: label => content.denied.sites().has(label),
+      isUnpaid: payments.isRefused,
+      onChange(action) {
+        network.onChange(action)
+        content.onDenyListChange(action)
+        payments.onChange(action)
+      },
+      now: Date.now,
+    }),
   }
 }
 
