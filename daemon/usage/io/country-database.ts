@@ -11,6 +11,7 @@ import { Fault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
+import { memoized } from '../../../edge/semantics/memoized.ts'
 
 const installed = '@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb'
 
@@ -20,6 +21,12 @@ export interface CountryOf {
   awaited(client: string): string | undefined | Promise<string | undefined>
 }
 type Database = Reader<Response>
+
+const addressOf = (client: string): string => client.replace(/\/.*/, '')
+/** Such a client has no country that a caller could remember, so this is asked for each of its requests. */
+const isLocal = memoized(
+  client => isPrivateAddress(addressOf(client)) || /^(127\.|::1$|fe80)/i.test(addressOf(client)),
+)
 
 /**
  * `file` is that of the operator, or ''. Clients are addresses or networks. Faults: config/unreadable, config/invalid.
@@ -35,10 +42,9 @@ export async function openCountries(file: string, log: Pick<Log, 'info'>): Promi
     }
   }
   const countryOf = (client: string): string | undefined => {
-    const address = client.replace(/\/.*/, '')
-    if (isPrivateAddress(address) || /^(127\.|::1$|fe80)/i.test(address)) return undefined
+    if (isLocal(client)) return undefined
     if (database === undefined) opening ??= openInstalled()
-    return database && countryIn(database, address)
+    return database && countryIn(database, addressOf(client))
   }
   const awaited: CountryOf['awaited'] = client => {
     if (database !== undefined) return countryOf(client)
