@@ -9,6 +9,7 @@
 
 import type { MerklePatriciaTrie } from '@ethereumjs/mpt'
 import { keccak_256 } from '@noble/hashes/sha3.js'
+import { LRUCache } from 'lru-cache'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 
@@ -29,6 +30,16 @@ export interface TrieWalk {
 
 /** keccak256(rlp('')), the root of a trie without any key. */
 export const emptyRoot = `0x${toHex(keccak_256(Uint8Array.of(0x80)))}`
+
+/** Proofs of one block share their upper nodes, and an edge walks through a proof of its own three times. */
+const hashes = new LRUCache<string, string>({ max: 256 })
+
+/** `text` is `node` in hexadecimal. */
+function hashOf(node: Uint8Array, text: string): string {
+  const hash = hashes.get(text) ?? toHex(keccak_256(node))
+  if (node.length <= nodeBytesMax) hashes.set(text, hash)
+  return hash
+}
 
 /** The database interface of the library: hash to node, read only. */
 function createDatabase() {
@@ -61,7 +72,10 @@ export function walkTrie(what: string, root: string): TrieWalk {
 
   return {
     add(nodes) {
-      for (const node of nodes) byHash.set(toHex(keccak_256(node)), toHex(node))
+      for (const node of nodes) {
+        const text = toHex(node)
+        byHash.set(hashOf(node, text), text)
+      }
     },
     async get(key) {
       if (root === emptyRoot) return undefined
