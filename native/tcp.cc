@@ -1,4 +1,5 @@
-// Sends stored files over TCP without copying them through this process (sendfile(2)), and reads several at once.
+// Sends stored files over TCP without copying them through this process (sendfile(2)), reads several at once, and reads
+// a small one from the kernel's cache.
 //
 // Files are sent on a thread of libuv's pool, because they may have to come from the disk. The work ends when they are
 // sent or the client has not read for `waitMs`; edge/io/file-sender.ts then continues by ordinary means. A file is sent
@@ -6,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <node_api.h>
@@ -13,9 +15,12 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "held-sockets.h"
@@ -50,13 +55,16 @@ struct Transfer {
   Result result;
 };
 
+/** The same arithmetic as in Node.js, so that equal times give equal numbers. */
+double ChangedAt(const struct stat& status) {
+  return static_cast<double>(status.st_ctim.tv_sec) * 1000 + static_cast<double>(status.st_ctim.tv_nsec) / 1e6;
+}
+
 bool IsUnchanged(int file, const Part& part) {
   struct stat now;
   if (fstat(file, &now) != 0) return false;
-  // The same arithmetic as in Node.js, so that equal times give equal numbers.
-  double changed_at = static_cast<double>(now.st_ctim.tv_sec) * 1000 + static_cast<double>(now.st_ctim.tv_nsec) / 1e6;
   return static_cast<double>(now.st_ino) == part.inode && static_cast<double>(now.st_size) == part.size &&
-         changed_at == part.changed_at;
+         ChangedAt(now) == part.changed_at;
 }
 
 /** A file without a name is given by its descriptor, which is a link in /proc. */
@@ -248,12 +256,62 @@ napi_value ReadFiles(napi_env env, napi_callback_info info) {
   return Start(env, transfer);
 }
 
+/** RWF_NOWAIT of Linux 4.14. The C library may be older. */
+constexpr int kNoWait = 0x08;
+
+/** Reads only what the kernel has in its cache, if the file system can tell that. */
+ssize_t ReadCachedBytes(int file, const iovec& space) {
+  const ssize_t count = syscall(SYS_preadv2, static_cast<long>(file), &space, 1L, 0L, 0L, kNoWait);
+  return count >= 0 || errno == EAGAIN ? count : pread(file, space.iov_base, space.iov_len, 0);
+}
+
+/** How often this thread has waited. That the kernel ran another thread in its place does not count. */
+long Sleeps() {
+  rusage usage = {};
+  getrusage(RUSAGE_THREAD, &usage);
+  return usage.ru_nvcsw;
+}
+
+/** readCached(path, buffer, results) runs on the calling thread. */
+napi_value ReadCached(napi_env env, napi_callback_info info) {
+  size_t count = 3, path_length = 0, results_length = 0;
+  napi_value arguments[3], result;
+  char path[PATH_MAX];
+  iovec space = {};
+  napi_typedarray_type type;
+  void* data = nullptr;
+  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
+  void** start = &space.iov_base;
+  if (napi_get_value_string_utf8(env, arguments[0], path, sizeof(path), &path_length) != napi_ok ||
+      napi_get_typedarray_info(env, arguments[1], nullptr, &space.iov_len, start, nullptr, nullptr) != napi_ok ||
+      napi_get_typedarray_info(env, arguments[2], &type, &results_length, &data, nullptr, nullptr) != napi_ok ||
+      type != napi_float64_array || results_length != 4) {
+    napi_throw_error(env, nullptr, "invalid arguments");
+    return nullptr;
+  }
+  const long sleeps = Sleeps();
+  struct stat status = {};
+  // A longer path may have been cut, before a character of up to four bytes. A named pipe must not block.
+  const int file = path_length + 4 < sizeof(path) ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  ssize_t bytes = file < 0 ? -1 : ReadCachedBytes(file, space);
+  if (bytes >= 0 && fstat(file, &status) != 0) bytes = -1;
+  if (file >= 0) close(file);
+  double* results = static_cast<double*>(data);
+  results[0] = static_cast<double>(status.st_ino);
+  results[1] = static_cast<double>(status.st_size);
+  results[2] = ChangedAt(status);
+  results[3] = Sleeps() != sleeps;
+  napi_create_double(env, static_cast<double>(bytes), &result);
+  return result;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
   return Export(env, exports,
                 {{"sendFiles", SendFiles},
                  {"readFiles", ReadFiles},
+                 {"readCached", ReadCached},
                  {"describeListener", DescribeListener},
                  {"sendDescriptor", SendDescriptor}});
 }

@@ -57,7 +57,7 @@ export async function resolvePath(
   return resolvedAs(isValidPath(path) ? await followSymlinks(get, root, path, decode) : undefined, path)
 }
 
-/** `resolvePath` without waiting. Returns undefined if `get` lacks a block, for a symlink, and if the root is a file. */
+/** `resolvePath` without waiting. Undefined if `get` lacks a block, for a symlink, and if the root is a file. */
 export function resolvePathNow(
   get: (cid: CID) => Uint8Array | undefined,
   root: CID,

@@ -1,25 +1,49 @@
 // Reads the file of a block, and verifies it unless it is known to be unchanged.
 //
 // A small file in the kernel's page cache is read in a tenth of the CPU time that two round trips to the thread pool
-// take, so this thread reads it itself, unless the disk is slow (disk-waits.ts).
+// take, so this thread reads it itself. The add-on asks the kernel to refuse bytes that it has not cached. Opening a
+// file can still wait for a slow disk, which holds up all answers. After a slow read, the pool therefore does the work
+// for a hundred times as long: the thread waits for the disk 1 % of the time at most.
 
 import { closeSync, constants, fstatSync, open, openSync, read, readSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { FileVersion } from '../../base/file-part.ts'
+import { type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
 import { blockBytesMax } from '../dag/block.ts'
 import { verifiesText } from '../dag/cid.ts'
-import { DiskWaits } from './disk-waits.ts'
-import { isSameVersion, rememberedBytesMin, type VerifiedFiles, versionOf } from './verified-files.ts'
+import { isSameVersion, type VerifiedFiles, versionOf } from './verified-files.ts'
 
 const smallBytesMax = 128 * 1024
+const slowMs = 0.5
+const pauseFactor = 100
 /** A named pipe in place of the file must not block. */
 const flags = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)
 
 const [openAsync, readAsync] = [promisify(open), promisify(read)]
 
+const results = new Float64Array(4)
+
+/** Stands in for the add-on. Node.js does not tell whether a thread has waited, so each read may have. */
+const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
+  let file: number | undefined
+  results[3] = 1
+  try {
+    file = openSync(path, flags)
+    const count = readSync(file, buffer, 0, buffer.length, 0)
+    const { ino, size, ctimeMs } = fstatSync(file)
+    results.set([ino, size, ctimeMs])
+    return count
+  } catch {
+    return -1
+  } finally {
+    if (file !== undefined) closeSync(file)
+  }
+}
+
 export class BlockFileReader {
   readonly #verified: VerifiedFiles
-  readonly #waits = new DiskWaits()
+  readonly #readCached = nativeTcp()?.readCached ?? readByNode
+  #poolUntil = 0
 
   constructor(verified: VerifiedFiles) {
     this.#verified = verified
@@ -27,24 +51,16 @@ export class BlockFileReader {
 
   /** Returns undefined if the file must be left to `read`: it is large or not as expected, or the disk is slow. */
   readNow(path: string, key: string, sizeBytes: number): Uint8Array | undefined {
-    if (sizeBytes > smallBytesMax || !this.#waits.mayRead(performance.now())) return undefined
-    // One more byte shows that a file has grown. An allocation may collect garbage, so it is not timed.
-    const space = Buffer.allocUnsafeSlow(sizeBytes + 1)
-    const isRemembered = sizeBytes >= rememberedBytesMin
+    if (sizeBytes > smallBytesMax || performance.now() < this.#poolUntil) return undefined
+    const space = Buffer.allocUnsafeSlow(sizeBytes)
     const [readAt, startedAt] = [Date.now(), performance.now()]
-    let file: number | undefined
-    let version: FileVersion | undefined
-    try {
-      file = openSync(path, flags)
-      if (readSync(file, space, 0, space.length, 0) !== sizeBytes) return undefined
-      if (isRemembered) version = versionOf(fstatSync(file))
-    } catch {
-      return undefined
-    } finally {
-      if (file !== undefined) closeSync(file)
-      this.#waits.add(startedAt, performance.now() - startedAt)
-    }
+    const count = this.#readCached(path, space, results)
+    // On a busy machine, most slow reads have not waited for the disk, but for other threads.
+    const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
+    if (waitedMs > slowMs) this.#poolUntil = startedAt + pauseFactor * waitedMs
+    if (count !== sizeBytes || results[1] !== sizeBytes) return undefined
     const bytes = new Uint8Array(space.buffer, 0, sizeBytes)
+    const version = { inode: results[0]!, sizeBytes, changedAt: results[2]! }
     return this.#isIntact(key, bytes, version, readAt) ? bytes : undefined
   }
 
@@ -73,11 +89,11 @@ export class BlockFileReader {
   }
 
   /** `version` is taken after the read, so it differs from the known one after a change before or during the read. */
-  #isIntact(key: string, bytes: Uint8Array, version: FileVersion | undefined, readAt: number): boolean {
-    if (version?.sizeBytes === bytes.length && isSameVersion(version, this.#verified.get(key))) return true
+  #isIntact(key: string, bytes: Uint8Array, version: FileVersion, readAt: number): boolean {
+    if (version.sizeBytes === bytes.length && isSameVersion(version, this.#verified.get(key))) return true
     this.#verified.delete(key)
     if (!verifiesText(key, bytes)) return false
-    if (version !== undefined) this.#verified.add(key, version, readAt)
+    this.#verified.add(key, version, readAt)
     return true
   }
 }

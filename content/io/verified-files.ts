@@ -14,7 +14,7 @@ import type { FileVersion } from '../../base/file-part.ts'
 import { writeWhole } from '../../base/io/file.ts'
 
 /** Small blocks are hashed faster than they are remembered. */
-export const rememberedBytesMin = 32 * 1024
+const sizeBytesMin = 32 * 1024
 /** An entry takes 300 bytes. This many full blocks have 16 GB. */
 const filesMax = 65_536
 /** Linux file systems have a tick of at most 10 ms. */
@@ -39,7 +39,7 @@ export async function openVerifiedFiles(listFile: string): Promise<VerifiedFiles
   const before = await readList(listFile)
   const versions = new Map<string, FileVersion>()
   const add = (key: string, version: FileVersion): void => {
-    if (version.sizeBytes < rememberedBytesMin) return
+    if (version.sizeBytes < sizeBytesMin) return
     if (versions.size >= filesMax) versions.delete(versions.keys().next().value!)
     versions.set(key, version)
   }
@@ -48,7 +48,7 @@ export async function openVerifiedFiles(listFile: string): Promise<VerifiedFiles
       if (version.changedAt + tickMs <= readAt) add(key, version)
     },
     addWritten(key, path, sizeBytes) {
-      if (sizeBytes < rememberedBytesMin) return
+      if (sizeBytes < sizeBytesMin) return
       // The entry of a new file is in memory, so this does not wait for the disk.
       const stats = statSync(path, { throwIfNoEntry: false })
       if (stats?.size === sizeBytes) add(key, versionOf(stats))

@@ -6,7 +6,7 @@
 import { close, fstatSync, open, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type { FilePart, FileRun } from '../../base/file-part.ts'
-import { fileArguments, nativeTcp } from './native-tcp.ts'
+import { fileArguments, nativeTcp } from '../../base/io/native-tcp.ts'
 
 /** Two full blocks of the store. Larger files are left to their source. */
 const bufferBytes = 512 * 1024

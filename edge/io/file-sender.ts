@@ -5,9 +5,9 @@
 // continues by ordinary writes, which wait without a thread and count as unsent bytes.
 
 import type { FileRun } from '../../base/file-part.ts'
+import { fileArguments, type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
 import type { ClientSocket } from './connections/client-socket.ts'
 import { readFiles } from './file-reader.ts'
-import { fileArguments, type NativeTcp, nativeTcp } from './native-tcp.ts'
 
 /** tcp.cc returns the index of one of these. */
 const results = ['sent', 'clientWaits', 'fileDiffers', 'changedWhileSent', 'clientLeft'] as const

@@ -1,13 +1,13 @@
-// The add-on of native/tcp.cc, which sends and reads the files of large responses, and passes sockets on.
+// The add-on of native/tcp.cc, which sends and reads stored files, and passes sockets on.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, the same bytes are sent for more
 // CPU time.
 
-import type { FilePart } from '../../base/file-part.ts'
-import { loadAddOn } from '../../base/io/native-addon.ts'
+import type { FilePart } from '../file-part.ts'
+import { loadAddOn } from './native-addon.ts'
 
 export interface NativeTcp {
-  /** `numbers` are start, end, ino, size and ctimeMs of each file. file-sender.ts has the meaning of `result`. */
+  /** `numbers` are start, end, ino, size and ctimeMs of each file. edge/io/file-sender.ts explains `result`. */
   sendFiles(
     socket: number,
     waitMs: number,
@@ -20,6 +20,11 @@ export interface NativeTcp {
     paths: readonly string[],
     numbers: Float64Array,
   ): Promise<readonly [readBytes: number, result: number]>
+  /**
+   * Reads the beginning of a file from the kernel's cache. Returns the number of bytes, or -1. `results` receives ino,
+   * size and ctimeMs after the read, and then 1 if the thread had to wait all the same, else 0.
+   */
+  readCached(path: string, buffer: Uint8Array, results: Float64Array): number
   /** Returns a text such as `udp 192.0.2.1 53` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
   /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */
