@@ -33,10 +33,16 @@ export interface NativeTcp {
 
 /** The last two arguments for these files. */
 export function fileArguments(parts: readonly FilePart[]): [paths: string[], numbers: Float64Array] {
-  const numbers = parts.flatMap(({ start, end, version }) => {
-    return [start, end, version.inode, version.sizeBytes, version.changedAt]
-  })
-  return [parts.map(({ path }) => path), Float64Array.from(numbers)]
+  const numbers = new Float64Array(5 * parts.length)
+  let at = 0
+  for (const { start, end, version } of parts) {
+    numbers[at++] = start
+    numbers[at++] = end
+    numbers[at++] = version.inode
+    numbers[at++] = version.sizeBytes
+    numbers[at++] = version.changedAt
+  }
+  return [parts.map(({ path }) => path), numbers]
 }
 
 let loaded: NativeTcp | undefined | 'untried' = 'untried'

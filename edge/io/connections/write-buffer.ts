@@ -5,6 +5,7 @@
 // time, in page faults and garbage collection, than encrypting its bytes.
 
 import type { Socket } from 'node:net'
+import { pooledBytesMin, releaseBuffer, takeBuffer } from './buffer-pool.ts'
 
 /** Text is written as Latin-1. */
 export type Part = string | Uint8Array
@@ -33,14 +34,25 @@ export function writeParts(socket: Socket, parts: readonly Part[]): void {
   for (const part of parts) size += part.length
   // TLS has encrypted or copied the bytes when `write` returns, unless it is still busy with earlier ones.
   const isFreeAfter = 'encrypted' in socket && socket.writableLength === 0 && size <= joinedBytesMax
-  const buffer = isFreeAfter ? (shared ??= Buffer.allocUnsafeSlow(joinedBytesMax)) : Buffer.allocUnsafe(size)
+  if (isFreeAfter) socket.write(joinInto((shared ??= Buffer.allocUnsafeSlow(joinedBytesMax)), parts))
+  else if (size < pooledBytesMin || size > joinedBytesMax)
+    socket.write(joinInto(Buffer.allocUnsafe(size), parts))
+  else {
+    const buffer = takeBuffer(size)
+    socket.write(joinInto(buffer, parts), error => {
+      if (!error && !socket.destroyed) releaseBuffer(buffer)
+    })
+  }
+}
+
+function joinInto(buffer: Buffer, parts: readonly Part[]): Buffer {
   let at = 0
   for (const part of parts) {
     if (typeof part === 'string') buffer.write(part, at, 'latin1')
     else buffer.set(part, at)
     at += part.length
   }
-  socket.write(buffer.subarray(0, size))
+  return buffer.subarray(0, at)
 }
 
 /** Pipelined responses share a write up to this size. */
