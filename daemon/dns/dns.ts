@@ -48,9 +48,11 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
       return address
     }
   })
+  const isIpv4Only = memoize(network.liveEdges, live => live.every(({ ipv6 }) => !ipv6))
   const suffix = settings['edge.suffix']
   const edges: EdgeSelection & Servers = {
     near(site, client, countMax, hasIpv6, only) {
+      if (hasIpv6 && isIpv4Only()) return []
       const admitted = only ? within(admittedTo(site) ?? network.liveEdges(), only) : admittedTo(site)
       const near = admitted
         ? clients.nearestOf(admitted, client, countMax, hasIpv6)

@@ -28,17 +28,21 @@ export const noExtensions: Extensions = {
 
 export function readExtensions(options: readonly EdnsOption[]): Extensions | 'malformed' {
   if (options.length === 0) return noExtensions
-  const found = { ...noExtensions }
+  let cookie: Uint8Array | undefined
+  let subnet: Subnet | undefined
+  let wantsNsid = false
+  let wantsKeepalive = false
+  let wantsPadding = false
   for (const { code, bytes } of options) {
-    if (code === optionCodes.cookie && found.cookie === undefined) {
+    if (code === optionCodes.cookie && cookie === undefined) {
       if (!isCookieLength(bytes.length)) return 'malformed'
-      found.cookie = bytes
-    } else if (code === optionCodes.subnet && found.subnet === undefined) {
-      found.subnet = readSubnet(bytes)
-      if (found.subnet === undefined) return 'malformed'
-    } else if (code === optionCodes.nsid) found.wantsNsid = true
-    else if (code === optionCodes.keepalive) found.wantsKeepalive = true
-    else if (code === optionCodes.padding) found.wantsPadding = true
+      cookie = bytes
+    } else if (code === optionCodes.subnet && subnet === undefined) {
+      subnet = readSubnet(bytes)
+      if (subnet === undefined) return 'malformed'
+    } else if (code === optionCodes.nsid) wantsNsid = true
+    else if (code === optionCodes.keepalive) wantsKeepalive = true
+    else if (code === optionCodes.padding) wantsPadding = true
   }
-  return found
+  return { cookie, subnet, wantsNsid, wantsKeepalive, wantsPadding }
 }

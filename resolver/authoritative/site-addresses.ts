@@ -71,7 +71,7 @@ export class SiteAddresses {
   #decide(site: Site, type: number, client: ClientPrefix): ZoneResult {
     let edges = this.#near(site, client, type === types.AAAA)
     // After an HTTPS record, a browser uses TLS with every edge that A and AAAA name.
-    if (type === types.HTTPS && edges.some(lacksIpv6)) edges = edges.concat(this.#near(site, client, true))
+    if (type === types.HTTPS && edges.some(lacksIpv6)) edges = [...edges, ...this.#near(site, client, true)]
     // There may be edges but none with IPv6.
     if (edges.length === 0 && (type !== types.AAAA || this.#near(site, client, false).length === 0))
       return unavailable

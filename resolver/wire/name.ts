@@ -110,18 +110,17 @@ export function ancestorOf(name: Name, count: number): Name {
 
 /** Converts A–Z to a–z. `toLowerCase` alone would also change octets above 127 (RFC 4343 §3). */
 export function foldCase(name: Name): Name {
-  if (!hasCapital(name)) return name
-  if (!/[\x80-\xff]/.test(name)) return name.toLowerCase() as Name
-  return name.replace(/[A-Z]+/g, letters => letters.toLowerCase()) as Name
-}
-
-/** The loop is quicker than a regular expression for names of usual length. */
-function hasCapital(name: Name): boolean {
+  // The loop is quicker than regular expressions for names of usual length.
+  let hasCapital = false
+  let allBits = 0
   for (let at = 0; at < name.length; at++) {
     const code = name.charCodeAt(at)
-    if (code >= 0x41 && code <= 0x5a) return true
+    hasCapital ||= code >= 0x41 && code <= 0x5a
+    allBits |= code
   }
-  return false
+  if (!hasCapital) return name
+  if (allBits < 0x80) return name.toLowerCase() as Name
+  return name.replace(/[A-Z]+/g, letters => letters.toLowerCase()) as Name
 }
 
 /**
