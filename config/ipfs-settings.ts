@@ -8,16 +8,18 @@ const urls = {
   expected: 'up to 16 http or https URLs, separated by commas, or empty',
 } as const
 
+// Shipyard ended its public services on 2026-09-30 (ipshipyard.com/blog/2026-the-end-of-ipfs-at-shipyard). Its router is
+// reported as closed. Its gateway may be, too, and so comes last.
 export const ipfsSettings = {
   'ipfs.gateways': {
     ...urls,
-    default: 'https://trustless-gateway.link,https://ipfs.filebase.io,https://4everland.io',
+    default: 'https://ipfs.filebase.io,https://4everland.io,https://trustless-gateway.link',
     description: 'Trustless gateways from which blocks and IPNS records are fetched, in this order.',
     advice: 'Put an IPFS node of your own first. Gateways need not be honest: everything is verified.',
   },
   'ipfs.routers': {
     ...urls,
-    default: 'https://delegated-ipfs.dev,https://cid.contact',
+    default: 'https://cid.contact',
     description: 'Servers of delegated routing (/routing/v1), which know HTTP providers and IPNS records.',
     advice: 'They are asked for providers only if no gateway delivers a block.',
   },
