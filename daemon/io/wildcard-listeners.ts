@@ -12,13 +12,21 @@ import type { Log } from '../../base/io/log.ts'
 
 const checkIntervalMs = 30_000
 
-/** Replaces wildcards by the present addresses, without link-local ones, which need an interface name. */
-export function expandWildcards(addresses: readonly string[]): readonly string[] {
-  const local = Object.values(networkInterfaces()).flatMap(entries => entries ?? [])
+/** Replaces wildcards by the present addresses. A link-local one ends with its interface, as in `fe80::1%eth0`. */
+export function expandWildcards(
+  addresses: readonly string[],
+  { withLinkLocal = false } = {},
+): readonly string[] {
+  const local = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
+    entries.flatMap(entry => {
+      if (!entry.scopeid) return entry
+      return withLinkLocal ? { ...entry, address: `${entry.address}%${name}` } : []
+    }),
+  )
   const all = addresses.flatMap(address => {
     if (address !== '0.0.0.0' && address !== '::') return address
     const family = address === '::' ? 'IPv6' : 'IPv4'
-    return local.filter(entry => entry.family === family && !entry.scopeid).map(entry => entry.address)
+    return local.filter(entry => entry.family === family).map(entry => entry.address)
   })
   return [...new Set(all)]
 }

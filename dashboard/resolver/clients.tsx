@@ -47,7 +47,7 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
           <input name="name" defaultValue={client?.name} placeholder="Tablet of the children" required />
         </label>
         <label class="fills">
-          Addresses or networks
+          IP addresses, networks or hardware addresses
           <input
             name="addresses"
             defaultValue={client?.addresses.join(', ')}

@@ -47,6 +47,8 @@ export interface LocalResponderOptions {
   readonly recursor: Pick<Recursor, 'resolve' | 'refusal'>
   /** Returns whether the client with this address may use the resolver. */
   readonly isAllowed: (address: string) => boolean
+  /** Returns a promise if it takes a moment to learn who the client is. */
+  readonly identify?: (address: string) => Promise<void> | undefined
   /** Returns the answers of this machine itself: blocked and local names, and those of the registry. */
   readonly local: (name: Name, type: number, client: string) => Resolution | Promise<Resolution> | undefined
   /** The answer that a client may have in place of one from elsewhere. */
@@ -124,7 +126,9 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     if (result !== rcodes.NOERROR) return bareReply(packet, result)
     const { address } = client
     if (!isAllowed(address)) return bareReply(packet, rcodes.REFUSED)
-    const found = options.sharesAnswers(address) ? encoded.find(packet, client, transport, now()) : undefined
+    const identified = options.identify?.(address)
+    const isShared = identified === undefined && options.sharesAnswers(address)
+    const found = isShared ? encoded.find(packet, client, transport, now()) : undefined
     if (found !== undefined) {
       onEncoded(1)
       if (found.isEnding) {
@@ -138,6 +142,7 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     const query = readQuery(kept, keptClient(client), transport)
     const refused = checkQuery(query)
     if (refused !== undefined) return refusal(query, refused)
+    if (identified !== undefined) return identified.then(() => answer(kept, query))
     return refuseFlood(query, options) ?? answer(kept, query)
   }
   return {

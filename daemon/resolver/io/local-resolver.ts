@@ -135,6 +135,7 @@ export class LocalResolver implements AsyncDisposable {
       },
       recursor,
       isAllowed: address => this.isAllowed(address),
+      identify: address => this.policy.neighbours?.discover(address),
       sharesAnswers: client =>
         this.settings.queryLog === 'off' &&
         this.policy.clientAt(client) === undefined &&
@@ -284,6 +285,7 @@ export class LocalResolver implements AsyncDisposable {
       // The timer stands still while the machine sleeps.
       if (this.#pause !== undefined && this.#pause.until <= Date.now()) this.pause(0)
       await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings))
+      await this.policy.neighbours?.refresh()
     }
     stack.defer(startInterval(checkedEveryMs, check, error => isFault(error) || logBug(error)))
   }

@@ -11,6 +11,7 @@ import {
 import { isWithin, type Name } from '../../../resolver/wire/name.ts'
 import { type Rrset, setsByOwner } from '../../../resolver/zone/rrset.ts'
 import { domainOf, forwardedDomains, type ResolverSettings } from '../resolver-settings.ts'
+import { hardwareAddressIn, Neighbours } from './neighbours.ts'
 
 type Client = ResolverSettings['clients'][number]
 
@@ -22,6 +23,9 @@ export class NamePolicy implements Disposable {
   readonly lists: BlockLists
   hosts: BlockedNames['hosts'] = new Map()
   records: ReadonlyMap<Name, readonly Rrset[]> = new Map()
+  /** It exists if a client has a hardware address. */
+  readonly neighbours: Neighbours | undefined
+  readonly #clientsByHardware = new Map<string | undefined, Client>()
   readonly #settings: ResolverSettings
   readonly #privateDomains: readonly Name[]
   readonly #clients: readonly { readonly client: Client; readonly has: (address: string) => boolean }[]
@@ -39,7 +43,9 @@ export class NamePolicy implements Disposable {
     const all = sources.flatMap(({ own, lists }) => [...lists, ...own])
     const lists = await BlockLists.open(all, { ...options, onChange }, before?.lists)
     try {
-      return (policy = new NamePolicy(settings, lists))
+      policy = new NamePolicy(settings, lists)
+      await policy.neighbours?.refresh()
+      return policy
     } catch (error) {
       lists[Symbol.dispose]()
       throw error
@@ -52,8 +58,15 @@ export class NamePolicy implements Disposable {
     this.#privateDomains = [...settings.privateDomain.map(domainOf), ...forwardedDomains(settings)]
     this.#clients = settings.clients.map(client => ({
       client,
-      has: networkTest(client.addresses, `the client "${client.name}":`),
+      has: networkTest(
+        client.addresses.filter(text => !hardwareAddressIn(text)),
+        `the client "${client.name}":`,
+      ),
     }))
+    for (const client of settings.clients.toReversed())
+      for (const hardware of client.addresses.map(hardwareAddressIn))
+        if (hardware !== undefined) this.#clientsByHardware.set(hardware, client)
+    this.neighbours = this.#clientsByHardware.size > 0 ? new Neighbours() : undefined
     this.#combine()
   }
 
@@ -62,12 +75,14 @@ export class NamePolicy implements Disposable {
   }
 
   /**
-   * Returns the entry that names the address itself, or else the first one with its network. People may give the name
-   * of an entry in place of an address.
+   * Returns the entry that names the device or the address itself, or else the first one with its network. People may
+   * give the name of an entry in place of an address.
    */
   clientAt(address: string): Client | undefined {
     if (this.#clients.length === 0) return undefined
     if (!isClientAddress(address)) return this.#clientNamed(address)
+    const device = this.neighbours && this.#clientsByHardware.get(this.neighbours.hardwareOf(address))
+    if (device !== undefined) return device
     if (this.#clientsByAddress.has(address)) return this.#clientsByAddress.get(address)
     const matching = this.#clients.filter(({ has }) => has(address)).map(({ client }) => client)
     const client = matching.find(({ addresses }) => addresses.includes(address)) ?? matching[0]

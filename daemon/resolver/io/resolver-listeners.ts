@@ -148,7 +148,7 @@ function wantedBy({ listen, dot, doh, page, tlsCert, tlsKey }: ResolverSettings)
   const expand = (kind: Kind, texts: readonly string[]): Wanted[] =>
     texts.flatMap(text => {
       const { address: given, port } = parseListenAddress(`--${kind}`, text, standardPorts[kind], true)
-      return expandWildcards([given]).map(address => {
+      return expandWildcards([given], { withLinkLocal: kind === 'listen' }).map(address => {
         // Several resolvers may run on one machine, and another program may have the port at one of its addresses.
         return { kind, address, port, ifFailed: kind === 'page' || address !== given ? 'warn' : 'throw' }
       })
