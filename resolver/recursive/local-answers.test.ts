@@ -247,3 +247,82 @@ describe('local answers', () => {
       assert.equal(shown(local.inspect(parseName(name), resolution, '')), expected))
   }
 })
+
+describe('options of AdGuard rules', () => {
+  function answerer(own: string, list: string, hasAddresses = true) {
+    const read = (text: string) => {
+      const rules = createBlockedNames('list', createMatcher())
+      return { rules, ...runToEnd(readBlockList(text, rules, { hasAddresses })) }
+    }
+    const [first, second] = [read(own), read(list)]
+    const { answer } = createLocalAnswers({
+      filterOf: () => ({ own: [first.rules], lists: [second.rules] }),
+      hosts: () => new Map(),
+      records: () => new Map(),
+      isPrivate: () => false,
+    })
+    const ask = (name: string, type: number = types.A): string | undefined => {
+      const found = answer(parseName(name), type, '')
+      const texts = found?.answers.flatMap(set => set.data.map(data => dataText(data, set.type)))
+      return found && [found.rcode, ...texts!].join(' ')
+    }
+    return { ask, ignored: first.ignored + second.ignored }
+  }
+
+  test('$badfilter switches off the same rule of any list, and no other', () => {
+    const list =
+      '||a.example^\n||b.a.example^\n||ad*.example^\n||c.example^\n@@||d.c.example^\n|c.example^$badfilter'
+    const { ask, ignored } = answerer(
+      '||a.example^$badfilter\n||ad*.example^$badfilter\n@@||d.c.example^$badfilter',
+      list,
+    )
+    assert.equal(ignored, 0)
+    assert.deepEqual(
+      ['a.example', 'ads.example', 'b.a.example', 'c.example', 'd.c.example'].map(name => ask(name)),
+      [undefined, undefined, '0 0.0.0.0', '0 0.0.0.0', '0 0.0.0.0'],
+    )
+  })
+
+  test('$denyallow limits its own rule only', () => {
+    const { ask } = answerer('', '*$denyallow=com|net\n||a.com^$denyallow=ok.a.com\n||ads.net^')
+    const blocked = ['x.org', 'x.com', 'a.com', 'b.a.com', 'x.ok.a.com', 'ads.net'].filter(name => ask(name))
+    assert.deepEqual(blocked, ['x.org', 'a.com', 'b.a.com', 'ads.net'])
+  })
+
+  const rewrites = [
+    '||nas.example^$dnsrewrite=192.0.2.1',
+    '||nas.example^$dnsrewrite=NOERROR;A;192.0.2.2',
+    '||search.example^$dnsrewrite=NOERROR;CNAME;safe.search.example',
+    '|gone.example^$dnsrewrite=NXDOMAIN;;',
+    '||popup.example^$dnsrewrite=ad-block.dns.adguard.com',
+    '||mail.example^$dnsrewrite=NOERROR;MX;10 mx.example',
+    '||typo.example^$dnsrewrite=192.0.2.256',
+  ].join('\n')
+
+  test('$dnsrewrite gives addresses, an alias or a code', () => {
+    const { ask, ignored } = answerer('', rewrites)
+    assert.equal(ignored, 2)
+    assert.equal(ask('x.nas.example'), '0 192.0.2.1 192.0.2.2')
+    assert.equal(ask('nas.example', types.AAAA), '0')
+    assert.equal(ask('www.search.example'), '0 safe.search.example.')
+    assert.equal(ask('safe.search.example'), undefined)
+    assert.deepEqual([ask('gone.example'), ask('x.gone.example')], ['3', undefined])
+  })
+
+  test('a downloaded list may block by $dnsrewrite, but lead nowhere', () => {
+    const { ask, ignored } = answerer('', rewrites, false)
+    assert.equal(ignored, 5)
+    assert.deepEqual(
+      ['nas.example', 'search.example', 'gone.example', 'popup.example'].map(name => ask(name)),
+      [undefined, undefined, '3', '0 0.0.0.0'],
+    )
+  })
+
+  test('a canary does not exist while anything is blocked, unless it is exempt', () => {
+    const canary = 'use-application-dns.net'
+    assert.equal(answerer('', '').ask(canary), undefined)
+    assert.equal(answerer('', canary).ask(canary), '3')
+    assert.equal(answerer('', 'ads.example').ask(canary), '3')
+    assert.equal(answerer(`@@||${canary}^`, 'ads.example').ask(canary), undefined)
+  })
+})

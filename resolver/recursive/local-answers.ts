@@ -12,13 +12,21 @@ import { rcodes, types } from '../wire/codes.ts'
 import { childOf, foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import { type BlockedNames, type Decision, decide, type Filter, ownDecision } from './blocked-names.ts'
+import {
+  type BlockedNames,
+  blocksAnything,
+  type Decision,
+  decide,
+  type Filter,
+  ownDecision,
+} from './blocked-names.ts'
 import { reasons } from './extended-dns-error.ts'
 import { privateReverseZones } from './local-domains.ts'
 import { mayBePrivate } from './private-address-users.ts'
 import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
+import type { Rewrite } from './rewrite-rules.ts'
 
 /** Each query calls these functions, so that changes take effect. */
 export interface LocalAnswersOptions {
@@ -45,6 +53,10 @@ const missingNames = [
 ]
 /** One test spares most names the comparison with each special name. */
 const specialEnding = /(?:localhost|local|onion|invalid|arpa)$/
+/** Firefox and Apple's devices bypass a resolver unless it gives these names a negative answer. */
+const canaries = new Set(
+  ['use-application-dns.net', 'mask.icloud.com', 'mask-h2.icloud.com'].map(text => parseName(text)),
+)
 const noAddresses = [parseIpv4('0.0.0.0')!, parseIpv6('::')!]
 const loopback = [parseIpv4('127.0.0.1')!, parseIpv6('::1')!]
 const loopbackNames = new Set(loopback.map(reverseName))
@@ -64,7 +76,10 @@ export function createLocalAnswers({ filterOf, hosts, records, isPrivate }: Loca
     answer(name: Name, type: number, client: string): Resolution | undefined {
       const own = ownRecords(name, type, hosts(), records())
       if (own !== undefined) return own
-      const decision = decide(filterOf(client), name)
+      const filter = filterOf(client)
+      const decision = decide(filter, name)
+      if (canaries.has(name) && (decision?.isBlocked ?? blocksAnything(filter))) return canary(decision)
+      if (decision?.rewrite && !decision.isBlocked) return rewritten(name, type, decision.rewrite, decision)
       if (decision?.isBlocked) return blocked(name, type, decision)
       const special = specialName(name, type)
       return special?.rcode === rcodes.NXDOMAIN && isPrivate(name, client) ? undefined : special
@@ -98,11 +113,32 @@ export function createLocalAnswers({ filterOf, hosts, records, isPrivate }: Loca
 }
 
 function blocked(name: Name, type: number, rule: Decision, detail = ''): Resolution {
-  const answers = addressSets(name, type, noAddresses, blockedTtlS)
-  // Clients see this text, and the rest of a path or a URL is none of their business.
-  const source = `blocked by ${rule.source.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')}${detail}`
+  const answers = addressSets(name, type, rule.rewrite?.addresses ?? noAddresses, blockedTtlS)
+  const source = `blocked by ${listOf(rule)}${detail}`
   const reason = { code: reasons.blocked, text: source }
-  return localResolution(rcodes.NOERROR, answers, { ttlS: blockedTtlS, source, reason, rule })
+  return localResolution(rule.rewrite?.rcode ?? rcodes.NOERROR, answers, {
+    ttlS: blockedTtlS,
+    source,
+    reason,
+    rule,
+  })
+}
+
+/** Clients see this text, and the rest of a path or a URL is none of their business. */
+const listOf = ({ source }: Decision): string => source.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')
+
+function canary(rule: Decision | undefined): Resolution {
+  const source = 'blocked, so that devices do not bypass this resolver'
+  const reason = { code: reasons.blocked, text: source }
+  return localResolution(rcodes.NXDOMAIN, [], { ttlS: blockedTtlS, source, reason, ...(rule && { rule }) })
+}
+
+function rewritten(name: Name, type: number, { alias, addresses }: Rewrite, rule: Decision): Resolution {
+  const answers =
+    alias === undefined
+      ? addressSets(name, type, addresses, localTtlS)
+      : [{ ...hostSet(name, alias), type: types.CNAME }]
+  return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source: `rewritten by ${listOf(rule)}` })
 }
 
 /** Returns undefined if the user has no record for the name. */

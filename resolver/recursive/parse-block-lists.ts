@@ -6,16 +6,21 @@
 //   ad*.example                 names of this form; with || also those below
 //   |ads.example^               this name
 //   @@||ok.example^             an exception
+//   ||ads.example^$badfilter    no rule ||ads.example^ counts, in any list
+//   *$denyallow=com|net         all names outside these domains
+//   ||a.example^$dnsrewrite=…   another answer (`rewrite-rules.ts`)
 //   /^ads?[0-9]*\./             names that match; Pi-hole writes it without the slashes
 //   address=/ads.example/       this name and those below; also local=/ads.example/
 //   local-zone: "ads.example." always_nxdomain
 //   ads.example CNAME .         this name
 
+import { equalBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { foldCase, type Name, parseName } from '../wire/name.ts'
-import { type BlockedNames, nameCountOf } from './blocked-names.ts'
+import { type BlockedNames, nameCountOf, ruleKey } from './blocked-names.ts'
+import { leadsElsewhere, parseRewrite, type Rewrite } from './rewrite-rules.ts'
 
 /** A line takes some microseconds. */
 const linesPerStep = 100
@@ -52,6 +57,10 @@ interface Rule {
   readonly isAllowed?: boolean
   /** Exceptions do not apply. */
   readonly isImportant?: boolean
+  /** The line switches this rule off. */
+  readonly isCancelled?: boolean
+  readonly exceptions?: readonly Name[] | undefined
+  readonly rewrite?: Rewrite | undefined
 }
 
 /** Reads a hosts file: its addresses are answered, and 0.0.0.0 blocks a name. */
@@ -81,6 +90,7 @@ export function readBlockList(
   const isForBrowsers = text.includes('$third-party') || text.includes('$script')
   return readLines(text, rules, namesMax, (line, number) => {
     const rule = ruleIn(line)
+    if (rule?.rewrite && (isAllowList || (!hasAddresses && leadsElsewhere(rule.rewrite)))) return undefined
     if (rule !== undefined) return applyRule(isAllowList ? { ...rule, isAllowed: true } : rule, number, rules)
     const expression = expressionIn(line.replace(/^@@/, ''), isForBrowsers)
     if (expression !== undefined) {
@@ -167,7 +177,8 @@ function nameIn(text: string): Name | undefined {
 
 /** The valid names of a line count, whatever else it contains. */
 function applyRule({ names, ...rule }: Rule, line: number, rules: BlockedNames): LineResult {
-  if (rules.patterns.length >= listLimits.patternsMax && names.some(name => name.lastIndexOf('*') > 0))
+  const isPattern = (name: string): boolean => rule.exceptions !== undefined || name.lastIndexOf('*') > 0
+  if (rules.patterns.length >= listLimits.patternsMax && names.some(isPattern))
     return { overLimit: `the list has more than ${listLimits.patternsMax} rules with an asterisk` }
   let count = 0
   for (const text of names) if (applyTo(text, rule, line, rules)) count++
@@ -175,21 +186,38 @@ function applyRule({ names, ...rule }: Rule, line: number, rules: BlockedNames):
 }
 
 function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: BlockedNames): boolean {
-  const { isAllowed = false, isImportant = false } = rule
+  const { isAllowed = false, isImportant = false, isCancelled, exceptions = [], rewrite } = rule
   const isWild = /^\*?\./.test(text)
   const plain = isWild ? text.replace(/^\*?\./, '') : text
   const isBelow = isWild || rule.isBelow === true
   if (!namePattern.test(plain)) return false
-  if (plain.includes('*')) {
+  if (plain.includes('*') || exceptions.length > 0) {
+    if (rewrite !== undefined) return false
     const parts = plain.toLowerCase().replace(/\.$/, '').split('*')
-    rules.patterns.push({ parts, isBelow, isAllowed, line })
+    const pattern = { parts, isBelow, isAllowed, exceptions, line }
+    if (isCancelled) rules.cancelled.add(ruleKey(pattern))
+    else rules.patterns.push(pattern)
     return true
   }
   const name = nameIn(plain)
   if (name === undefined || name === '' || parseIpv4(plain) !== undefined) return false
-  if (isAllowed) (isBelow ? rules.allowedBelow : rules.allowed).set(name, line)
-  else if (isImportant) rules.blockedAlways.set(name, line)
-  else (isBelow ? rules.blockedBelow : rules.blocked).set(name, line)
+  if (rewrite !== undefined)
+    return addRewrite(isBelow ? rules.rewritesBelow : rules.rewrites, name, rewrite, line)
+  const blocking = isImportant ? 'blockedAlways' : isBelow ? 'blockedBelow' : 'blocked'
+  const table = isAllowed ? (isBelow ? 'allowedBelow' : 'allowed') : blocking
+  if (isCancelled) rules.cancelled.add(ruleKey([table, name]))
+  else rules[table].set(name, line)
+  return true
+}
+
+/** The addresses of several rules add up. Any other rewrite replaces them. */
+function addRewrite(rewrites: BlockedNames['rewrites'], name: Name, rewrite: Rewrite, line: number): boolean {
+  const before = rewrites.get(name)
+  if (before === undefined || rewrite.addresses.length === 0) rewrites.set(name, { ...rewrite, line })
+  else if (before.addresses.length === 0 || before.addresses.length >= listLimits.addressesPerNameMax)
+    return false
+  else if (!before.addresses.some(bytes => equalBytes(bytes, rewrite.addresses[0]!)))
+    rewrites.set(name, { ...before, addresses: [...before.addresses, ...rewrite.addresses] })
   return true
 }
 
@@ -220,21 +248,31 @@ function ruleIn(line: string): Rule | undefined {
   if (words.length > 1 && blockingAddress.test(words[0]!))
     return { names: words.slice(1).filter(isNoHostName) }
   if (words.length === 1 && /^=?[\w*.\-\u0080-\uffff]+$/.test(line)) return { names: [line.replace('=', '')] }
-  if (/^(@@|\|)/.test(line) || line.startsWith('://')) return adblockRule(line)
+  if (/^(@@|\||:\/\/)|\$(badfilter|denyallow=|dnsrewrite=)/.test(line)) return adblockRule(line)
   return dnsmasqRule(line) ?? unboundRule(line) ?? policyRule(line)
 }
 
-/** `||name^`, perhaps with options that do not narrow the rule. */
-const adblockPattern = /^(\|\||\|(?:https?:\/\/)?|:\/\/|)([^\s/^$|]+)\^?\|?(?:\$([\w,-]+))?$/
+/** `||name^`, perhaps with options. */
+const adblockPattern = /^(\|\||\|(?:https?:\/\/)?|:\/\/|)([^\s/^$|]+)\^?\|?(?:\$(\S+))?$/
 /** A resolver cannot tell which page asks, so `$third-party` would block the site of a service too. */
-const wideOptions = /^(important|all|doc|document)$/
+const wideOptions = /^(important|all|doc|document|badfilter|denyallow=.+|dnsrewrite=.+)$/
+/** AdGuard's lists block pop-ups by leading to this page of theirs. */
+const blockPage = 'ad-block.dns.adguard.com'
 
 function adblockRule(line: string): Rule | undefined {
   const isAllowed = line.startsWith('@@')
   const [, start, name = '', options = ''] = adblockPattern.exec(isAllowed ? line.slice(2) : line) ?? []
   const given = options.split(',').filter(option => option !== '')
   if (name === '' || !given.every(option => wideOptions.test(option))) return undefined
-  return { names: [name], isBelow: start === '||', isAllowed, isImportant: given.includes('important') }
+  const valueIn = (key: string) => given.find(option => option.startsWith(`${key}=`))?.slice(key.length + 1)
+  const [isImportant, isCancelled] = [given.includes('important'), given.includes('badfilter')]
+  const rule = { names: [name], isBelow: start === '||', isAllowed, isImportant, isCancelled }
+  const exceptions = valueIn('denyallow')?.split('|').map(nameIn)
+  if (exceptions !== undefined && !exceptions.every(one => one !== undefined)) return undefined
+  const value = valueIn('dnsrewrite')
+  if (value === undefined || value === blockPage) return { ...rule, exceptions }
+  const rewrite = isAllowed || isCancelled ? undefined : parseRewrite(value)
+  return rewrite && { ...rule, exceptions, rewrite }
 }
 
 /** A server of its own is no block, and `server=/name/#` queries the usual servers. */

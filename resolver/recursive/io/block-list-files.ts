@@ -182,8 +182,11 @@ export class BlockLists implements Disposable {
 /** AdGuard Home and Pi-hole accept these options, so people bring them along. */
 const foreignOptions: readonly (readonly [option: RegExp, hint: string])[] = [
   [/[$,](client|ctag)=/, 'Put the rule without this option into the rules of an entry of "clients".'],
-  [/[$,]dnsrewrite=/, 'Put an address or an alias into "localRecords", or block the name with ||domain^.'],
-  [/[$,]denyallow=/, 'Write each exception as a rule of its own: @@||domain^.'],
+  [
+    /[$,]dnsrewrite=/,
+    'Rewrite one domain to an address, an alias or a code such as NXDOMAIN. Other records go into "localRecords".',
+  ],
+  [/[$,]denyallow=/, 'Name domains without asterisks, such as *$denyallow=example.org|example.net.'],
   [/[$,]dnstype=|;querytype=/, 'A rule applies to all record types. Remove the option or the rule.'],
 ]
 
