@@ -13,6 +13,7 @@ export type Use = 'fresh' | 'stale' | 'validate'
 export function useOf(freshness: Freshness, request: readonly Field[], now: number): Use {
   const left = freshForMs(freshness, now)
   const requested = requestDirectives(request)
+  if (requested.size === 0 && left > 0 && !freshness.directives.has('no-cache')) return 'fresh'
   if (freshness.directives.has('no-cache') || requested.has('no-cache')) return 'validate'
   const ageMaxS = deltaSeconds(requested.get('max-age'))
   if (ageMaxS !== undefined && ageMs(freshness, now) > ageMaxS * 1000) return 'validate'

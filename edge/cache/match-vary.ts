@@ -17,6 +17,7 @@ export function varyNames(fields: readonly Field[]): readonly string[] | '*' {
 
 /** The normalised values of these request fields; equal texts are equivalent. */
 export function variantOf(names: readonly string[], request: readonly Field[]): string {
+  if (names.length === 0) return ''
   return names.map(name => `${name}:${normalised(name, fieldValue(request, name))}`).join('\n')
 }
 

@@ -22,8 +22,11 @@ const rest = /(?:[^",]|"(?:[^"\\]|\\.)*"?)*/y
  * than `no-cache="a"`. Never throws.
  */
 export function parseDirectives(lines: readonly string[]): Directives {
+  if (lines.length === 0) return none
   return parseList(lines.length === 1 ? lines[0]! : lines.join(','))
 }
+
+const none: Directives = new Map()
 
 const parseList = memoized((text): Directives => {
   const directives = new Map<string, string | undefined>()

@@ -7,6 +7,7 @@
 // if there is no room, the readers get an error. Dropping chunks as they are read would break readers of several
 // ranges.
 
+import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
@@ -69,6 +70,9 @@ interface Reader {
   at: number
 }
 
+/** A body up to this size is sent in one write. */
+const joinedBytesMax = 256 * 1024
+
 /** Reads the source immediately and to its end, or until nothing is kept and no reader is left. */
 export function createSharedBody(source: Bytes, options: SharedBodyOptions): SharedBody {
   const buffer: BodyBuffer = {
@@ -94,8 +98,12 @@ export function createSharedBody(source: Bytes, options: SharedBodyOptions): Sha
   return {
     read: (part = { start: 0, end: Number.POSITIVE_INFINITY }) => readFrom({ buffer, at: 0 }, part),
     singleChunk() {
-      if (buffer.end === undefined || 'error' in buffer.end || buffer.chunks.length > 1) return undefined
-      return buffer.chunks[0] ?? new Uint8Array(0)
+      const { chunks, end, keeping, readers, sizeBytes } = buffer
+      if (end === undefined || 'error' in end) return undefined
+      // Readers count chunks, so these are joined only while there is none.
+      if (chunks.length > 1 && keeping && readers.size === 0 && sizeBytes <= joinedBytesMax)
+        chunks.splice(0, chunks.length, concatBytes(chunks))
+      return chunks.length > 1 ? undefined : (chunks[0] ?? new Uint8Array(0))
     },
     get sizeBytes() {
       return buffer.sizeBytes

@@ -130,13 +130,11 @@ export class RequestCoalescer {
     return orCancelled(started.outcome, cancellation)
   }
 
-  /** Fetches for one request, without the means to share the response. It is still stored if that is allowed. */
-  fetchAlone(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome> {
+  /** For a request that nobody can wait for. The result takes its response, and stores it if that is allowed. */
+  beginAlone(key: string, request: IngressRequest): (response: IngressResponse) => Outcome {
     const requestedAt = this.#options.now()
     const resource = new LoneFetch(key, this.#invalidations)
-    return fetchOrigin({ body: noBody }).then(response =>
-      this.#evaluate(resource, request, undefined, response, requestedAt),
-    )
+    return response => this.#evaluate(resource, request, undefined, response, requestedAt)
   }
 
   /** Fetches in the background, unless a request is in progress already. Returns the response if it is stored. */

@@ -52,9 +52,9 @@ export function responseFromStored(
   { name, how, now }: { readonly name: string; readonly how: CacheOutcome; readonly now: number },
 ): IngressResponse {
   const ttlMs = freshForMs(stored.freshness, now)
-  const aged = isFromOrigin(how) ? stored.fields : withAge(stored, now)
-  const fields = withCacheStatus(aged, cacheStatus(name, how, ttlMs))
-  const source = () => ('hit' in how ? ({ from: 'memory' } as const) : ({ from: 'origin' } as const))
+  const fields = isFromOrigin(how) ? stored.fields.slice() : withAge(stored, now)
+  fields.push(['Cache-Status', cacheStatus(name, how, ttlMs)])
+  const source = 'hit' in how ? fromMemory : fromOrigin
   if (unmodified(request.fields, stored, now))
     return { ...emptyResponse(304, notModifiedFields(fields)), source }
   const { status, body } = stored
@@ -84,6 +84,9 @@ export function responseFromStored(
   }
 }
 
+const fromMemory = () => ({ from: 'memory' }) as const
+const fromOrigin = () => ({ from: 'origin' }) as const
+
 /** §5.1: Age is sent if the origin did not generate the response for this request. */
 function isFromOrigin(how: CacheOutcome): boolean {
   return 'fwd' in how && how.collapsed !== true && (how.fwdStatus ?? 500) < 500
@@ -91,7 +94,8 @@ function isFromOrigin(how: CacheOutcome): boolean {
 
 function withAge({ fields, freshness }: Readable, now: number): Field[] {
   const others = fields.filter(field => !isNamed(field[0], 'age'))
-  return [...others, ['Age', String(Math.floor(ageMs(freshness, now) / 1000))]]
+  others.push(['Age', String(Math.floor(ageMs(freshness, now) / 1000))])
+  return others
 }
 
 function partsOf(

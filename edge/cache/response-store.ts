@@ -33,6 +33,8 @@ export interface Store {
   find(key: string, request: readonly Field[]): Stored | undefined
   /** Whether any variant is stored for this URL. */
   has(key: string): boolean
+  /** Whether a slice of any URL is stored. */
+  hasSlices(): boolean
   /** Replaces the variant with the same key. If there is no room, the body is notified at once. */
   put(key: string, stored: Stored): void
   /** Removes all variants (§4.4) and slices. */
@@ -92,6 +94,7 @@ export function createStore(bytesMax: number): Store {
   return {
     find: (key, request) => sieve.get(key)?.variants.find(stored => matches(stored, request)),
     has: key => sieve.has(key),
+    hasSlices: () => slices.size > 0,
     put(key, stored) {
       const before = sieve.get(key)?.variants ?? []
       const others = before.filter(
@@ -113,8 +116,8 @@ export function createStore(bytesMax: number): Store {
       for (const [key, { variants }] of sieve.list()) if (variants.some(isPurged)) drop(key)
     },
     flightKey(key, request) {
-      const names = sieve.get(key)?.variants[0]?.names ?? []
-      return `${key}\n${variantOf(names, request)}`
+      const names = sieve.get(key)?.variants[0]?.names
+      return names === undefined || names.length === 0 ? key : `${key}\n${variantOf(names, request)}`
     },
     shrink: sieve.shrink,
     usage: sieve.usage,

@@ -4,7 +4,8 @@
 // the origin contain all stored validators. A 304 or a response to HEAD updates the stored fields.
 
 import { parseTags } from '../semantics/entity-tag.ts'
-import { type Field, fieldLines, fieldValue, hasField, isNamed } from '../semantics/message.ts'
+import { memoized } from '../semantics/memoized.ts'
+import { type Field, fieldLines, fieldValue, hasField } from '../semantics/message.ts'
 import { dateOf } from './response-age.ts'
 
 interface Head {
@@ -12,10 +13,10 @@ interface Head {
   readonly fields: readonly Field[]
 }
 
-const conditions = ['if-match', 'if-none-match', 'if-modified-since', 'if-unmodified-since', 'if-range']
+const isCondition = memoized(name => /^if-(match|none-match|modified-since|unmodified-since|range)$/i.test(name))
 
 export function withoutConditions(fields: readonly Field[]): Field[] {
-  return fields.filter(field => !conditions.some(name => isNamed(field[0], name)))
+  return fields.filter(field => !isCondition(field[0]))
 }
 
 /** §4.3.2: only the origin knows the current state that these conditions refer to. */

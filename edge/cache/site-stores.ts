@@ -33,6 +33,7 @@ export function createSiteStores(bytesMax: number): (site: string) => Store {
     return {
       find: (key, request) => now().find(key, request),
       has: key => now().has(key),
+      hasSlices: () => now().hasSlices(),
       put(key, stored) {
         const store = stores.get(site) ?? createStore(bytesMax)
         change(site, store, () => store.put(key, stored))

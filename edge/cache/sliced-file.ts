@@ -49,7 +49,7 @@ export class SlicedFile {
 
   /** Whether the first slice of a resource is stored. */
   static isKnown(store: Store, key: string, { fields }: IngressRequest): boolean {
-    return store.find(sliceKey(key, 0), fields) !== undefined
+    return store.hasSlices() && store.find(sliceKey(key, 0), fields) !== undefined
   }
 
   /** Returns the whole file, if it is known to have slices and the first requested byte is at hand. */

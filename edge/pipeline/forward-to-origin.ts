@@ -4,6 +4,7 @@
 // happens when the origin closes an idle connection. After a failed connection the origin is not contacted for a
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Meter } from '../../base/meter.ts'
 import { errorPage } from '../error-page.ts'
 import {
@@ -21,6 +22,7 @@ import {
 import { type RequestContext, required } from '../request-context.ts'
 import { CancellableRequest, cancellationOf } from '../semantics/cancellation.ts'
 import {
+  type Answer,
   type Field,
   fieldLines,
   type IngressRequest,
@@ -41,7 +43,7 @@ export interface ForwardOptions {
   readonly backoffMaxMs: number
 }
 
-export type Forward = (context: RequestContext) => Promise<IngressResponse>
+export type Forward = (context: RequestContext) => Answer
 
 /** Rejects only with the reason of the request's signal. */
 export function forwardToOrigin(options: ForwardOptions): Forward {
@@ -55,21 +57,24 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
       if (now() >= backoffUntil) backoffUntil = now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures++)
     } else failures = 0
   }
-  return async context => {
+  const send = (request: IngressRequest, sent: OriginRequest, mayRepeat: boolean): Answer =>
+    origin.request(sent).then(outcome => {
+      if (mayRepeat && 'failure' in outcome && outcome.failure === 'broken' && isRepeatable(sent)) {
+        meter.count('origin.retries')
+        return send(request, sent, false)
+      }
+      recordOutcome(outcome)
+      return 'failure' in outcome ? originFailed(outcome) : responseFrom(request, outcome, origin.name)
+    })
+  return context => {
     const { request } = context
     if (loops(request.fields, name)) return loopDetected()
-    if (now() < backoffUntil)
+    if (backoffUntil > 0 && now() < backoffUntil)
       return originFailed({ failure: 'down', what: 'it accepted no connection a moment ago' })
-    const prepared = originRequest(context, options)
-    const sent = prepared instanceof Promise ? await prepared : prepared
-    meter.count('origin.requests')
-    let outcome = await origin.request(sent)
-    if ('failure' in outcome && outcome.failure === 'broken' && isRepeatable(sent)) {
-      meter.count('origin.retries')
-      outcome = await origin.request(sent)
-    }
-    recordOutcome(outcome)
-    return 'failure' in outcome ? originFailed(outcome) : responseFrom(request, outcome, origin.name)
+    return andThen(originRequest(context, options), sent => {
+      meter.count('origin.requests')
+      return send(request, sent, true)
+    })
   }
 }
 
@@ -134,8 +139,8 @@ function upgradeOf({ fields, version, method }: IngressRequest): string | undefi
 
 export function responseFrom(request: IngressRequest, answer: OriginAnswer, which: string): IngressResponse {
   const { status, body, whole, trailers, tunnel } = answer
-  const fields = endToEnd(answer.fields).filter(field => !isNamed(field[0], 'content-length'))
-  const [length] = fieldLines(answer.fields, 'content-length')
+  const fields = endToEnd(answer.fields, isLength)
+  const length = fieldLines(answer.fields, 'content-length')[0]
   const sizeBytes = status === 204 ? 0 : length === undefined ? undefined : Number(length)
   if (tunnel)
     return { status, fields: [...fields, ...upgradeFields(answer)], body: undefined, sizeBytes, tunnel }
@@ -146,6 +151,8 @@ export function responseFrom(request: IngressRequest, answer: OriginAnswer, whic
   if (whole !== undefined) return { status, fields, body: whole, sizeBytes: whole.length, source }
   return { status, fields, body, sizeBytes, trailers, source }
 }
+
+const isLength = (name: string): boolean => isNamed(name, 'content-length')
 
 /** The only response whose Upgrade field is meant for the client (RFC 9110 §7.8). */
 function upgradeFields({ fields }: OriginAnswer): Field[] {

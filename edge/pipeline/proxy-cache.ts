@@ -4,6 +4,7 @@
 // are pure functions in `edge/cache/`; this step applies them in order. The next step contacts the origin, with the
 // conditions of the cache instead of the client's.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { fileBytesMin } from '../cache/body-on-disk.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
@@ -12,6 +13,7 @@ import {
   type CoalescerOptions,
   type FetchFromOrigin,
   isError,
+  type Outcome,
   RequestCoalescer,
 } from '../cache/request-coalescing.ts'
 import { freshnessOf } from '../cache/response-age.ts'
@@ -28,7 +30,7 @@ import { isCookie } from '../cache/storable.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
-import { discard } from '../semantics/body.ts'
+import { discard, noBody } from '../semantics/body.ts'
 import {
   type Answer,
   hasField,
@@ -85,9 +87,11 @@ class CacheRequest {
     return method === 'GET' ? this.#get() : this.#head()
   }
 
-  readonly #fetchOrigin: FetchFromOrigin = (changes, isShared = false, cancellation) => {
-    const request = withChanges(this.#request, changes, cancellation)
-    return Promise.resolve(this.#next({ ...this.#context, request, isShared }))
+  get #fetchOrigin(): FetchFromOrigin {
+    return (changes, isShared = false, cancellation) => {
+      const request = withChanges(this.#request, changes, cancellation)
+      return Promise.resolve(this.#next({ ...this.#context, request, isShared }))
+    }
   }
 
   #get(): Answer {
@@ -116,14 +120,21 @@ class CacheRequest {
     if (isAlone && isConditional(this.#request)) return this.#bypass('bypass')
     meter.count('cache.misses')
     const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
-    return coalescer[isAlone ? 'fetchAlone' : 'fetch'](this.#key, this.#request, this.#fetchOrigin).then(
-      outcome => {
-        if (outcome.kind === 'passed') return this.#withStatus(outcome.response, fwd)
-        const { status: fwdStatus, collapsed = false } = outcome
-        const answer = this.#fromStored(outcome.stored, { fwd, fwdStatus, stored: true, collapsed })
-        return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
-      },
-    )
+    if (!isAlone)
+      return coalescer
+        .fetch(this.#key, this.#request, this.#fetchOrigin)
+        .then(outcome => this.#fromOutcome(outcome, fwd))
+    // The request goes on as it is: it has no condition, and no body unless HTTP/2 hides one.
+    const evaluate = coalescer.beginAlone(this.#key, this.#request)
+    const answer = this.#request.body === noBody ? this.#next(this.#context) : this.#fetchOrigin({ body: noBody })
+    return andThen(answer, response => this.#fromOutcome(evaluate(response), fwd))
+  }
+
+  #fromOutcome(outcome: Outcome, fwd: Fwd): IngressResponse {
+    if (outcome.kind === 'passed') return this.#withStatus(outcome.response, fwd)
+    const { status: fwdStatus, collapsed = false } = outcome
+    const answer = this.#fromStored(outcome.stored, { fwd, fwdStatus, stored: true, collapsed })
+    return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
   }
 
   /** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
@@ -193,9 +204,9 @@ class CacheRequest {
     return response
   }
 
-  async #bypass(fwd: Fwd, context = this.#context): Promise<IngressResponse> {
+  #bypass(fwd: Fwd, context = this.#context): Answer {
     this.#cache.meter.count('cache.bypassed')
-    return this.#withStatus(await this.#next(context), fwd)
+    return andThen(this.#next(context), response => this.#withStatus(response, fwd))
   }
 
   #fromStored(stored: Readable, how: CacheOutcome): IngressResponse {

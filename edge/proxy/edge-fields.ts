@@ -16,15 +16,18 @@ export function withoutEdgeFields(
   host: string,
   suffixes: readonly string[],
 ): IngressResponse {
-  const ownDomainOnly = (attribute: string, text: string): string => {
-    const domain = text.trim().replace(/^\./, '').toLowerCase()
-    return covers(domain, host) && !suffixes.some(suffix => covers(domain, suffix)) ? attribute : ''
-  }
   const fields: Field[] = []
   for (const field of response.fields) {
     if (isNamed(field[0], 'set-cookie'))
-      fields.push([field[0], field[1].replace(/;\s*domain\s*=([^;]*)/gi, ownDomainOnly)])
+      fields.push([field[0], withOwnDomain(field[1], host, suffixes)])
     else if (!isOfEdge(field[0])) fields.push(field)
   }
   return { ...response, fields, isRelayed: true }
+}
+
+function withOwnDomain(cookie: string, host: string, suffixes: readonly string[]): string {
+  return cookie.replace(/;\s*domain\s*=([^;]*)/gi, (attribute, text: string) => {
+    const domain = text.trim().replace(/^\./, '').toLowerCase()
+    return covers(domain, host) && !suffixes.some(suffix => covers(domain, suffix)) ? attribute : ''
+  })
 }

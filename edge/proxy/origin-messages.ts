@@ -106,12 +106,24 @@ const connectionFields = new Set([
 ])
 const isOfConnection = memoized(name => connectionFields.has(name.toLowerCase()))
 
-export function endToEnd(fields: readonly Field[]): Field[] {
+const optionsOf = memoized(connection =>
+  connection
+    .split(',')
+    .map(name => name.trim().toLowerCase())
+    .filter(name => name !== 'keep-alive' && name !== 'close'),
+)
+
+/** Also leaves out the names for which `isDropped` is true. */
+export function endToEnd(fields: readonly Field[], isDropped?: (name: string) => boolean): Field[] {
   const connection = fieldValue(fields, 'connection')
-  const isUsual = connection === undefined || /^(keep-alive|close)$/i.test(connection)
-  if (isUsual) return fields.filter(field => !isOfConnection(field[0]))
-  const listed = new Set(connection.split(',').map(name => name.trim().toLowerCase()))
-  return fields.filter(([name]) => !isOfConnection(name) && !listed.has(name.toLowerCase()))
+  const options = connection === undefined ? undefined : optionsOf(connection)
+  const listed = options?.length ? new Set(options) : undefined
+  const kept: Field[] = []
+  for (const field of fields) {
+    const name = field[0]
+    if (!isOfConnection(name) && !isDropped?.(name) && !listed?.has(name.toLowerCase())) kept.push(field)
+  }
+  return kept
 }
 
 /** Origins believe these fields, because a proxy or CDN in front of them sets them. */
@@ -140,7 +152,7 @@ export function requestFields(
   const scheme = secure ? 'https' : 'http'
   const host = formatAuthority(authority)
   const node = client.includes(':') ? `"[${client}]"` : client
-  const sent = endToEnd(fields).filter(field => !isReplaced(field[0]))
+  const sent = endToEnd(fields, isReplaced)
   if (passesHost) sent.push(['Host', host])
   if (fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))) sent.push(['TE', 'trailers'])
   sent.push(

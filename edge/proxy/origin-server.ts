@@ -3,6 +3,7 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { SecretsOf } from '../dependencies.ts'
+import { memoized } from '../semantics/memoized.ts'
 import { type Field, withChanges } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
 import { type Origin, type OriginFailure, type OriginRequest, originParts } from './origin-messages.ts'
@@ -59,16 +60,16 @@ export function openServer(
     certificate = clientCertificate && secrets[clientCertificate]
     return origin.request(withChanges(request, { fields }))
   }
+  const sendWithSecrets = async (request: OriginRequest) => {
+    const secrets = await readSecrets(sources.secretsOf, label)
+    return secrets === undefined ? refusal('this edge cannot read the secrets of the site') : send(request, secrets)
+  }
   return {
     name: origin.name,
-    async request(request) {
+    request(request) {
       const why = sources.refuses(url)
-      if (why !== undefined) return refusal(why)
-      if (needed.length === 0) return send(request, {})
-      const secrets = await readSecrets(sources.secretsOf, label)
-      return secrets === undefined
-        ? refusal('this edge cannot read the secrets of the site')
-        : send(request, secrets)
+      if (why !== undefined) return Promise.resolve(refusal(why))
+      return needed.length === 0 ? Promise.resolve(send(request, {})) : sendWithSecrets(request)
     },
   }
 }
@@ -83,6 +84,6 @@ export function readSecrets(
 }
 
 /** CGI gives "X_Key" the same name as "X-Key". */
-const spelling = (name: string): string => name.toLowerCase().replaceAll('_', '-')
+const spelling = memoized(name => name.toLowerCase().replaceAll('_', '-'))
 
 const refusal = (what: string): OriginFailure => ({ failure: 'refused', what })

@@ -7,12 +7,12 @@
 //
 // The slots of a site are shared fairly among its clients, so one client cannot take all of them.
 
-import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
+import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'
-import { isGrpc, type Origin, type OriginAnswer, type OriginRequest } from './origin-messages.ts'
+import { isGrpc, type Origin, type OriginAnswer, type OriginFailure, type OriginRequest } from './origin-messages.ts'
 
 export interface Slot {
   /** The response takes long: it no longer counts as a request. */
@@ -51,51 +51,85 @@ interface Group {
 export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOptions): Origin {
   const { after, what, crowdedAt = Number.POSITIVE_INFINITY } = options
   const groups = new Map<string, Group>()
-  const send = (request: OriginRequest, key: string, slot: Slot, isStream: boolean) => {
-    const group = groups.get(key) ?? { all: 0, short: 0, held: 0 }
-    if (group.all++ === 0) groups.set(key, group)
-    let state: 'short' | 'held' | 'stream' = 'short'
-    let isAnswered = false
-    group.short++
-    const enter = (next: 'held' | 'stream'): void => {
-      if (state !== 'stream') group[state]--
-      if (next === 'held') group.held++
-      state = next
-    }
-    const prolong = (next: 'held' | 'stream'): void => {
-      enter(next)
-      slot.becomeStream()
-    }
-    const cancel = after(streamAfterMs, () => prolong(isAnswered ? 'stream' : 'held'))
-    const release = (): void => {
-      cancel()
-      enter('stream')
-      if (--group.all === 0) groups.delete(key)
-      slot.release()
-    }
+  const send = (request: OriginRequest, key: string, slot: Slot | undefined, isStream: boolean) => {
+    if (slot === undefined) return Promise.resolve({ failure: 'busy', what } as const)
+    const running = new Running(groups, key, slot, after)
     // The group may have proved to be held while this request waited for its slot.
-    if (isStream || group.held >= heldMin) prolong('stream')
+    if (isStream || running.group.held >= heldMin) running.prolong('stream')
     const outcome = origin.request(request)
-    outcome.then(known => {
-      isAnswered = true
-      if ('failure' in known || known.whole !== undefined) return release()
-      if (state === 'held' || isStreamResponse(known)) prolong('stream')
-      void known.ended.then(release)
-    }, release)
+    outcome.then(
+      known => running.answered(known),
+      () => running.release(),
+    )
     return outcome
   }
   return {
     name: origin.name,
     request(request) {
-      const key = /^\/?[^/?]*/.exec(request.path)![0]
-      const { short = 0, held = 0 } = groups.get(key) ?? {}
-      const isStream = held >= heldMin || short >= crowdedAt || isStreamRequest(request)
-      return Promise.resolve(
-        andThen(acquire(request, isStream), slot =>
-          slot === undefined ? ({ failure: 'busy', what } as const) : send(request, key, slot, isStream),
-        ),
-      )
+      const key = firstSegment(request.path)
+      const group = groups.get(key)
+      const isCrowded = group !== undefined && (group.held >= heldMin || group.short >= crowdedAt)
+      const isStream = isCrowded || isStreamRequest(request)
+      const slot = acquire(request, isStream)
+      return slot instanceof Promise
+        ? slot.then(later => send(request, key, later, isStream))
+        : send(request, key, slot, isStream)
     },
+  }
+}
+
+function firstSegment(path: string): string {
+  let end = 1
+  while (end < path.length && path[end] !== '/' && path[end] !== '?') end++
+  return path.slice(0, end)
+}
+
+/** A request that has its slot. */
+class Running {
+  readonly group: Group
+  readonly #groups: Map<string, Group>
+  readonly #key: string
+  readonly #slot: Slot
+  readonly #cancelTimer: () => void
+  #state: 'short' | 'held' | 'stream' = 'short'
+  #isAnswered = false
+
+  constructor(groups: Map<string, Group>, key: string, slot: Slot, after: Clock['after']) {
+    this.group = groups.get(key) ?? { all: 0, short: 0, held: 0 }
+    if (this.group.all++ === 0) groups.set(key, this.group)
+    this.group.short++
+    this.#groups = groups
+    this.#key = key
+    this.#slot = slot
+    this.#cancelTimer = after(streamAfterMs, () => this.prolong(this.#isAnswered ? 'stream' : 'held'))
+  }
+
+  answered(outcome: OriginAnswer | OriginFailure): void {
+    this.#isAnswered = true
+    if ('failure' in outcome || outcome.whole !== undefined) {
+      this.release()
+      return
+    }
+    if (this.#state === 'held' || isStreamResponse(outcome)) this.prolong('stream')
+    void outcome.ended.then(() => this.release())
+  }
+
+  prolong(next: 'held' | 'stream'): void {
+    this.#enter(next)
+    this.#slot.becomeStream()
+  }
+
+  release(): void {
+    this.#cancelTimer()
+    this.#enter('stream')
+    if (--this.group.all === 0) this.#groups.delete(this.#key)
+    this.#slot.release()
+  }
+
+  #enter(next: 'held' | 'stream'): void {
+    if (this.#state !== 'stream') this.group[this.#state]--
+    if (next === 'held') this.group.held++
+    this.#state = next
   }
 }
 
@@ -172,6 +206,8 @@ export function queueSlots(max: number): AcquireSlot {
   }
 }
 
+const clientOf = memoized(address => networkOf(address, 32))
+
 /** Requests and streams of one site, each shared fairly among its clients. `onFull` is called for each refusal. */
 export function siteSlots(
   { requestsMax, streamsMax }: { readonly requestsMax: number; readonly streamsMax: number },
@@ -180,7 +216,7 @@ export function siteSlots(
   const requests = new FairShare(requestsMax)
   const streams = new FairShare(streamsMax)
   return ({ client: address }, isStream) => {
-    const client = networkOf(address, 32)
+    const client = clientOf(address)
     let share: FairShare | undefined = isStream ? streams : requests
     if (!share.acquire(client)) {
       onFull()

@@ -3,8 +3,11 @@
 // A response that is complete when its head is read becomes plain bytes. Any other gets a body that is read on demand,
 // and the origin waits while much of it is unread.
 
+import { writeSync } from 'node:fs'
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
+import { descriptorOf } from '../../../base/io/socket-handle.ts'
 import type { ResponseHead } from '../../http1/parse-response-head.ts'
 import type { RequestHead } from '../../http1/request-head.ts'
 import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
@@ -85,7 +88,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
       return
     }
     this.#expectMore()
-    socket.write(this.head.text, 'latin1')
+    writeText(socket, this.head.text)
   }
 
   received(bytes: Buffer): void {
@@ -254,6 +257,17 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     this.#cancellation.unwatch(this)
     this.#onEnd?.()
   }
+}
+
+/** The system call alone is cheaper than a write to the stream. The stream sends what is left, and reports errors. */
+function writeText(socket: Duplex, text: string): void {
+  const isDirect = socket.constructor === Socket && socket.writableLength === 0
+  const descriptor = isDirect ? descriptorOf(socket as Socket) : undefined
+  let sentBytes = 0
+  try {
+    if (descriptor !== undefined) sentBytes = writeSync(descriptor, text, null, 'latin1')
+  } catch {}
+  if (sentBytes < text.length) socket.write(text.slice(sentBytes), 'latin1')
 }
 
 class WholeBody implements AsyncIterable<Uint8Array> {

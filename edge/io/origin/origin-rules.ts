@@ -2,6 +2,7 @@
 
 import { createGuard, type Guard } from '../../../base/io/public-address.ts'
 import { originParts } from '../../proxy/origin-messages.ts'
+import { memoized } from '../../semantics/memoized.ts'
 
 export interface OriginPolicy {
   /** The hosts of sites below this suffix lead to edges. Whether any other name does, only its address tells. */
@@ -30,7 +31,13 @@ export function createOriginRules(
     const spans = listed(settings['origin.ports']).map(span => span.split('-').map(Number))
     return {
       guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs }),
-      isOpen: (port: number): boolean => spans.some(([from, to = from]) => from! <= port && port <= to!),
+      refuses: memoized((text): string | false => {
+        const { hostname, port, protocol } = originParts(text)
+        const host = hostname.replace(/\.$/, '')
+        if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix) return 'it belongs to this network'
+        const number = Number(port) || (protocol === 'https:' ? 443 : 80)
+        return !spans.some(([from, to = from]) => from! <= number && number <= to!) && 'its port is not allowed'
+      }),
     }
   }
   let policy = createPolicy()
@@ -42,14 +49,7 @@ export function createOriginRules(
       resolve: host => policy.guard.resolve(host),
       permits: address => policy.guard.permits(address),
     },
-    refuses(text) {
-      const { hostname, port, protocol } = originParts(text)
-      const host = hostname.replace(/\.$/, '')
-      if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix) return 'it belongs to this network'
-      return policy.isOpen(Number(port) || (protocol === 'https:' ? 443 : 80))
-        ? undefined
-        : 'its port is not allowed'
-    },
+    refuses: text => policy.refuses(text) || undefined,
   }
 }
 

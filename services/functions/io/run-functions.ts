@@ -7,7 +7,7 @@ import { installPackage } from '../../../base/io/optional-packages.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
-import type { Origin, OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue, type Handler, withChanges } from '../../../edge/semantics/message.ts'
 import type { KeyValues } from '../../cache/site-keys.ts'
@@ -164,7 +164,8 @@ export class FunctionRunner implements SiteFunctions {
   async request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer> {
     const { meter, use, elsewhere, showsErrors = false } = this.#sources
     const { label } = site
-    const problem = (await this.#tableOf(site.root, request))?.problem
+    const table = this.#tableOf(site.root, request)
+    const problem = (table instanceof Promise ? await table : table)?.problem
     if (problem !== undefined) throw new Fault('function/failed', problem.message)
     meter.count('functions.requests')
     use({ site: label, unit: 'requests', amount: 1 })
@@ -228,22 +229,28 @@ export class FunctionRunner implements SiteFunctions {
   /** Faults: function/*. */
   async #send({ label, root, isPreview }: FunctionVersion, request: OriginRequest): Promise<OriginAnswer> {
     const { settings, ownerOf, tenureOf, secretsOf, rootOf } = this.#sources
+    const secrets = secretsOf(label, isPreview)
     const site = {
       label,
       root,
       owner: ownerOf(label),
       tenure: tenureOf(label),
-      secrets: await secretsOf(label, isPreview),
+      secrets: secrets instanceof Promise ? await secrets : secrets,
       isPreview,
       isBeside: isPreview === true || root !== rootOf(label),
     }
-    const lease = await this.#pool.acquire(site, request.client)
-    const outcome = await lease.running.client.request(request).catch(error => {
+    const acquired = this.#pool.acquire(site, request.client)
+    const lease = acquired instanceof Promise ? await acquired : acquired
+    let outcome: OriginAnswer | OriginFailure
+    try {
+      outcome = await lease.running.client.request(request)
+    } catch (error) {
       lease.release()
       throw error
-    })
+    }
     if (!('failure' in outcome)) {
-      void outcome.ended.then(lease.release)
+      if (outcome.whole === undefined) void outcome.ended.then(lease.release)
+      else lease.release()
       return outcome
     }
     lease.release()
