@@ -131,7 +131,7 @@ async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, s
   const claims = (await readJson(join(data, 'hosting', 'claims.json'))) as { tenures?: object } | undefined
   const labels = [...(await tenuresIn(data)), ...Object.keys(claims?.tenures ?? {})].map(labelOfTenure)
   for (const label of roots.keys()) {
-    const found = await find(label, new AbortController().signal).catch(withoutFault)
+    const found = await find(label, new AbortController()).catch(withoutFault)
     if (found !== undefined && volumesOf(found.application).length > 0) labels.push(label)
   }
   return labels.filter(label => !volumes.some(({ tenure }) => labelOfTenure(tenure) === label))

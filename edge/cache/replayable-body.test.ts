@@ -114,3 +114,14 @@ describe('a body that was removed from the store', () => {
     assert.equal(held(), 0)
   })
 })
+
+test('a small body becomes one chunk, but not under a reader', async () => {
+  const body = await recorded(new Room(0))
+  const reader = body.read()[Symbol.asyncIterator]()
+  await reader.next()
+  assert.equal(body.singleChunk(), undefined)
+  await reader.return!()
+  const [before, unread] = [await collect(body.read(), bodyBytes), body.read({ start: 500, end: 2500 })]
+  assert.deepEqual(body.singleChunk(), before)
+  assert.deepEqual(await collect(unread, bodyBytes), before.slice(500, 2500))
+})

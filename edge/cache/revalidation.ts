@@ -13,7 +13,9 @@ interface Head {
   readonly fields: readonly Field[]
 }
 
-const isCondition = memoized(name => /^if-(match|none-match|modified-since|unmodified-since|range)$/i.test(name))
+const isCondition = memoized(name =>
+  /^if-(match|none-match|modified-since|unmodified-since|range)$/i.test(name),
+)
 
 export function withoutConditions(fields: readonly Field[]): Field[] {
   return fields.filter(field => !isCondition(field[0]))

@@ -126,7 +126,8 @@ class CacheRequest {
         .then(outcome => this.#fromOutcome(outcome, fwd))
     // The request goes on as it is: it has no condition, and no body unless HTTP/2 hides one.
     const evaluate = coalescer.beginAlone(this.#key, this.#request)
-    const answer = this.#request.body === noBody ? this.#next(this.#context) : this.#fetchOrigin({ body: noBody })
+    const answer =
+      this.#request.body === noBody ? this.#next(this.#context) : this.#fetchOrigin({ body: noBody })
     return andThen(answer, response => this.#fromOutcome(evaluate(response), fwd))
   }
 

@@ -18,8 +18,7 @@ export function withoutEdgeFields(
 ): IngressResponse {
   const fields: Field[] = []
   for (const field of response.fields) {
-    if (isNamed(field[0], 'set-cookie'))
-      fields.push([field[0], withOwnDomain(field[1], host, suffixes)])
+    if (isNamed(field[0], 'set-cookie')) fields.push([field[0], withOwnDomain(field[1], host, suffixes)])
     else if (!isOfEdge(field[0])) fields.push(field)
   }
   return { ...response, fields, isRelayed: true }

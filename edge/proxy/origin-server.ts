@@ -62,7 +62,9 @@ export function openServer(
   }
   const sendWithSecrets = async (request: OriginRequest) => {
     const secrets = await readSecrets(sources.secretsOf, label)
-    return secrets === undefined ? refusal('this edge cannot read the secrets of the site') : send(request, secrets)
+    return secrets === undefined
+      ? refusal('this edge cannot read the secrets of the site')
+      : send(request, secrets)
   }
   return {
     name: origin.name,

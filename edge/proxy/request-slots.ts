@@ -12,7 +12,13 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'
-import { isGrpc, type Origin, type OriginAnswer, type OriginFailure, type OriginRequest } from './origin-messages.ts'
+import {
+  isGrpc,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
+} from './origin-messages.ts'
 
 export interface Slot {
   /** The response takes long: it no longer counts as a request. */

@@ -4,8 +4,10 @@ import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
+import { BodyQueue } from '../io/body-queue.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { noBody } from '../semantics/body.ts'
+import { Canceller } from '../semantics/cancellation.ts'
 import { fieldValue } from '../semantics/message.ts'
 
 test('the origin gets what a rule captures as it was sent', async t => {
@@ -139,4 +141,16 @@ test('`_headers` applies to a listed origin', async t => {
   assert.deepEqual(await fieldsWith({ settings: {} }), ['DENY', undefined, undefined])
   assert.deepEqual(await fieldsWith({ settings: { applyHeaders: false } }), [undefined, 'PHP', undefined])
   assert.deepEqual(await fieldsWith({}), [undefined, 'PHP', undefined])
+})
+
+test('a personal response needs no abort signal and no stream', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) =>
+    to.setHeader('Cache-Control', 'private').end('yours'),
+  )
+  const { send } = await startEdge(t, { origin, settings: {} })
+  await send('/first')
+  const signals = t.mock.getter(Canceller.prototype, 'signal')
+  const streams = t.mock.method(BodyQueue.prototype, 'push')
+  for (const path of ['/first', '/second']) assert.equal((await send(path)).text, 'yours')
+  assert.deepEqual([signals.mock.callCount(), streams.mock.callCount()], [0, 0])
 })

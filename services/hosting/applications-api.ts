@@ -11,7 +11,7 @@ import type { Runner } from './io/run-applications.ts'
 
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
-    const found = await find(name, signal)
+    const found = await find(name, { signal })
     if (found === undefined)
       throw new Fault('name/invalid', `there is no application ${name}`, {
         meaning: 'The edge runs no application under this name.',

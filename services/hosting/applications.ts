@@ -12,19 +12,25 @@ export interface PublishedApplication {
   readonly application: Application
 }
 
-/** Returns undefined for a name without an application. Faults: content/*, net/unreachable. */
-export type FindApplication = (name: string, signal: AbortSignal) => Promise<PublishedApplication | undefined>
+/**
+ * Returns undefined for a name without an application. The signal is read only if the description must be loaded.
+ * Faults: content/*, net/unreachable.
+ */
+export type FindApplication = (
+  name: string,
+  asker: { readonly signal: AbortSignal },
+) => Promise<PublishedApplication | undefined>
 
 const applicationsMax = 1000
 
 export function createApplications(sites: Pick<HostedSites, 'rootOf'>, files: SiteFiles): FindApplication {
   const known = new LRUCache<string, Application | 'none'>({ max: applicationsMax })
-  return async (name, signal) => {
+  return async (name, asker) => {
     const root = sites.rootOf(name)
     if (root === undefined) return undefined
     let application = known.get(root)
     if (application === undefined) {
-      application = await read(files, root, signal)
+      application = await read(files, root, asker.signal)
       known.set(root, application)
     }
     return application === 'none' ? undefined : { root, application }

@@ -257,7 +257,7 @@ export class Reconciler {
     }
     if (one.replica !== undefined) one.replica.isLeaving = this.#isLeaving
     if (one.replica?.holds === false || this.#isLeaving) await this.#leaveVolumes(one)
-    const found = await find(name, new AbortController().signal).catch(error => {
+    const found = await find(name, new AbortController()).catch(error => {
       if (isFault(error)) return 'unreadable' as const
       throw error
     })

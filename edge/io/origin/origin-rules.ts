@@ -34,9 +34,12 @@ export function createOriginRules(
       refuses: memoized((text): string | false => {
         const { hostname, port, protocol } = originParts(text)
         const host = hostname.replace(/\.$/, '')
-        if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix) return 'it belongs to this network'
+        if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix)
+          return 'it belongs to this network'
         const number = Number(port) || (protocol === 'https:' ? 443 : 80)
-        return !spans.some(([from, to = from]) => from! <= number && number <= to!) && 'its port is not allowed'
+        return (
+          !spans.some(([from, to = from]) => from! <= number && number <= to!) && 'its port is not allowed'
+        )
       }),
     }
   }

@@ -1,5 +1,6 @@
 // Answers requests in a thread of the HTTP server: with the files that it knows, and otherwise by the main thread.
 
+import { cancellationOf } from '../../semantics/cancellation.ts'
 import type { Handler, IngressRequest, IngressResponse } from '../../semantics/message.ts'
 import type { KnownFiles } from './known-files.ts'
 import {
@@ -66,16 +67,16 @@ export class RemoteHandler {
 
   #ask(request: IngressRequest): Promise<IngressResponse> {
     const id = this.#requests++
-    const { method, target, version, secure, fields, client, receivedAt, signal } = request
+    const { method, target, version, secure, fields, client, receivedAt } = request
     this.#bodies.offer(id, request.body, { trailers: request.trailers })
     this.#post({
       kind: 'request',
       id,
       request: { method, target, version, secure, fields, client, receivedAt },
     })
-    signal.addEventListener('abort', () =>
-      this.#post({ kind: 'abort', id, reason: sentError(signal.reason) }),
-    )
+    cancellationOf(request).watch({
+      cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),
+    })
     return new Promise((resolve, reject) => this.#pending.set(id, { request, resolve, reject }))
   }
 

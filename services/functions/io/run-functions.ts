@@ -7,7 +7,12 @@ import { installPackage } from '../../../base/io/optional-packages.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
-import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import type {
+  Origin,
+  OriginAnswer,
+  OriginFailure,
+  OriginRequest,
+} from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue, type Handler, withChanges } from '../../../edge/semantics/message.ts'
 import type { KeyValues } from '../../cache/site-keys.ts'

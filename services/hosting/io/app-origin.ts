@@ -6,6 +6,7 @@ import { delay } from '../../../base/io/clock.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { Peers } from '../../host.ts'
 import type { FindApplication } from '../applications.ts'
@@ -92,11 +93,11 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
   return {
     name: `app:${name}`,
     async request(request) {
-      const found = await find(name, request.signal).catch(withoutFault)
+      const found = await find(name, request).catch(withoutFault)
       if (found === undefined) return { failure: 'refused', what: `there is no application ${name}` }
       const { machines } = found.application
       const endsAt = performance.now() + holdMs
-      for (let tries = 0; !request.signal.aborted; tries++) {
+      for (let tries = 0; cancellationOf(request).reason === undefined; tries++) {
         const outcome = await send(request, machines)
         if (typeof outcome !== 'string') return outcome
         // A machine that has just stopped the application says why at the next question.

@@ -80,7 +80,7 @@ export async function connectApplications(
     throw new Fault('access/denied', `${to} does not belong to the owner of ${from}`)
   const socket = socketOf(to)
   if (socket !== undefined) return connectLocally(socket)
-  const machines = (await find(to, AbortSignal.timeout(connectMs)))?.application.machines ?? []
+  const machines = (await find(to, { signal: AbortSignal.timeout(connectMs) }))?.application.machines ?? []
   const running = () =>
     peers.members().filter(({ peer }) => machines.includes(peer) && states.stateOf(to, peer) === 'running')
   const refreshed = states.refresh(to, machines)
