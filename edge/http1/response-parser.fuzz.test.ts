@@ -113,12 +113,9 @@ const valid = fc
     return { method, text: `${interims}HTTP/${start}\r\n${fields}${framing}\r\n${hasNone ? '' : body}` }
   })
 
-const junk = fc.constantFrom(
-  ...['', '\r', '\n', '\r\n', ' ', '\t', ':', ';', ',', '\0', '\x7f', '0', '1', 'f', '-', '+'],
-  ...['Content-Length: 1\r\n', 'Transfer-Encoding: chunked\r\n', 'Transfer-Encoding: x\r\n'].map(
-    line => `\r\n${line.trim()}`,
-  ),
-)
+const marks = ['', '\r', '\n', '\r\n', ' ', '\t', ':', ';', ',', '\0', '\x7f', '0', '1', 'f', '-', '+']
+const framings = ['\r\nContent-Length: 1', '\r\nTransfer-Encoding: chunked', '\r\nTransfer-Encoding: x']
+const junk = fc.constantFrom(...marks, ...framings)
 /** Half of the changes are at the end of a line, where they decide about framing. */
 const damaged = fc
   .tuple(
