@@ -261,7 +261,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
 /** The system call alone is cheaper than a write to the stream. The stream sends what is left, and reports errors. */
 function writeText(socket: Duplex, text: string): void {
-  const isDirect = socket.constructor === Socket && socket.writableLength === 0
+  const isDirect = Object.getPrototypeOf(socket) === Socket.prototype && socket.writableLength === 0
   const descriptor = isDirect ? descriptorOf(socket as Socket) : undefined
   let sentBytes = 0
   try {
