@@ -1,4 +1,4 @@
-// `npm run load -- edge|steady|dns|http`: drives our servers and those of others in turn on the same cores, and prints ratios.
+// `npm run load -- edge|steady|dns|http`: puts our servers under load, and compares them with others.
 //
 // Each kind has a file of its own, which describes its flags. `edge-load.ts` and `steady-load.ts` measure an edge;
 // `dns-load.ts` and `http-load.ts` measure the servers of `inxt serve`.

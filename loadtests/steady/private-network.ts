@@ -11,7 +11,7 @@ import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { inxtPath } from '../devnet.ts'
 import { stop } from '../server-process.ts'
-import { isRealTime, type Target } from './probe.ts'
+import type { Target } from './probe.ts'
 
 export const suffix = 'cdn.test'
 /** The edges ask this address in place of the root servers. */
@@ -32,7 +32,7 @@ const settings = [
   'dns.rrl.responsesPerS=0',
   'edge.shutdownDelayMs=0',
 ]
-const inBackground = [...(isRealTime ? [] : ['nice', '-n', '10']), 'taskset', '-c', '1', process.execPath]
+const inBackground = ['nice', '-n', '5', 'taskset', '-c', '1', process.execPath]
 const onCore0 = ['taskset', '-c', '0', process.execPath]
 
 export async function until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {

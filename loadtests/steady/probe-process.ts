@@ -58,19 +58,23 @@ function open(): Socket {
 
 const startUs = nowUs()
 let sent = 0
-const timer = setInterval(() => {
+let timer: NodeJS.Timeout | undefined
+
+function sendDue(): void {
   for (; startUs + sent * queryEveryUs <= nowUs(); sent++) {
     const dueUs = startUs + sent * queryEveryUs
     query(sent % 65_536, dueUs)
     if (sent % queriesPerRequest === 0) request(dueUs)
   }
-}, 1)
+  timer = setTimeout(sendDue, Math.ceil((startUs + sent * queryEveryUs - nowUs()) / 1000))
+}
 
+sendDue()
 await delay(warmUpMs)
 const fromUs = nowUs()
 process.send!('ready')
 await once(process, 'message')
-clearInterval(timer)
+clearTimeout(timer)
 for (let ms = 0; ms < patienceMs && queries.size + requests.size > 0; ms += 10) await delay(10)
 const counted = (answered: readonly Wait[], open: Iterable<number>): Wait[] =>
   [...answered, ...Array.from(open, waitSince)].filter(({ dueUs }) => dueUs >= fromUs)

@@ -1,6 +1,6 @@
 // Runs the probe (probe-process.ts) on core 1 for as long as some work takes.
 
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 
@@ -24,15 +24,9 @@ export interface Waits {
   readonly lost: number
 }
 
-/** Only root gets a real-time priority. Without it, the other programs on the core get a higher niceness. */
-export const isRealTime = spawnSync('chrt', ['-f', '1', 'true']).status === 0
-const realTime = isRealTime ? ['chrt', '-f', '1'] : []
-
 export async function probeDuring<T>(target: Target, work: () => Promise<T>): Promise<Waits & { result: T }> {
   const program = [process.execPath, join(import.meta.dirname, 'probe-process.ts'), JSON.stringify(target)]
-  const probe = spawn('taskset', ['-c', '1', ...realTime, ...program], {
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-  })
+  const probe = spawn('taskset', ['-c', '1', ...program], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   const ended = once(probe, 'exit').then(() => Promise.reject(new Error('The probe has ended.')))
   const message = async (): Promise<unknown> => (await Promise.race([once(probe, 'message'), ended]))[0]
   try {

@@ -120,9 +120,8 @@ async function replication(network: PrivateNetwork): Promise<Work> {
 /** The root server needs port 53, and so the rights of root. */
 async function zone(network: PrivateNetwork, records: number): Promise<Work> {
   const domain = 'large.test'
-  const { servers } = await network.command<{ servers: { host: string; addresses: string[] }[] }>(
-    ...['domain', 'claim', domain, probedSite, '--yes'],
-  )
+  const claim = ['domain', 'claim', domain, probedSite, '--yes']
+  const { servers } = await network.command<{ servers: { host: string; addresses: string[] }[] }>(...claim)
   const zoneFile = (name: string, lines: readonly string[]): string => {
     const file = join(network.folder, `${name}.zone`)
     const head = ['$TTL 300', '@ SOA ns.test. hostmaster.test. 1 3600 600 1209600 60', '@ NS ns.test.']
