@@ -35,6 +35,52 @@ export async function runInSlices<T>(work: Work<T>): Promise<T> {
   }
 }
 
+/** All work that waits in `inSlice` shares this time in each turn of the event loop. */
+const sharedSliceMs = 1
+const waiting: (() => void)[] = []
+let nextWaiting = 0
+/** It is undefined while no such work has run in this turn. */
+let sliceEndsAt: number | undefined
+let isReleasing = false
+
+/**
+ * Await it before each unit of bulk work that consists of many concurrent tasks, such as the blocks of a site. The
+ * tasks continue in order and one at a time, so the promise callbacks that follow from a unit count as its time.
+ */
+export function inSlice(): Promise<void> {
+  return new Promise(resolve => {
+    waiting.push(resolve)
+    if (sliceEndsAt === undefined) beginSlice()
+    else if (!isReleasing) releaseSoon()
+  })
+}
+
+function beginSlice(): void {
+  sliceEndsAt = performance.now() + sharedSliceMs
+  globalThis.setImmediate(() => {
+    sliceEndsAt = undefined
+    if (waiting.length > 0) beginSlice()
+  })
+  if (!isReleasing) releaseSoon()
+}
+
+/** A tick that a microtask asks for runs after all other microtasks. */
+function releaseSoon(): void {
+  isReleasing = true
+  queueMicrotask(() => process.nextTick(release))
+}
+
+function release(): void {
+  if (nextWaiting < waiting.length && performance.now() < sliceEndsAt!) {
+    waiting[nextWaiting++]!()
+    releaseSoon()
+    return
+  }
+  waiting.splice(0, nextWaiting)
+  nextWaiting = 0
+  isReleasing = false
+}
+
 let deferred: (() => void)[] = []
 
 /** Like `setImmediate`, with one timer for all work of a turn of the event loop. */

@@ -3,7 +3,10 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { parentPort } from 'node:worker_threads'
+import { lowerThreadPriority } from '../../base/io/thread-priority.ts'
 import type { BlockFile, WriteResults } from './block-writer.ts'
+
+lowerThreadPriority(5)
 
 function write({ draft, path, bytes }: BlockFile): WriteResults[number] {
   try {

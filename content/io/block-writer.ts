@@ -23,7 +23,8 @@ interface Waiting extends BlockFile {
 }
 
 const idleMs = 10_000
-const messageBytesMax = 4 * 1024 * 1024
+/** Copying one message takes the main thread about a millisecond. */
+const [messageBytesMax, messageFilesMax] = [1024 * 1024, 128]
 
 export interface BlockWriter {
   /** Whether the thread has started. It ends after some idle time. */
@@ -39,7 +40,9 @@ export function createBlockWriter(): BlockWriter {
 
   const send = (): void => {
     let bytes = 0
-    const count = waiting.findIndex(file => (bytes += file.bytes.length) > messageBytesMax)
+    const count = waiting.findIndex(
+      (file, i) => (bytes += file.bytes.length) > messageBytesMax || i === messageFilesMax,
+    )
     const batch = waiting.splice(0, count === -1 ? waiting.length : Math.max(1, count))
     stopIdle()
     worker ??= new Worker(new URL('./block-writer-thread.ts', import.meta.url))

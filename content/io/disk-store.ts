@@ -19,6 +19,7 @@ import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { makeFolder, unwritten } from '../../base/io/file.ts'
+import { inSlice } from '../../base/io/yield.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
 import { formatCid, parseCid, verifies } from '../dag/cid.ts'
@@ -185,6 +186,8 @@ function createPut(
       eviction.cancel(key)
       throw unwritten(`a block in ${options.folder}`, cause)
     }
+    // The thread reports hundreds of blocks at once.
+    await inSlice()
     verified.addWritten(key, file.path, bytes.length)
     eviction.commit(key)
   }

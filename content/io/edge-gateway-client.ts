@@ -11,6 +11,7 @@ import { type Duplex, Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
 import { withChannelFallback } from '../../base/io/channel-fallback.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
+import { inSlice } from '../../base/io/yield.ts'
 import { formatCid } from '../dag/cid.ts'
 import { warmupBytes, warmupCid } from '../fetch/connection-warmup.ts'
 import type { Gateway } from '../fetch/gateway-interface.ts'
@@ -87,7 +88,11 @@ export function createGateway(options: GatewayOptions): WarmGateway {
       void failing.then(() => chunks.push(null))
       try {
         // The chunks before a failure still count, because each block is verified by itself.
-        yield* chunks
+        for await (const chunk of chunks) {
+          // A posted list is bulk work. For the other streams, a reader waits.
+          if (isPost) await inSlice()
+          yield chunk
+        }
         const fault = await failing
         if (fault !== undefined) throw fault
       } finally {

@@ -52,6 +52,8 @@ export type PinnedSitesOptions = {
   readonly bytesMax: number
   /** Whether a site is stored without this block and those below it. May throw to end the fetch. */
   readonly skips?: (root: CID, cid: CID) => boolean
+  /** It is awaited before each block, so that readers are answered meanwhile. */
+  readonly pause?: () => Promise<void>
 }
 
 export interface PinnedSites {
@@ -216,6 +218,7 @@ async function fetchAll(
     onBlock(size)
   }
   const visit = async (cid: CID, totalBytes: number): Promise<Uint8Array | undefined> => {
+    await options.pause?.()
     if (options.skips?.(root, cid)) return undefined
     const isAdded = store.pin(root, cid)
     const sizeBytes = cid.code === rawCodec ? await store.sizeBytes(cid) : undefined

@@ -25,12 +25,7 @@ export type ScrubOptions = {
 
 export function createScrub(options: ScrubOptions, now: number): Scrub {
   let position = options.position ?? ''
-  const rest = (): string[] =>
-    options
-      .keys()
-      .filter(key => key > position)
-      .sort()
-      .reverse()
+  const rest = (): string[][] => withKeys([options.keys().filter(key => key > position)])
   let left = rest()
   let passAt = now
   let nextAt = now
@@ -45,7 +40,7 @@ export function createScrub(options: ScrubOptions, now: number): Scrub {
         passAt = now
         nextAt = now + (left.length === 0 ? options.passMsMin : 0)
       }
-      const key = left.pop()
+      const key = takeFirst(left)
       position = key ?? position
       return key
     },
@@ -54,5 +49,20 @@ export function createScrub(options: ScrubOptions, now: number): Scrub {
     },
     nextAt: () => nextAt,
     position: () => position,
+  }
+}
+
+const withKeys = (parts: readonly string[][]): string[][] => parts.filter(part => part.length > 0)
+
+/**
+ * Removes the lowest key. Each part is unsorted, and has lower keys than the parts before it. This is a quicksort in
+ * steps, because sorting a whole store at once would hold up the readers.
+ */
+function takeFirst(parts: string[][]): string | undefined {
+  for (;;) {
+    const part = parts.pop()
+    if (part === undefined || part.length === 1) return part?.[0]
+    const pivot = part[part.length >> 1]!
+    parts.push(...withKeys([part.filter(key => key > pivot), [pivot], part.filter(key => key < pivot)]))
   }
 }

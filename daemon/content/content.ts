@@ -8,7 +8,7 @@ import { isFault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { runInSlices } from '../../base/io/yield.ts'
+import { inSlice, runInSlices } from '../../base/io/yield.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
 import { readParts } from '../../content/dag/read-file.ts'
@@ -129,6 +129,7 @@ export async function openContent(
     windowBlocks: 2 * listedMax,
     blocksMax: siteBlocksMax(bytesMax),
     bytesMax,
+    pause: inSlice,
     skips(root, cid) {
       if (!denied.hasBlock(cid)) return false
       // An upload is refused as a whole, so that its publisher learns why.
@@ -478,6 +479,8 @@ export function contentFor(
       const isOurs = site !== undefined && asker !== undefined && isResponsible(site)
       const bytes = await (isOurs ? fetchForPeer(wanted, parseCid(site), asker) : blocks.local(wanted))
       if (bytes !== undefined) meter.count('blocks.served')
+      // Other edges ask for many blocks at once, and each answer is encrypted.
+      await inSlice()
       return bytes
     },
   }

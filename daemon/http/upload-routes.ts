@@ -6,6 +6,7 @@
 
 import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { inSlice } from '../../base/io/yield.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -62,17 +63,20 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   const fetch = createFetch(options, quota)
 
   const missing = serve(publisherApi.missing, granted, async ({ caller: { grant }, body }) => {
-    const asked = body.cids.map(cid => parseCid(cid))
-    const sizes = await Promise.all(asked.map(cid => store.sizeBytes(cid)))
     const root = parseCid(grant.root)
-    for (const [i, cid] of asked.entries()) {
+    const absent: string[] = []
+    for (const text of body.cids) {
+      await inSlice()
+      const cid = parseCid(text)
+      const sizeBytes = await store.sizeBytes(cid)
+      if (sizeBytes === undefined) absent.push(formatCid(cid))
       // Above the quota a block is not pinned. It stays while nothing else needs the space.
-      if (!quota.hasRoom(grant.name, grant.root, sizes[i] ?? Number.POSITIVE_INFINITY, steadyNow())) continue
+      if (!quota.hasRoom(grant.name, grant.root, sizeBytes ?? Number.POSITIVE_INFINITY, steadyNow())) continue
       const { pinnedBytes } = store.usage()
       replication.blockUploaded(root, cid, steadyNow())
       quota.count(grant.name, grant.root, store.usage().pinnedBytes - pinnedBytes, steadyNow())
     }
-    return { missing: asked.filter((_, i) => sizes[i] === undefined).map(formatCid) }
+    return { missing: absent }
   })
 
   const take = serve(publisherApi.blocks, granted, async ({ caller, body }) => {
@@ -88,6 +92,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     let writes: Promise<void>[] = []
     let bytes = 0
     for await (const block of blocks) {
+      await inSlice()
       requireValid(caller, 'publish/refused')
       quota.admit(grant.name, grant.root, block.bytes.length, steadyNow())
       const written = put(block)

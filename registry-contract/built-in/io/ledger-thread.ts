@@ -3,11 +3,15 @@
 import { flushCompileCache } from 'node:module'
 import { parentPort, workerData } from 'node:worker_threads'
 import { isFault } from '../../../base/fault.ts'
+import { lowerThreadPriority } from '../../../base/io/thread-priority.ts'
 import { Ledger, type LedgerOptions } from './ledger.ts'
 import type { LedgerReply, LedgerRequest } from './open-ledger.ts'
 
 // Otherwise the cache is written at the end of the thread, which an edge that is killed never reaches.
 flushCompileCache()
+
+// Answers come first. On a core that they fill, the chain still gets a quarter of the time.
+lowerThreadPriority(5)
 
 const opened = Ledger.open(workerData as LedgerOptions)
 // Each call reports the failure.
