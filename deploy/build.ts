@@ -119,6 +119,23 @@ const quickCaches = replacing(
   'new Array($1)',
 )
 
+/** The EVM would scan all code of a contract for each call of it, which takes longer than most calls. */
+const knownJumps = replacing(
+  /@ethereumjs.evm.dist.esm.interpreter\.js$/,
+  /(export class Interpreter \{[\s\S]*?)this\._getValidJumpDestinations\(this\._runState\.code\)/,
+  `const scans = new Map()
+  function scanOnce(interpreter, code) {
+    const { common } = interpreter
+    const key = common.hardfork() + common.eips() + ' ' + Buffer.from(code).toString('latin1')
+    if (!scans.has(key)) {
+      if (scans.size === 16) scans.clear()
+      scans.set(key, interpreter._getValidJumpDestinations(code))
+    }
+    return scans.get(key)
+  }
+  $1scanOnce(this, this._runState.code)`,
+)
+
 /** Libraries in CommonJS call `require`. */
 const requireLine =
   "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);"
@@ -145,7 +162,7 @@ const { metafile, outputFiles } = await build({
   metafile: true,
   write: false,
   logLevel: 'warning',
-  plugins: [ownPaths, ownVersion, smallClusterClient, smallCurveTable, quickCaches],
+  plugins: [ownPaths, ownVersion, smallClusterClient, smallCurveTable, quickCaches, knownJumps],
   inject: [join(import.meta.dirname, 'source-path.js')],
   banner: { js: requireLine },
 })

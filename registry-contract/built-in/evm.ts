@@ -20,6 +20,7 @@ import {
 } from '@ethereumjs/util'
 import { createVM, encodeReceipt, type RunTxOpts, type RunTxResult, runTx, type VM } from '@ethereumjs/vm'
 import { keccak_256 } from '@noble/hashes/sha3.js'
+import { LRUCache } from 'lru-cache'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText } from '../../base/ip-address.ts'
@@ -68,6 +69,8 @@ export interface MessageCall {
   readonly to: string
   readonly data: string
 }
+
+type CallResult = { readonly data: string; readonly gas: number }
 
 export const gasMax = 10_000_000
 /** The longest call of a command has a text record, or a name with its content hash. */
@@ -123,6 +126,11 @@ export class Evm {
   readonly #edgeRegistry: string
   /** A sequencer decodes a transaction four times in a row, and finding its sender takes milliseconds. */
   #decoded: { readonly raw: string; readonly tx: FeeMarket1559Tx } | undefined
+  /** A command reads the same values several times, and the edge's own parts read them too. */
+  readonly #results = new LRUCache<string, CallResult>({
+    maxSize: 256 * 1024,
+    sizeCalculation: ({ data }, key) => data.length + key.length,
+  })
 
   constructor({ chainId, members, edgeRegistry }: ChainRules) {
     this.#common = createCustomCommon({ chainId }, Mainnet, { hardfork: Hardfork.Cancun })
@@ -152,11 +160,18 @@ export class Evm {
   }
 
   /** Changes nothing. Throws a Refusal if the call fails. */
-  async call(
-    nodes: Nodes,
-    header: Omit<Header, 'hash'>,
-    call: MessageCall,
-  ): Promise<{ data: string; gas: number }> {
+  async call(nodes: Nodes, header: Omit<Header, 'hash'>, call: MessageCall): Promise<CallResult> {
+    const key = [
+      header.stateRoot,
+      header.miner,
+      header.number,
+      header.timestamp,
+      call.from,
+      call.to,
+      call.data,
+    ].join()
+    const known = this.#results.get(key)
+    if (known !== undefined) return known
     const stateManager = this.state(nodes, header.stateRoot)
     const { evm } = await this.#newVm(stateManager)
     // The checkpoint is never committed, so the call writes no node.
@@ -171,7 +186,9 @@ export class Evm {
       gasLimit: BigInt(gasMax),
     })
     requireSuccess(execResult)
-    return { data: hex(execResult.returnValue), gas: Number(execResult.executionGasUsed) }
+    const result = { data: hex(execResult.returnValue), gas: Number(execResult.executionGasUsed) }
+    this.#results.set(key, result)
+    return result
   }
 
   /**

@@ -18,8 +18,6 @@ export interface OwnerClaim {
 }
 
 const domain = utf8('inxt/edge-owner/1\0')
-/** The SubjectPublicKeyInfo header before a key of 32 bytes (RFC 8410 section 4). */
-const keyPrefix = fromHex('0x302a300506032b6570032100')!
 
 /** The bytes that the edge's key signs. */
 export function ownerClaimBytes({ chainId, registry, owner, signedAt }: OwnerClaim): Uint8Array {
@@ -34,7 +32,8 @@ export function isOwnerSigned(peerKey: string, claim: OwnerClaim, signature: str
 }
 
 export function isSignedByEdge(peerKey: string, bytes: Uint8Array, signature: string): boolean {
-  const der = Buffer.from(concatBytes([keyPrefix, fromHex(peerKey)!]))
-  const key = createPublicKey({ key: der, format: 'der', type: 'spki' })
+  // OpenSSL is slow to decode a key in DER.
+  const x = Buffer.from(fromHex(peerKey)!).toString('base64url')
+  const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
   return verify(null, bytes, key, fromHex(signature)!)
 }

@@ -125,7 +125,8 @@ export class ChainCopy {
     while (!condition()) {
       if (signal.aborted || realClock.now() >= endsAt) return false
       const woken = new AbortController()
-      const wake = (): void => woken.abort()
+      // Without a reason, each abort would make an error with a stack trace.
+      const wake = (): void => woken.abort('woken')
       this.#waiting.add(wake)
       signal.addEventListener('abort', wake)
       await delay(Math.max(0, endsAt - realClock.now()), woken.signal)

@@ -49,6 +49,8 @@ export interface Adoption {
 
 type Verified = ExecutedBlock & { readonly block: SealedBlock }
 
+type Executed = ExecutedBlock & { readonly draft: Draft; readonly nodes: Nodes }
+
 const nowS = (): number => Math.floor(Date.now() / 1000)
 
 function refusalOf(error: unknown): { readonly refusal: RpcRefusal } {
@@ -62,6 +64,8 @@ export class Ledger {
   readonly #file: BlockFile
   readonly #database: StateDatabase
   readonly #team: ChainTeam
+  /** A transaction is tried and then sealed. The same draft on the same parent gives the same block. */
+  #last: { readonly key: string; readonly executed: Executed } | undefined
 
   private constructor(options: LedgerOptions, file: BlockFile, database: StateDatabase) {
     this.#options = options
@@ -124,20 +128,17 @@ export class Ledger {
     const hash = `0x${toHex(keccak_256(fromHex(transaction)!))}`
     const mined = this.#database.transaction(hash)
     if (mined !== undefined) return { hash, block: mined.number }
-    const executing = this.#execute(new Nodes(this.#database.node), this.#database.terms().at(-1)!, [
-      transaction,
-    ])
+    const executing = this.#execute(this.#database.terms().at(-1)!, [transaction])
     return executing.then(({ edges }) => ({ hash, edges }), refusalOf)
   }
 
   /** Adds a block of this edge. Faults as `attempt`, and those of the disk. */
   async seal(term: Term, transactions: readonly string[]): Promise<Tip | { readonly refusal: RpcRefusal }> {
-    const nodes = new Nodes(this.#database.node)
-    const executed = await this.#execute(nodes, term, transactions).catch(refusalOf)
+    const executed = await this.#execute(term, transactions).catch(refusalOf)
     if ('refusal' in executed) return executed
     const { hash } = executed.header
     const block = { ...executed.draft, hash, signature: signText(this.#options.key, 'block', hash) }
-    this.#store([{ ...executed, block }], nodes)
+    this.#store([{ ...executed, block }], executed.nodes)
     return (await this.tip())!
   }
 
@@ -188,7 +189,7 @@ export class Ledger {
     this.#file.close()
   }
 
-  async #execute(nodes: Nodes, term: Term, transactions: readonly string[]) {
+  async #execute(term: Term, transactions: readonly string[]): Promise<Executed> {
     const number = this.#database.height() + 1
     const [parent, [first]] = [this.#blockAt(number - 1), transactions]
     const actor =
@@ -200,7 +201,12 @@ export class Ledger {
       transactions,
       ...(actor !== undefined && { actor }),
     }
-    return { ...(await this.#evm.execute(nodes, parent, draft)), draft }
+    const key = JSON.stringify([parent?.header.hash, draft])
+    if (this.#last?.key === key) return this.#last.executed
+    const nodes = new Nodes(this.#database.node)
+    const executed = { ...(await this.#evm.execute(nodes, parent, draft)), draft, nodes }
+    this.#last = { key, executed }
+    return executed
   }
 
   #blockAt(number: number): ParentBlock | undefined {
