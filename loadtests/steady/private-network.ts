@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { inxtPath } from '../devnet.ts'
@@ -79,8 +80,9 @@ export class PrivateNetwork implements AsyncDisposable {
     this.#earlierPeakMib = this.peakMib()
     await stop(this.sequencer)
     const words = ['edge', '--data', this.sequencerData, '--config', join(this.sequencerData, 'edge.json')]
-    const { child } = await this.#serve(this.#sequencerNode, [...words, '--set', setting], /the edge serves/)
+    const { child } = await this.#serve(this.#sequencerNode, [...words, '--set', setting], /./)
     this.sequencer = child
+    await until('the sequencer answers', async () => (await this.status().catch(withoutFault)) !== undefined)
   }
 
   /** Starts another server of `inxt`, which ends with the network. */
