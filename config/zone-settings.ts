@@ -4,12 +4,13 @@ import { mib, type SettingDefinition } from './setting-definition.ts'
 
 export const zoneSettings = {
   'zones.bytesMax': {
-    default: 4 * mib,
+    default: 32 * mib,
     unit: 'bytes',
     min: 64 * 1024,
     max: 64 * mib,
-    description: 'Maximum size of one published zone.',
-    advice: 'The default holds about 9,000 signed names.',
+    description: 'Maximum size of one published zone, and of the changes of one domain.',
+    advice:
+      'The default holds about 200,000 short records. `inxt zone publish` sends at most 4 MiB.',
   },
   'zones.totalBytesMax': {
     default: 64 * mib,

@@ -1,7 +1,7 @@
 // The routes for the records of a domain: its signed changes, and what the edge finds at its parent zone.
 
 import * as v from 'valibot'
-import { about, hex, type Infer } from '../schema.ts'
+import { about, hex, type Infer, wholeNumber } from '../schema.ts'
 import { defineRoutes, type ResponseOf } from './route.ts'
 
 export const changeBytesMax = 2 * 1024 * 1024
@@ -22,14 +22,22 @@ export const domainApi = defineRoutes({
     summary: 'Returns the signed changes that make up the zone of a domain.',
     caller: 'anybody',
     rate: { perS: 20, burst: 100 },
-    bytesMax: 2 * 1024 * 1024,
+    bytesMax: 3 * changeBytesMax,
     body: v.object({
       owner,
       known: about(v.array(v.string()), 'The ids of the changes that the caller has.'),
+      from: v.optional(about(wholeNumber, 'Asks for one page of changes, which begins with this sequence.')),
     }),
     response: v.object({
-      ids: about(v.array(v.string()), 'The ids of all changes that the edge has.'),
+      ids: about(
+        v.array(v.string()),
+        'The ids of all changes that the edge has. Only the last page has them.',
+      ),
       changes: about(v.array(signedChange), 'The changes that the caller lacks.'),
+      next: v.optional(about(wholeNumber, 'The sequence with which the next page begins.')),
+      bytesMax: v.optional(
+        about(wholeNumber, 'The size up to which the edge stores the changes of a domain.'),
+      ),
       unheard: v.optional(
         about(
           v.array(v.string()),

@@ -9,20 +9,23 @@
 
 import { changeBytesMax, domainApi, type SignedChange } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
+import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, type LogId, stampOf } from '../../resolver/changes/change.ts'
+import { type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
+import { readPages } from '../../resolver/changes/read-pages.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 
 export interface ChangeResult {
-  /** It is undefined if the zone was as wanted already. */
+  /** It is undefined if the zone was as wanted already. Of a change in parts, it is the last part with all writes. */
   readonly change: Change | undefined
   /** These edges have stored the change. */
   readonly confirmed: readonly string[]
@@ -48,6 +51,7 @@ const timeoutMs = 15_000
 /** Once one edge has answered, the others get this long. */
 const graceMs = 1500
 const attemptsMax = 10
+const logBytesMax = settingDefinitions['zones.bytesMax'].max
 /** Above this many changes or bytes, the owner's next change states the whole zone. */
 const compactAbove = { changes: 300, bytes: changeBytesMax }
 
@@ -61,6 +65,8 @@ export class RemoteZone {
   #unheard: readonly string[] = []
   /** This many edges are of a release that stores no changes. */
   #earlierCount = 0
+  /** The lowest limit of the edges that state one. */
+  #bytesMax = Number.POSITIVE_INFINITY
   readonly #options: ZoneOptions
 
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
@@ -112,22 +118,29 @@ export class RemoteZone {
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
-    const body = { owner, known: this.#log.ids() }
+    let limit = Number.POSITIVE_INFINITY
     let owners: Promise<IsOwner> | undefined
     const readOwners = () => (owners ??= this.#options.readOwners?.())
     await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
       try {
-        const {
-          ids,
-          changes,
-          unheard = [],
-        } = await callEdge(edge, domainApi.read, {
-          params: { domain },
-          body,
-          timeoutMs,
-          signal,
-        })
-        await this.#add(changes, readOwners)
+        const readOnce = async () => {
+          const known = this.#log.ids()
+          const found = await readPages(logBytesMax, from =>
+            callEdge(edge, domainApi.read, {
+              params: { domain },
+              body: { owner, known, from },
+              timeoutMs,
+              signal,
+            }),
+          )
+          await this.#add(found.changes, readOwners)
+          return found
+        }
+        let found = await readOnce()
+        // A change with a low sequence may have reached the edge between two pages.
+        if (found.pages > 1) found = await readOnce()
+        const { ids, unheard = [], bytesMax = limit } = found
+        limit = Math.min(limit, bytesMax)
         held.set(edge, ids)
         silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
@@ -137,15 +150,36 @@ export class RemoteZone {
     })
     if (held.size === 0) throw readFailure(domain, failures)
     this.#held = held
+    this.#bytesMax = limit
     this.#unheard = silent
     this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
 
   /**
    * Faults: those of `edit` and of `Draft.sign`, dns/conflict, dns/too-few-copies, publish/too-few-copies, and
-   * those of the edge that refused the change.
+   * those of the edge that refused the change. A change of more than `changeBytesMax` is sent in parts.
    */
   async change(author: Author, note: string, edit: Edit): Promise<ChangeResult> {
+    const stored: Change[] = []
+    try {
+      return await this.#change(author, note, edit, stored)
+    } catch (cause) {
+      if (stored.length === 0 || !isFault(cause)) throw cause
+      throw new Fault(cause.code, cause.message, {
+        cause,
+        meaning: `The change is made in parts, and is incomplete: the edges have stored ${stored.length} of them.`,
+        hint: 'Run the command again to make the rest.',
+      })
+    }
+  }
+
+  /** Throws Fault `bytes/too-large` if the edges have no room for the owner's change. */
+  requireRoom(draft: Draft): void {
+    this.#requireRoom(draft.bodies({ author: { by: 'owner' }, note: '', date: Date.now() }))
+  }
+
+  /** Adds to `stored` each part that another one must follow. */
+  async #change(author: Author, note: string, edit: Edit, stored: Change[]): Promise<ChangeResult> {
     const abandoned: string[] = []
     for (let attempt = 1; ; attempt++) {
       if (this.#obstacle() !== undefined) await this.read()
@@ -154,20 +188,52 @@ export class RemoteZone {
       const draft = new Draft(this.#log)
       await edit(draft)
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
-      const change = await draft.sign({ author, note, date: Date.now(), abandoned })
-      if (change === undefined) return { change, confirmed: [], unconfirmed: [] }
-      try {
-        const result = await this.#spread(change, await this.#propose(change))
-        if (result.confirmed.length >= this.#needed()) return result
-        const what = `only ${result.confirmed.join(', ')} stored the change, and not ${result.unconfirmed.join(', ')}`
-        throw new Fault('dns/too-few-copies', what)
-      } catch (error) {
-        if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
+      const bodies = draft.bodies({ author, note, date: Date.now(), abandoned })
+      if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
+      if (bodies.length > 1) this.#requireRoom(bodies)
+      for (const body of bodies) {
+        const change = await draft.signBody(body, author)
+        const result = await this.#store(change).catch(error => {
+          if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
+        })
+        if (result === undefined) {
+          abandoned.push(stampOf(change))
+          break
+        }
+        if (body === bodies.at(-1))
+          return {
+            ...result,
+            change: { ...change, writes: [...stored, change].flatMap(({ writes }) => writes) },
+          }
+        stored.push(change)
       }
-      abandoned.push(stampOf(change))
       await delay(Math.random() * 50 * attempt)
       await this.read()
     }
+  }
+
+  async #store(change: Change): Promise<ChangeResult> {
+    const result = await this.#spread(change, await this.#propose(change))
+    if (result.confirmed.length >= this.#needed()) return result
+    const what = `only ${result.confirmed.join(', ')} stored the change, and not ${result.unconfirmed.join(', ')}`
+    throw new Fault('dns/too-few-copies', what)
+  }
+
+  #requireRoom(bodies: readonly string[]): void {
+    let log = this.#log
+    if (bodies.reduce((sum, { length }) => sum + length, log.bytes) <= this.#bytesMax) return
+    let bytes = 0
+    for (const body of bodies) {
+      const next = runToEnd(log.withVerified([readChange({ body, signature: '' })]))
+      if (next.bytes > log.bytes) bytes = Math.max(bytes, next.bytes)
+      log = next
+    }
+    if (bytes <= this.#bytesMax) return
+    const what = `the records of ${log.id.domain} need ${sizeText(bytes)}, and edges store ${sizeText(this.#bytesMax)}`
+    throw new Fault('bytes/too-large', what, {
+      meaning: 'Nothing was changed.',
+      hint: 'Delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.',
+    })
   }
 
   async #add(
@@ -230,7 +296,7 @@ export class RemoteZone {
   async #spread(change: Change, first: EdgeEndpoint): Promise<ChangeResult> {
     const before = this.#log
     const confirmed = new Set([first])
-    this.#log = new ChangeLog(before.id, [...before.changes, change])
+    this.#log = runToEnd(before.withVerified([change]))
     await withGrace(
       this.#edges,
       async (edge, signal) => {

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readWholeFile } from '../../base/io/file.ts'
-import { settingDefinitions } from '../../config/all-settings.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -95,12 +94,14 @@ export function rootOfFiles(files: ZoneFiles): Promise<string> {
   return withFolder(files, async ({ root }) => formatCid(root))
 }
 
+/** Edges of release 0.3.0 accept this much by default. */
+const bytesMax = 4 * 1024 * 1024
+
 /** Validates the files as an edge will, before anything is paid for. */
 async function validateFiles({ zone, places }: ZoneFiles): Promise<ValidatedZone & { bytes: number }> {
   const read = (file: string): Promise<Buffer> => readWholeFile(file, fileLimits.large)
   const files = { zone: await read(zone), addresses: places === undefined ? undefined : await read(places) }
   const bytes = files.zone.length + (files.addresses?.length ?? 0)
-  const bytesMax = settingDefinitions['zones.bytesMax'].default
   if (bytes > bytesMax) {
     const parts = `${sizeText(files.zone.length)} of records and ${sizeText(files.addresses?.length ?? 0)} of addresses`
     throw new Fault('bytes/too-large', `the zone has ${parts}; edges accept ${sizeText(bytesMax)} together`, {

@@ -1,7 +1,6 @@
 // Keeps the zones that this edge builds from change logs up to date. A zone is built again when its log or its
 // surroundings differ from those of the last build.
 
-import { realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
@@ -10,12 +9,7 @@ import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/chan
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
 import { checkedMax } from '../../resolver/changes/draft.ts'
-import {
-  aliasTargets,
-  isPresigned,
-  type Server,
-  type Surroundings,
-} from '../../resolver/changes/zone-records.ts'
+import { aliasTargets, isPresigned, type Surroundings } from '../../resolver/changes/zone-records.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import { createOnlineSigner, type OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
@@ -39,33 +33,24 @@ export interface BuiltZonesOptions {
   readonly secrets: ZoneSecrets
   readonly aliases: AliasTargets
   readonly knowledge: ServerKnowledge
-  /** It is called for a domain whose build was put off, when its time has come. */
-  readonly onDue: (domain: string) => void
 }
 
 export interface Built extends BuiltZone {
   readonly log: ChangeLog
   readonly targets: readonly string[]
-  /** These servers have a health check. */
-  readonly checked: readonly Server[]
   /** The edge lacks the key of a signed zone. */
   readonly lacksKey: boolean
 }
 
 interface Kept extends Built {
+  /** This text stands for all that the zone depends on beside its log. */
   readonly fingerprint: string
   readonly spans: readonly Validity[]
   readonly signing: { keys: string; signer: OnlineSigner; cacheMax: number } | undefined
-  /** The next build waits until this time. */
-  readonly restsUntil: number
 }
 
 /** Secondaries keep working for this long without their primaries. */
 const signatureLifetimeS = 21 * 86_400
-/** A large zone that changes all the time takes at most a tenth of the CPU time. */
-const restPerWork = 10
-const restMinMs = 100
-const restMaxMs = 1500
 const fixedEdgesMax = 4
 /** The serial of a zone with secondaries counts the hours since 2026, so that they fetch new signatures and edges. */
 const hoursFrom = Date.UTC(2026, 0)
@@ -77,15 +62,11 @@ export class BuiltZones {
   readonly #options: BuiltZonesOptions
   readonly #zones = new Map<string, Kept>()
   readonly #wanted = new Map<string, readonly string[]>()
-  readonly #timers = new Map<string, () => void>()
   readonly #allEdges: () => readonly EdgeAddress[]
 
   constructor(options: BuiltZonesOptions) {
     this.#options = options
     this.#allEdges = memoize(options.network.liveEdges, live => fixedEdges(live, tlsPortOf(live)))
-    options.context.stack.defer(() => {
-      for (const cancel of this.#timers.values()) cancel()
-    })
   }
 
   get(domain: string): Built | undefined {
@@ -117,12 +98,16 @@ export class BuiltZones {
       log.settings.signing && !isPresigned(log) ? (this.#options.secrets.zoneKeys(log) ?? []) : undefined
     // Without a DS record, nobody misses the signatures.
     const isRefused = keys?.length === 0 && confirmed.delegation.ds?.length !== 0
-    const fingerprint = JSON.stringify([log.digest, around, keys?.length, isRefused])
+    const fingerprint = JSON.stringify([around, keys?.length, isRefused])
     // The last zone stays until the target of a new ALIAS has been looked up.
-    if (before !== undefined && (before.fingerprint === fingerprint || !isComplete)) return false
-    const restMs = (before?.restsUntil ?? 0) - realClock.now()
-    if (restMs > restMinMs) return this.#putOff(domain, restMs)
-    this.#zones.set(domain, { ...this.#build(log, around, keys, isRefused, before), fingerprint })
+    if (before !== undefined && !isComplete) return false
+    const same = before?.fingerprint === fingerprint ? before : undefined
+    if (same?.log === log) return false
+    const built = this.#build(log, around, keys, isRefused, {
+      signing: before?.signing,
+      content: same?.content,
+    })
+    this.#zones.set(domain, { ...built, fingerprint })
     return true
   }
 
@@ -152,25 +137,15 @@ export class BuiltZones {
     })
   }
 
-  #putOff(domain: string, restMs: number): false {
-    const due = (): void => {
-      this.#timers.delete(domain)
-      this.#options.onDue(domain)
-    }
-    if (!this.#timers.has(domain)) this.#timers.set(domain, realClock.after(restMs, due))
-    return false
-  }
-
   #build(
     log: ChangeLog,
     around: Surroundings,
     keys: readonly SigningKey[] | undefined,
     isRefused: boolean,
-    before: Kept | undefined,
+    before: Pick<Kept, 'signing' | 'content'>,
   ): Omit<Kept, 'fingerprint'> {
     const { names, knowledge } = this.#options
-    const startedAt = realClock.now()
-    let signing = before?.signing
+    let { signing } = before
     const signerFor = (records: number): OnlineSigner => {
       const ids = log.settings.signing!.secrets.map(({ id }) => id).join()
       if (signing?.keys === ids && signing.cacheMax >= 3 * records) return signing.signer
@@ -179,37 +154,39 @@ export class BuiltZones {
       return signing.signer
     }
     const nowS = (): number => Math.floor(Date.now() / 1000)
-    const built = buildServedZone(log, around, {
-      names,
-      knowledge,
-      nowS,
-      signerFor: keys?.length ? signerFor : undefined,
-    })
-    const servers = [...built.chosen.values()].flatMap(host => (host.kind === 'servers' ? host.servers : []))
+    const built = buildServedZone(
+      log,
+      around,
+      {
+        names,
+        knowledge,
+        nowS,
+        signerFor: keys?.length ? signerFor : undefined,
+      },
+      before.content,
+    )
     const isSigned = !built.zone.isUnavailable && built.zone.denial !== undefined
     const soa = isSigned && isPresigned(log) ? built.zone.soa(log.apex).signatures : []
     const signatures = isSigned && !isPresigned(log) ? keyRecords(log) : []
-    const now = realClock.now()
     return {
       ...built,
       zone: isRefused ? createUnavailableZone(log.apex) : built.zone,
       log,
       targets: needs.get(log)!.targets,
-      checked: servers.filter(({ entry }) => entry.check !== undefined).slice(0, 4 * checkedMax),
+      checked: built.checked.slice(0, 4 * checkedMax),
       lacksKey: keys?.length === 0,
       spans: spansOf([
         ...signatures,
         ...soa.map(data => ({ name: log.apex, type: types.RRSIG, class: classes.IN, ttlS: 0, data })),
       ]),
       signing,
-      restsUntil: now + Math.min(restMaxMs, restPerWork * (now - startedAt)),
     }
   }
 
   #surroundings(log: ChangeLog, { claim, delegation }: ConfirmedClaim<ClaimEntry>) {
     const { context, network, aliases } = this.#options
     if (!needs.has(log)) {
-      const sites = log.recordSets().flatMap(({ type, entries }) => (type === 'SITE' ? entries[0]!.data : []))
+      const sites = log.names.marked('SITE').map(name => log.entriesOf(name, 'SITE')[0]!.data)
       needs.set(log, { sites: [...new Set(sites)], targets: aliasTargets(log) })
     }
     const needed = needs.get(log)!

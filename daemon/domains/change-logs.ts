@@ -6,22 +6,21 @@
 import { hash } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import * as v from 'valibot'
-import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { fileLimits, readTextFile, unreadable, writeWhole } from '../../base/io/file.ts'
+import { unreadable } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { parseJson } from '../../base/schema.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, idOf, readChange } from '../../resolver/changes/change.ts'
+import { type Change, idOf, readChangeInSteps } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
+import { LogFile } from './log-file.ts'
 
 export type { Claimant }
 
@@ -35,13 +34,6 @@ export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folde
 
 const noTeam = new Team()
 
-const stored = v.object({
-  version: v.literal(1),
-  domain: v.string(),
-  owner: v.string(),
-  changes: v.array(signedChange),
-})
-
 /** A served domain always gets this much, whatever others have stored. The log of a key gets no more. */
 const assuredBytes = 64 * 1024
 /** Keys may fill this share of a log, so that the owner can always revoke one. */
@@ -53,6 +45,8 @@ export class ChangeLogs {
   readonly rights: ChangeRights
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
+  /** The key is the path. */
+  readonly #files = new Map<string, LogFile>()
   /** These keys of `#logs` are those of keys for programs. */
   readonly #ofKeys = new Set<string>()
   /** Other edges have changes for these files, but this edge has no room for them or cannot read them. */
@@ -80,6 +74,11 @@ export class ChangeLogs {
     })
     for (const name of names) if (name.endsWith('.json')) await logs.#restore(join(folder, name))
     return logs
+  }
+
+  /** The owner's changes may fill a log up to this size. */
+  get bytesMax(): number {
+    return this.#options.settings['zones.bytesMax']
   }
 
   /** A claim without changes has an empty log. */
@@ -148,7 +147,7 @@ export class ChangeLogs {
       await access?.confirmRights()
     const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
     const id = proposed && !accountOfKeyLog(claimant) && idOf(proposed.body)
-    const change = log.changes.find(one => one.id === id)
+    const change = id ? log.changes.findLast(one => one.id === id) : undefined
     const account = change && log.accountOf(change, signerOfText)
     if (account !== undefined) access?.noteUse(claimant.owner, account)
     return log
@@ -179,9 +178,7 @@ export class ChangeLogs {
   async #withPermitted(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
     const all = await this.#with(log, changes)
     const refused = new Set(
-      all.changes.flatMap(one =>
-        log.has(one.id) || this.rights.refusalOf(all, one) === undefined ? [] : one.id,
-      ),
+      all.since(log).added.flatMap(one => (this.rights.refusalOf(all, one) === undefined ? [] : one.id)),
     )
     return refused.size === 0
       ? all
@@ -201,12 +198,14 @@ export class ChangeLogs {
       const before = this.get(claimant)
       let after = await extend(before)
       const isHeldElsewhere = after !== before
-      const change = proposed && readChange(proposed)
+      const change = proposed && (await runInSlices(readChangeInSteps(proposed)))
       if (change !== undefined && !after.has(change.id)) {
         requireAcceptable(after, change)
         const refusal = this.rights.refusalOf(after, change)
         if (refusal !== undefined) throw denied(claimant.domain, refusal)
-        after = await this.#with(after, [change.signed])
+        after = await runInSlices(
+          after.addRead([change], signerOfText, Date.now(), this.rights.ownersOf(after.id)),
+        )
       }
       if (after !== before) await this.#store(before, after, isHeldElsewhere)
       return after
@@ -215,13 +214,10 @@ export class ChangeLogs {
 
   /** A refused proposal is held nowhere, so the domain keeps the zone that it has. */
   async #store(before: ChangeLog, after: ChangeLog, isHeldElsewhere: boolean): Promise<void> {
-    const { domain, owner } = after.id
-    const key = logKey(after.id)
-    const file = this.#fileOf(key)
+    const file = this.#fileOf(logKey(after.id))
     try {
       await this.#makeRoom(before, after)
-      const text = JSON.stringify({ version: 1, domain, owner, changes: after.beyond([]) })
-      await writeWhole(file, text)
+      await this.#open(file).write(before, after)
       this.#keep(after)
       this.#unstored.delete(file)
       this.#options.meter.count('domains.changes')
@@ -238,7 +234,7 @@ export class ChangeLogs {
     const standingOf = (id: Claimant) => this.#standingOf(id)
     const { domain } = after.id
     if (after.bytes <= before.bytes) return
-    const isByOwner = after.changes.some(({ id, by }) => by === 'owner' && !before.has(id))
+    const isByOwner = after.since(before).added.some(({ by }) => by === 'owner')
     const bytesMax = accountOfKeyLog(after.id)
       ? assuredBytes
       : settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
@@ -260,6 +256,7 @@ export class ChangeLogs {
     for (const { id } of this.all().filter(({ id }) => standingOf(id) === undefined)) {
       this.#logs.delete(logKey(id))
       this.#ofKeys.delete(logKey(id))
+      this.#files.delete(this.#fileOf(logKey(id)))
       await rm(this.#fileOf(logKey(id)), { force: true }).catch(() => {})
     }
     if (fits()) return
@@ -273,13 +270,15 @@ export class ChangeLogs {
     return join(this.#options.folder, 'domains', `${hash('sha256', key).slice(0, 32)}.json`)
   }
 
-  /** Signatures were verified before the file was written. Other edges replace a damaged file. */
+  #open(file: string): LogFile {
+    if (!this.#files.has(file)) this.#files.set(file, new LogFile(file))
+    return this.#files.get(file)!
+  }
+
+  /** Other edges replace a damaged file. */
   async #restore(file: string): Promise<void> {
     try {
-      const text = await readTextFile(file, fileLimits.large)
-      const { domain, owner, changes } = parseJson(stored, text, 'state/broken', file)
-      const log = new ChangeLog({ network: this.#options.network, domain, owner }, changes.map(readChange))
-      this.#keep(log)
+      this.#keep(await this.#open(file).read(this.#options.network))
     } catch (error) {
       if (!isFault(error)) throw error
       this.#unstored.add(file)

@@ -28,10 +28,12 @@ export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: st
     return { isClear, hosts: await Promise.all(withAddresses), ds: ds.map(toHex) }
   }
   return {
-    ...serve(domainApi.read, ({ params: { domain }, body: { owner, known } }) => {
+    ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {
       const log = logs.find({ domain, owner })
       if (log === undefined) logs.requireClaim({ domain, owner })
-      return { ids: log?.ids() ?? [], changes: log?.beyond(known) ?? [], unheard: exchange.unheard() }
+      const page = log?.page(known, from) ?? { changes: [] }
+      const ids = log === undefined || 'next' in page ? [] : log.ids()
+      return { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
     }),
     ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
       const claimant = { domain, owner }

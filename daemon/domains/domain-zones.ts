@@ -89,7 +89,6 @@ export class DomainZones {
         healthy: this.#health.healthy,
         rttMs: (edge, client) => (peers().has(edge) ? rttMs(peers().get(edge)!, client) : undefined),
       },
-      onDue: domain => this.#update(domain),
     })
     this.exchange = new LogExchange(context, network, logs, () => this.#invalidate())
     const { exchange } = this

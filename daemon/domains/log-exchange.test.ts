@@ -81,3 +81,17 @@ test('an edge names the edges that it has not caught up with since its start', a
   await one.exchange.round()
   assert.deepEqual(one.exchange.unheard(), [])
 })
+
+test('an edge fetches a large log in pages, and applies it at once', async t => {
+  const { one, two, members } = await start(t)
+  const cut = members.splice(0)
+  for (let i = 0; i < 12; i++) await one.add(`h${i} TXT ${'x'.repeat(50_000)}`)
+  const log = one.logs.get(claimant)
+  assert.notEqual(log.page([], 0).next, undefined)
+  assert.deepEqual(log.page([], undefined), { changes: log.beyond([]) })
+  const digests: string[] = []
+  two.logs.onChange(() => digests.push(two.logs.get(claimant).digest))
+  members.push(...cut)
+  await two.exchange.round()
+  assert.deepEqual(digests, [log.digest])
+})

@@ -11,11 +11,16 @@ import { isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
+import { runInSlices } from '../../base/io/yield.ts'
 import { shuffle } from '../../base/random.ts'
+import { wholeNumber } from '../../base/schema.ts'
+import type { Work } from '../../base/work-in-steps.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOf } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
@@ -25,11 +30,17 @@ const claimant = { domain: v.string(), owner: v.string() }
 const request = v.variant('kind', [
   v.object({ kind: v.literal('take'), ...claimant, changes: v.array(signedChange) }),
   v.object({ kind: v.literal('compare'), digest: v.string() }),
-  v.object({ kind: v.literal('give'), ...claimant, known: v.array(v.string()) }),
+  v.object({
+    kind: v.literal('give'),
+    ...claimant,
+    known: v.array(v.string()),
+    from: v.optional(wholeNumber),
+  }),
 ])
 const response = v.object({
   logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
   changes: v.optional(v.array(signedChange)),
+  next: v.optional(wholeNumber),
 })
 
 const roundIntervalMs = 5000
@@ -41,6 +52,12 @@ const aloneMs = 15_000
 /** The sender of a change waits this long for the other edges. */
 const spreadMs = 2000
 const unheardMax = 32
+const logBytesMax = settingDefinitions['zones.bytesMax'].max
+
+interface Summary {
+  readonly digest: string
+  readonly logs: (Claimant & { digest: string })[]
+}
 
 export class LogExchange {
   readonly #network: Network
@@ -52,7 +69,7 @@ export class LogExchange {
   #known: ReadonlySet<PeerId> = new Set()
   /** This edge has caught up with these since its start. */
   readonly #heard = new Set<PeerId>()
-  #summary: { digest: string; logs: (Claimant & { digest: string })[] } | undefined
+  #summary: Promise<Summary> | undefined
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
 
@@ -70,9 +87,9 @@ export class LogExchange {
       bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
       timeoutMs: 20_000,
       answer: async (asked, from) => {
-        if (asked.kind === 'give') return { changes: logs.find(asked)?.beyond(asked.known) ?? [] }
+        if (asked.kind === 'give') return logs.find(asked)?.page(asked.known, asked.from) ?? { changes: [] }
         if (asked.kind === 'compare') {
-          const { digest, logs } = this.#summarize()
+          const { digest, logs } = await this.#summarize()
           return digest === asked.digest ? {} : { logs }
         }
         await this.#take(from, asked, asked.changes)
@@ -141,17 +158,19 @@ export class LogExchange {
   /** Returns whether this edge now has what the other one has. */
   async #catchUpWith(peer: PeerId): Promise<boolean> {
     try {
-      const { logs = [] } = await this.#ask(peer, { kind: 'compare', digest: this.#summarize().digest })
+      const { logs = [] } = await this.#ask(peer, {
+        kind: 'compare',
+        digest: (await this.#summarize()).digest,
+      })
       let isWhole = true
       for (const { domain, owner, digest } of logs) {
         const own = this.#logs.find({ domain, owner })
-        if (own?.digest === digest || !this.#logs.isClaimed({ domain, owner })) continue
-        const { changes = [] } = await this.#ask(peer, {
-          kind: 'give',
-          domain,
-          owner,
-          known: own?.ids() ?? [],
-        })
+        if (!this.#logs.isClaimed({ domain, owner })) continue
+        if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
+        const known = own?.ids() ?? []
+        const { changes } = await readPages(logBytesMax, from =>
+          this.#ask(peer, { kind: 'give', domain, owner, known, from }),
+        )
         await this.#take(peer, { domain, owner }, changes).catch(error => {
           // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
           if (!isFault(error)) throw error
@@ -184,15 +203,20 @@ export class LogExchange {
       : logs.add(claimant, changes)
   }
 
-  #summarize() {
-    if (this.#summary !== undefined) return this.#summary
-    const logs = this.#logs.all().map(({ id: { domain, owner }, digest }) => ({ domain, owner, digest }))
-    const lines = logs.map(log => `${logKey(log)} ${log.digest}`).sort()
-    return (this.#summary = { digest: hash('sha256', lines.join()), logs })
+  #summarize(): Promise<Summary> {
+    return (this.#summary ??= runInSlices(summaryOf(this.#logs.all())))
   }
 
   #others(): PeerId[] {
     const self = this.#network.overlay.peer
     return this.#network.members().flatMap(({ peer }) => (peer === self ? [] : peer))
   }
+}
+
+function* summaryOf(all: readonly ChangeLog[]): Work<Summary> {
+  const logs: Summary['logs'] = []
+  for (const log of all)
+    logs.push({ domain: log.id.domain, owner: log.id.owner, digest: yield* log.digestInSteps() })
+  const lines = logs.map(log => `${logKey(log)} ${log.digest}`).sort()
+  return { digest: hash('sha256', lines.join()), logs }
 }

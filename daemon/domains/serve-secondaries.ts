@@ -1,15 +1,17 @@
 // What the secondaries of a domain get from this edge: fixed versions of the zone, their differences, and NOTIFY.
 //
-// A version is made when a secondary first asks for its serial. So a domain without secondaries costs nothing, and the
-// records of a serial stay the same although signatures and edges change.
+// A version is made in slices when a secondary first asks for its serial. So a domain without secondaries costs
+// nothing, and the records of a serial stay the same although signatures and edges change.
 
 import { isIPv6 } from 'node:net'
-import { runToEnd } from '../../base/work-in-steps.ts'
-import type { TransferHandlerOptions } from '../../resolver/transfer/answer-transfers.ts'
-import { recordsOf, serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import type { Work } from '../../base/work-in-steps.ts'
+import { serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
 import { notify } from '../../resolver/transfer/io/notify.ts'
 import { createJournal, type Journal } from '../../resolver/transfer/ixfr-journal.ts'
-import { createZone } from '../../resolver/zone/build-zone.ts'
+import type { Name } from '../../resolver/wire/name.ts'
+import type { Rrset } from '../../resolver/zone/rrset.ts'
 import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
 import { type EdgeContext, listenAddresses } from '../edge-context.ts'
 import type { Built } from './built-zones.ts'
@@ -34,6 +36,7 @@ export class Secondaries {
   readonly #options: SecondariesOptions
   readonly #versions = new Map<string, Version>()
   readonly #notified = new Map<string, { serial: number; stop: AbortController; problems: string[] }>()
+  readonly #mutex = createKeyedMutex()
 
   constructor(options: SecondariesOptions) {
     this.#options = options
@@ -42,12 +45,30 @@ export class Secondaries {
     })
   }
 
-  transferOptions(built: Built): Pick<TransferHandlerOptions, 'zones' | 'journal'> {
-    const { domain } = built.log.id
-    return {
-      zones: () => [this.#versionOf(built)],
-      journal: { since: (zone, serial) => this.#versions.get(domain)?.journal.since(zone, serial) },
-    }
+  /** Returns the version that `prepare` made last, or the present zone for its SOA alone. */
+  zoneOf(built: Built, isWhole: boolean): Zone {
+    const zone = isWhole ? this.#versions.get(built.log.id.domain)?.zone : built.zone
+    return zone !== undefined && isTransferable(built) ? zone : createUnavailableZone(built.log.apex)
+  }
+
+  journalOf(domain: string): Journal | undefined {
+    return this.#versions.get(domain)?.journal
+  }
+
+  /** Makes a version of the present zone, unless its serial has one. Throws a Fault for invalid records. */
+  prepare(domain: string, present: () => Built | undefined): Promise<void> {
+    return this.#mutex(domain, async () => {
+      const built = present()
+      if (built === undefined || !isTransferable(built)) return
+      const last = this.#versions.get(domain)
+      const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
+      if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return
+      const zone = await runInSlices(fixedCopy(built.zone))
+      const journal = last?.journal ?? createJournal()
+      if (last !== undefined) await runInSlices(journal.record(last.zone, zone))
+      if (present()?.log.id.owner === built.log.id.owner)
+        this.#versions.set(domain, { zone, journal, madeAt: Date.now() })
+    })
   }
 
   /** Announces the zone if its serial is new. */
@@ -85,18 +106,30 @@ export class Secondaries {
     this.#notified.get(domain)?.stop.abort()
     this.#notified.delete(domain)
   }
+}
 
-  #versionOf({ log, zone, chosen }: Built): Zone {
-    // A secondary would deny a host whose addresses are not known yet.
-    if (zone.isUnavailable || [...chosen.values()].some(({ kind }) => kind === 'unknown'))
-      return createUnavailableZone(log.apex)
-    const last = this.#versions.get(log.id.domain)
-    const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(zone))
-    if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return last.zone
-    const fixed = createZone([...recordsOf(zone)].slice(0, -1), log.apex)
-    const journal = last?.journal ?? createJournal()
-    if (last !== undefined) runToEnd(journal.record(last.zone, fixed))
-    this.#versions.set(log.id.domain, { zone: fixed, journal, madeAt: Date.now() })
-    return fixed
+/** A secondary would deny a host whose addresses are not known yet. */
+function isTransferable({ zone, content }: Built): boolean {
+  return !zone.isUnavailable && !content?.hasUnknown()
+}
+
+/** The copy is for transfers only: it has no empty non-terminals and no proofs. */
+function* fixedCopy(zone: Zone): Work<Zone> {
+  const all: Rrset[] = []
+  const byName = new Map<Name, readonly Rrset[]>()
+  for (const set of zone.sets!()) {
+    all.push(set)
+    byName.set(set.name, (byName.get(set.name) ?? []).concat(set))
+    yield
+  }
+  const soa = zone.soa(zone.apex)
+  return {
+    apex: zone.apex,
+    soa: () => soa,
+    sets: () => all,
+    node(name) {
+      const sets = byName.get(name)
+      return sets && { empty: false, sets, rrset: type => sets.find(set => set.type === type) }
+    },
   }
 }

@@ -16,7 +16,7 @@ const apex = parseName('example.com')
 function builtWith(serial: number) {
   const text = `$TTL 60\n@ SOA ns hostmaster ${serial} 60 60 60 60\n@ NS ns\nns A 192.0.2.1\n`
   const zone = createZone(readZone(text, apex).records, apex)
-  return { log: { id: { domain: 'example.com' }, apex }, zone, chosen: new Map() }
+  return { log: { id: { domain: 'example.com' }, apex }, zone }
 }
 
 test('a peer has one transfer of a zone at a time, and a revoked key fails at once', async () => {
@@ -39,20 +39,21 @@ test('a peer has one transfer of a zone at a time, and a revoked key fails at on
   const questions = [{ name: apex, type: types.AXFR, class: classes.IN }]
   const query = encodeMessage({ id: 1, flags: 0, questions, answers: [], authorities: [], additionals: [] })
   const { packet } = signMessage(query, key, { timeS: Math.floor(Date.now() / 1000) })
-  const begin = (address: string) => {
+  const begin = async (address: string) => {
     const messages = transfer(packet, { address, port: 4000 })!
-    return { messages, rcode: messages.next().value![3]! & 0xf }
+    const message = (await messages.next().value) ?? (messages.next().value as Uint8Array)
+    return { messages, rcode: message[3]! & 0xf }
   }
-  const first = begin('192.0.2.53')
+  const first = await begin('192.0.2.53')
   assert.equal(first.rcode, rcodes.NOERROR)
   built.set('example.com', builtWith(2))
-  assert.equal(begin('192.0.2.53').rcode, rcodes.REFUSED)
-  assert.equal(begin('192.0.2.54').rcode, rcodes.NOERROR)
+  assert.equal((await begin('192.0.2.53')).rcode, rcodes.REFUSED)
+  assert.equal((await begin('192.0.2.54')).rcode, rcodes.NOERROR)
   first.messages.return!()
-  assert.equal(begin('192.0.2.53').rcode, rcodes.NOERROR)
+  assert.equal((await begin('192.0.2.53')).rcode, rcodes.NOERROR)
   orphaned.add('second')
-  assert.equal(begin('192.0.2.55').rcode, rcodes.NOTAUTH)
+  assert.equal((await begin('192.0.2.55')).rcode, rcodes.NOTAUTH)
   orphaned.clear()
   keys.clear()
-  assert.equal(begin('192.0.2.55').rcode, rcodes.NOTAUTH)
+  assert.equal((await begin('192.0.2.55')).rcode, rcodes.NOTAUTH)
 })

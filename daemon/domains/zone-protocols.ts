@@ -1,9 +1,11 @@
 // The DNS messages with a TSIG for the zones of domains: dynamic updates, NOTIFY from a primary, and transfers to
 // secondaries. All other messages go to the responder.
 
+import { setImmediate } from 'node:timers/promises'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
+import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
@@ -81,8 +83,36 @@ export class ZoneProtocols {
       },
       transfer: (packet, client) => {
         const log = isForPrimary(packet) ? this.#logOf(packet) : undefined
-        return log && transfersOf(log).transfer(packet, client)
+        if (log === undefined) return undefined
+        const handler = transfersOf(log)
+        if (!handler.isSignedTransfer(packet)) return handler.transfer(packet, client)
+        return this.#transfer(log.id.domain, handler, Uint8Array.from(packet), client)
       },
+    }
+  }
+
+  /** Other queries are answered while the version is made, and between its messages. */
+  *#transfer(
+    domain: string,
+    handler: TransferHandler,
+    packet: Uint8Array,
+    client: ClientAddress,
+  ): Generator<Uint8Array | Promise<void>, void> {
+    const { built, context } = this.#options
+    yield this.#secondaries
+      .prepare(domain, () => built.get(domain))
+      .catch(err => {
+        context.log.error({ err, domain }, 'preparing a transfer failed')
+        throw err
+      })
+    const messages = handler.transfer(packet, client)
+    try {
+      for (let next = messages?.next(); next?.done === false; next = messages!.next()) {
+        yield next.value
+        yield setImmediate()
+      }
+    } finally {
+      messages?.return?.()
     }
   }
 
@@ -122,17 +152,16 @@ export class ZoneProtocols {
 
   #createHandler(domain: string, respond: Respond): TransferHandler {
     const { built, context } = this.#options
-    const served = () => {
-      const found = built.get(domain)
-      return found && this.#secondaries.transferOptions(found)
-    }
     const keys = (): UpdateKey[] => {
       const log = this.#logOfDomain(domain)
       return log === undefined ? [] : [...this.#keysOf(log).values()]
     }
     return createTransferHandler({
-      zones: () => served()?.zones() ?? [],
-      journal: { since: (zone, serial) => served()?.journal?.since(zone, serial) },
+      zones: transport => {
+        const found = built.get(domain)
+        return found === undefined ? [] : [this.#secondaries.zoneOf(found, transport === 'tcp')]
+      },
+      journal: { since: (zone, serial) => this.#secondaries.journalOf(domain)?.since(zone, serial) },
       get keys() {
         return keys()
       },

@@ -1,21 +1,20 @@
-// Builds the zone that an edge answers from, out of the change log of a domain.
+// Puts together the zone that an edge answers from, out of the change log of a domain.
 
 import { isFault } from '../../base/fault.ts'
 import type { OnlineSigner } from '../dnssec/online-signer.ts'
-import { nsecRecords, signOnDemand } from '../dnssec/sign-on-demand.ts'
-import { classes, types } from '../wire/codes.ts'
-import { childOf, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
+import { signOnDemand } from '../dnssec/sign-on-demand.ts'
+import type { Name } from '../wire/name.ts'
 import type { ResourceRecord } from '../wire/record.ts'
-import { challengeLabel, withChallenges } from '../zone/acme-challenges.ts'
-import { createZone } from '../zone/build-zone.ts'
+import { withChallenges } from '../zone/acme-challenges.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import type { Names } from '../zone/registered-names.ts'
-import { createUnavailableZone, type Zone } from '../zone/zone.ts'
+import { createUnavailableZone, type Zone, type ZoneNode } from '../zone/zone.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { recordsOfSet } from './record-sets.ts'
 import { withSignedServices } from './signed-services.ts'
-import { isPresigned, type Surroundings, ZoneRecords } from './zone-records.ts'
+import { isPresigned, type Server, type Surroundings, ZoneRecords } from './zone-records.ts'
+import { chainedView, plainView, presignedView, type ViewSource } from './zone-view.ts'
 
 export interface BuildOptions {
   readonly names: Names
@@ -25,44 +24,71 @@ export interface BuildOptions {
   readonly nowS: () => number
 }
 
-export interface BuiltZone extends Omit<ZoneRecords, 'records'> {
+export interface BuiltZone {
   readonly zone: Zone
+  /** These hosts show a site. The map stays the same object while they do. */
+  readonly sites: ReadonlyMap<Name, string>
+  /** These servers have a health check. */
+  readonly checked: readonly Server[]
+  readonly problems: readonly string[]
+  /** A presigned or unavailable zone has none. */
+  readonly content?: ZoneRecords | undefined
 }
 
-/** A zone that cannot be built is unavailable, and says why in `problems`. */
-export function buildServedZone(log: ChangeLog, around: Surroundings, options: BuildOptions): BuiltZone {
+/** The host of a site has addresses of both families, an HTTPS record and a DNSLink. */
+const recordsPerSite = 10
+const bare = { sites: new Map(), checked: [], problems: [] }
+
+/**
+ * A zone that cannot be built is unavailable, and says why in `problems`. `earlier` is the content of an earlier
+ * version with the same surroundings.
+ */
+export function buildServedZone(
+  log: ChangeLog,
+  around: Surroundings,
+  options: BuildOptions,
+  earlier?: ZoneRecords,
+): BuiltZone {
   try {
-    const content = new ZoneRecords(log, around)
-    const { chosen, sites, problems } = content
-    return { zone: zoneOf(log, content, around, options), chosen, sites, problems }
+    if (isPresigned(log)) return { ...bare, zone: presignedView(log) }
+    const content = new ZoneRecords(log, around, options.signerFor !== undefined, earlier)
+    const zone = zoneOf(log, content, around, options)
+    return { zone, content, sites: content.sites, checked: content.checked(), problems: content.problems() }
   } catch (error) {
     if (!isFault(error)) throw error
-    const problems = [`its zone cannot be served: ${error.message}`]
-    return { zone: createUnavailableZone(log.apex), chosen: new Map(), sites: new Map(), problems }
+    return {
+      ...bare,
+      zone: createUnavailableZone(log.apex),
+      problems: [`its zone cannot be served: ${error.message}`],
+    }
   }
 }
 
 function zoneOf(log: ChangeLog, content: ZoneRecords, around: Surroundings, options: BuildOptions): Zone {
-  const { apex, settings } = log
+  const { settings } = log
   const { names, knowledge, signerFor, nowS } = options
-  if (isPresigned(log)) return createZone(content.records, apex)
   const admitted = Array.isArray(settings.edges) ? new Set<string>(settings.edges) : undefined
-  const answering = (zone: Zone): Zone =>
-    withChallenges(
-      { ...withChosenAddresses(zone, content.chosen, knowledge, admitted), denial: undefined },
-      names,
-    )
-  if (signerFor === undefined) {
-    const zone = answering(createZone(content.records, apex))
-    return around.site === undefined ? zone : withServices(zone, around.site, names)
-  }
-  const records = [...content.records, ...keyRecords(log), ...challengeRecords(content)]
-  const chained = createZone([...records, ...nsecRecords(records, apex)], apex)
-  const signing = { signer: signerFor(records.length), nowS, addressTtlS: around.addressTtlS }
-  const signed = signOnDemand(answering(chained), chained.denial!, signing)
+  const sourceWith = (keys: readonly ResourceRecord[]): ViewSource => ({
+    generated: content.generated,
+    at(name) {
+      const { records, chosen } = content.at(name)
+      const answering = chosen && ((node: ZoneNode) => withChosenAddresses(node, chosen, knowledge, admitted))
+      return { records: name === '@' ? [...records, ...keys] : records, answering }
+    },
+  })
+  const unchained = (): Zone => withChallenges(plainView(log, sourceWith([])), names)
   const { site } = around
+  if (signerFor === undefined)
+    return site === undefined ? unchained() : withServices(unchained(), site, names)
+  const chained = chainedView(log, sourceWith(keyRecords(log)))
+  const signer = signerFor(log.names.recordCount + recordsPerSite * content.sites.size)
+  const signing = { signer, nowS, addressTtlS: around.addressTtlS }
+  const signed = signOnDemand(
+    withChallenges({ ...chained, denial: undefined }, names),
+    chained.denial!,
+    signing,
+  )
   if (site === undefined || names.service === undefined) return signed
-  const unchained = () => answering(createZone([...content.records, ...challengeRecords(content)], apex))
   return withSignedServices(signed, site, names, { ...signing, unchained })
 }
 
@@ -73,17 +99,4 @@ export function keyRecords({ apex, settings }: ChangeLog): ResourceRecord[] {
   const records = (type: string, texts: readonly string[]): ResourceRecord[] =>
     recordsOfSet({ name: '@', type, entries: texts.map(data => ({ ttlS, data })) }, apex)
   return [...records('DNSKEY', [...keys, ...otherKeys]), ...records('RRSIG', signatures)]
-}
-
-/** Resolvers may use a cached NSEC record to deny a name (RFC 8198), so the name of a challenge must always exist. */
-function challengeRecords({ records, sites }: ZoneRecords): ResourceRecord[] {
-  const parents = [...sites.keys()].filter(name => name.startsWith('\x01*')).map(parentOf)
-  const isTaken = (name: Name): boolean =>
-    records.some(record => record.name === name && (record.type === types.TXT || record.type === types.CNAME))
-  const data = { kind: 'text', strings: [Buffer.from('no challenge')] } as const
-  return parents
-    .filter(parent => parent.length + challengeLabel.length < nameBytesMax)
-    .map(parent => childOf(challengeLabel, parent))
-    .filter(name => !isTaken(name))
-    .map(name => ({ name, type: types.TXT, class: classes.IN, ttlS: 1, data }))
 }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seededRandom, shuffle } from '../../base/random.ts'
-import type { Change } from './change.ts'
+import { runToEnd } from '../../base/work-in-steps.ts'
+import { type Change, readChange } from './change.ts'
 import { keyAuthor } from './change-key.ts'
 import { ChangeLog } from './change-log.ts'
-import type { Draft } from './draft.ts'
+import { Draft } from './draft.ts'
 import { adding, changeOf, dataAt, edited, logWith, withChanges } from './testing-changes.ts'
 
 const key = keyAuthor(new Uint8Array(32).fill(7))
@@ -75,6 +76,24 @@ test('a log forgets old changes, and sending them again rolls nothing back', asy
   assert.equal(log.changes.length, 101)
   for (const old of [all[0]!, all[40]!, all[148]!]) assert.equal(withChanges(log, old), log)
   assert.deepEqual(dataAt(log, 'home', 'A'), ['192.0.2.149'])
+})
+
+test('a change that is too large comes in parts, of which the last makes the zone', async () => {
+  const { id } = await logWith()
+  const draft = new Draft(new ChangeLog(id))
+  const entries = [{ ttlS: 60, data: `"${'x'.repeat(250)}" `.repeat(40).trim() }]
+  draft.add('@', 'SOA', { ttlS: 60, data: 'example.com. hostmaster.example.com. 0 60 60 60 60' })
+  for (let i = 0; i < 220; i++) draft.replace({ name: `h${i}`, type: 'TXT', entries })
+  draft.extras.edges = 'all'
+  let log = draft.log
+  const states = draft.bodies({ author: { by: 'owner' }, note: 'import', date: 1 }).map(body => {
+    const change = readChange({ body, signature: '' })
+    assert.equal(log.conflictOf(change), undefined)
+    log = runToEnd(log.withVerified([change]))
+    return log.hasZone || log.settings.edges !== undefined
+  })
+  assert.deepEqual(states, [false, false, false, false, true])
+  assert.equal(log.recordSets().length, 221)
 })
 
 test('a forged change is refused, and so is one for another domain', async () => {

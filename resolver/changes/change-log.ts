@@ -2,15 +2,11 @@
 //
 // The zone depends only on which changes a log has, not on the order in which they arrived. So edges that exchange
 // their changes agree, also after a partition, and an old change that is sent again has no effect.
-//
-// A record set has the value of its newest write. Writes that this one had not seen were concurrent, and their
-// differences are applied on top. A log forgets changes that neither the zone nor the recent history needs.
 
-import { hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import type { SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
-import { matchesParts } from '../../base/text/wildcard.ts'
-import type { Work } from '../../base/work-in-steps.ts'
+import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import { type Name, parseName } from '../wire/name.ts'
 import {
   type Change,
@@ -18,22 +14,20 @@ import {
   changeText,
   type Grant,
   idOf,
+  inOrder,
   type LogId,
-  readChange,
-  seenMax,
+  readChangeInSteps,
   settingNames,
-  stampOf,
   type Write,
   type ZoneSettings,
 } from './change.ts'
 import { isSignedByKey } from './change-key.ts'
-import { type RecordSet, requireWellFormed, setKey, withDifference } from './record-sets.ts'
-
-/** A set whose records were all removed stays, without entries. */
-export interface LoggedSet extends RecordSet {
-  /** The next write names these stamps as seen. */
-  readonly stamps: readonly string[]
-}
+import { type Authored, isAboutKeys, KeyRights } from './key-rights.ts'
+import { emptyState, type LogState, stateWith } from './log-state.ts'
+import { hasSeen, stampsOf } from './merge-writes.ts'
+import type { NameIndex } from './name-index.ts'
+import { pageBytes } from './read-pages.ts'
+import { type RecordSet, requireWellFormed, setKey } from './record-sets.ts'
 
 /** Returns the account that signed a text (EIP-191), or undefined for an invalid signature. */
 export type SignerOf = (text: string, signature: string) => string | undefined
@@ -41,65 +35,54 @@ export type SignerOf = (text: string, signature: string) => string | undefined
 /** Whether the signature of an account counts as that of the owner. */
 export type IsOwner = (account: string) => boolean
 
-/** The latest changes stay for `inxt dns history`, up to this number and size. */
-const historyMax = 100
-const historyBytesMax = 512 * 1024
-
 /** Two valid changes of one name can make an invalid zone if one has such a type. */
 const exclusiveTypes = ['CNAME', 'SITE']
 
 /** Finding a signer takes a millisecond, and the makers of keys are needed for each TSIG. */
 const accounts = new WeakMap<Change, string | undefined>()
 
-interface LoggedWrite {
-  readonly change: Change
-  readonly write: Write
-}
-
 export class ChangeLog {
   readonly id: LogId
   readonly apex: Name
   /** The oldest change comes first. */
   readonly changes: readonly Change[]
-  readonly sets: ReadonlyMap<string, LoggedSet>
+  readonly names: NameIndex
   readonly settings: ZoneSettings
   /** These keys are not revoked. */
   readonly keys: readonly Grant[]
   /** It grows with every change, also with a concurrent one. The next change has a higher sequence. */
   readonly count: number
   readonly bytes: number
-  /** Logs with the same changes have the same digest. */
-  readonly digest: string
-  readonly #rights: Rights
-  readonly #ids: ReadonlySet<string>
+  readonly #state: LogState
+  #digest: string | undefined
 
-  /** The signatures of `changes` must have been verified. */
-  constructor(id: LogId, changes: readonly Change[] = []) {
-    const sorted = [...new Map(changes.map(change => [change.id, change])).values()].sort(inOrder)
-    const rights = new Rights(sorted)
-    const valid = sorted.filter(change => rights.refusalOf(change) === undefined)
-    const needed = new Set([...recentOf(valid), ...valid.filter(({ grant, revoke }) => grant ?? revoke)])
-    const sets = new Map<string, LoggedSet>()
-    for (const [key, writes] of writesBySet(valid)) sets.set(key, mergeWrites(writes, needed))
-    const settings: Record<string, unknown> = {}
-    for (const name of settingNames) {
-      const last = valid.findLast(change => change[name] !== undefined)
-      if (last === undefined) continue
-      needed.add(last)
-      settings[name] = last[name]
-    }
-    const complete = valid.findLast(({ isComplete }) => isComplete)
+  /** Without `state`, the log is empty. */
+  constructor(id: LogId, state?: LogState) {
     this.id = id
     this.apex = parseName(id.domain)
-    this.changes = valid.filter(change => needed.has(change) || change === complete)
-    this.sets = sets
+    this.#state = state ?? emptyState(this.apex)
+    const { changes, names, settings, rights, bytes } = this.#state
+    this.changes = changes
+    this.names = names
     this.settings = settings
     this.keys = rights.keys()
-    this.count = this.changes.reduce((count, { sequence }) => Math.max(count + 1, sequence), 0)
-    this.bytes = this.changes.reduce((sum, { signed }) => sum + signed.body.length, 0)
-    this.digest = hash('sha256', this.ids().join())
-    this.#rights = rights
-    this.#ids = new Set(this.ids())
+    this.count = changes.reduce((count, { sequence }) => Math.max(count + 1, sequence), 0)
+    this.bytes = bytes
+  }
+
+  /** Logs with the same changes have the same digest. */
+  get digest(): string {
+    return runToEnd(this.digestInSteps())
+  }
+
+  *digestInSteps(): Work<string> {
+    if (this.#digest !== undefined) return this.#digest
+    const digest = createHash('sha256')
+    for (const [i, { id }] of this.changes.entries()) {
+      digest.update(i === 0 ? id : `,${id}`)
+      yield
+    }
+    return (this.#digest = digest.digest('hex'))
   }
 
   /** Whether the edges build the zone from the record sets. */
@@ -108,13 +91,24 @@ export class ChangeLog {
   }
 
   entriesOf(name: string, type: string): RecordSet['entries'] {
-    return this.sets.get(setKey({ name, type }))?.entries ?? []
+    return this.#state.sets.get(setKey({ name, type }))?.entries ?? []
   }
 
-  /** Returns the sets that have records. */
+  /** The next write to a set names these stamps as seen. */
+  stampsOf(set: Pick<RecordSet, 'name' | 'type'>): string[] {
+    const found = this.#state.sets.get(setKey(set))
+    return found === undefined ? [] : stampsOf(found)
+  }
+
+  /** Returns the sets that have records, in the order of their first writes. */
   recordSets(): RecordSet[] {
-    const filled = [...this.sets.values()].filter(({ entries }) => entries.length > 0)
-    return filled.map(({ name, type, entries }) => ({ name, type, entries }))
+    return this.changes.flatMap(({ writes }) =>
+      writes.flatMap(write => {
+        const set = this.#state.sets.get(setKey(write))
+        const isFirst = set?.writes[0]?.write === write && set.entries.length > 0
+        return isFirst ? { name: set.name, type: set.type, entries: set.entries } : []
+      }),
+    )
   }
 
   ids(): string[] {
@@ -122,13 +116,46 @@ export class ChangeLog {
   }
 
   has(id: string): boolean {
-    return this.#ids.has(id)
+    return this.#state.needs.get(id) !== undefined
   }
 
   /** Returns the changes that somebody with the changes `known` lacks. */
   beyond(known: Iterable<string>): SignedChange[] {
     const ids = new Set(known)
     return this.changes.filter(({ id }) => !ids.has(id)).map(({ signed }) => signed)
+  }
+
+  /**
+   * Returns a part of `beyond` that begins with the sequence `from`, and the sequence at which the next part begins.
+   * Callers of release 0.3.0 give no sequence, and get all.
+   */
+  page(known: Iterable<string>, from: number | undefined): { changes: SignedChange[]; next?: number } {
+    if (from === undefined) return { changes: this.beyond(known) }
+    const ids = new Set(known)
+    const changes: SignedChange[] = []
+    let [bytes, last] = [0, 0]
+    for (const { id, sequence, signed } of this.changes) {
+      if (sequence < from || ids.has(id)) continue
+      if (bytes >= pageBytes && sequence > last) return { changes, next: sequence }
+      changes.push(signed)
+      bytes += signed.body.length
+      last = sequence
+    }
+    return { changes }
+  }
+
+  /** Compares this log with another version of it. */
+  since({ changes: old }: ChangeLog): { added: Change[]; forgotten: Change[] } {
+    const added: Change[] = []
+    const forgotten: Change[] = []
+    let at = 0
+    for (const change of this.changes) {
+      while (at < old.length && old[at] !== change && inOrder(old[at]!, change) < 0)
+        forgotten.push(old[at++]!)
+      if (old[at] === change || old[at]?.id === change.id) at++
+      else added.push(change)
+    }
+    return { added, forgotten: forgotten.concat(old.slice(at)) }
   }
 
   /** Whether the owner trusts the edge at this IPv4 address with the secrets of the zone. */
@@ -138,8 +165,8 @@ export class ChangeLog {
   }
 
   /** Says why the author of a change may not make it, or returns undefined. */
-  refusalOf(change: Pick<Change, 'by' | 'id' | 'writes'> & Partial<Change>): string | undefined {
-    return this.#rights.refusalOf(change)
+  refusalOf(change: Authored): string | undefined {
+    return this.#state.rights.refusalOf(change)
   }
 
   /** Returns the account that signed a change of the owner, or the certificate of a key. */
@@ -156,14 +183,17 @@ export class ChangeLog {
 
   /** Returns the account that made a key, and after it those that adopted the key. */
   makersOf(keyId: string, signerOf: SignerOf): string[] {
-    return this.changes.flatMap(one => (one.grant?.id === keyId ? (this.accountOf(one, signerOf) ?? []) : []))
+    return this.#state.rights.changes.flatMap(one =>
+      one.grant?.id === keyId ? (this.accountOf(one, signerOf) ?? []) : [],
+    )
   }
 
   /** Returns what `change` touches, and what has changed since its author read the log. */
   conflictOf(change: Change): string | undefined {
-    const isStale = (write: Write): boolean =>
-      this.sets.get(setKey(write))?.stamps.some(stamp => !hasSeen(write, stamp)) ?? false
-    const later = this.changes.filter(({ sequence }) => sequence >= change.sequence)
+    const isStale = (write: Write): boolean => this.stampsOf(write).some(stamp => !hasSeen(write, stamp))
+    const later = this.changes.slice(
+      this.changes.findLastIndex(({ sequence }) => sequence < change.sequence) + 1,
+    )
     // A complete change ends all writes with a lower sequence, also those that arrive after it.
     if (later.some(one => one.isComplete || change.isComplete)) return 'the zone'
     const stale = change.writes.find(isStale)
@@ -191,22 +221,42 @@ export class ChangeLog {
     date: number,
     isOwner: IsOwner = account => account === this.id.owner,
   ): Work<ChangeLog> {
-    const fresh = signed.filter(({ body }) => !this.has(idOf(body))).map(readChange)
-    const added: Change[] = []
-    let rights: Rights | undefined
-    // The owner's changes come first, because they decide which keys count.
-    for (const change of fresh.sort((a, b) => Number(b.by === 'owner') - Number(a.by === 'owner'))) {
-      if (change.by !== 'owner') rights ??= new Rights([...this.changes, ...added])
-      if (rights?.refusalOf(change) !== undefined) continue
-      this.#requireValid(change, signerOf, date, isOwner)
-      added.push(change)
+    const fresh: Change[] = []
+    for (const one of signed) {
+      if (!this.has(idOf(one.body))) fresh.push(yield* readChangeInSteps(one))
       yield
     }
-    const next = added.length === 0 ? this : new ChangeLog(this.id, [...this.changes, ...added])
-    return next.digest === this.digest ? this : next
+    return yield* this.addRead(fresh, signerOf, date, isOwner)
   }
 
-  #requireValid(change: Change, signerOf: SignerOf, date: number, isOwner: IsOwner): void {
+  /** Works like `add` for changes whose format has been checked. */
+  *addRead(fresh: readonly Change[], signerOf: SignerOf, date: number, isOwner: IsOwner): Work<ChangeLog> {
+    // The owner's changes come first, because they decide which keys count.
+    const added = fresh.filter(({ by }) => by === 'owner')
+    for (const change of added) yield* this.#requireValid(change, signerOf, date, isOwner)
+    const known = this.#state.rights
+    const rights = added.some(isAboutKeys) ? new KeyRights([...known.changes, ...added]) : known
+    for (const change of fresh) {
+      if (change.by === 'owner' || rights.refusalOf(change) !== undefined) continue
+      yield* this.#requireValid(change, signerOf, date, isOwner)
+      added.push(change)
+    }
+    return yield* this.withVerified(added)
+  }
+
+  /** Works like `add` for changes whose signatures and records have been checked. */
+  *withVerified(changes: readonly Change[]): Work<ChangeLog> {
+    const fresh = new Map<string, Change>()
+    for (const change of changes) {
+      if (!this.has(change.id)) fresh.set(change.id, change)
+      yield
+    }
+    if (fresh.size === 0) return this
+    const state = yield* stateWith(this.#state, [...fresh.values()].sort(inOrder), this.apex)
+    return state === this.#state ? this : new ChangeLog(this.id, state)
+  }
+
+  *#requireValid(change: Change, signerOf: SignerOf, date: number, isOwner: IsOwner): Work<void> {
     const { id, by, signed, sequence, writes, certificate } = change
     const isByOwner = (): boolean => {
       const account = this.accountOf(change, signerOf)
@@ -221,95 +271,13 @@ export class ChangeLog {
       throw new Fault('access/denied', `this change is signed by nobody who may change ${this.id.domain}`)
     // The limit grows with time, so that no key can take the last sequence and block the others.
     if (sequence > date) throw new Fault('bytes/malformed', `the sequence ${sequence} is too high`)
-    if (new Set(writes.map(setKey)).size < writes.length)
-      throw new Fault('bytes/malformed', 'the change writes a record set twice')
-    for (const { name, type, before = [], after } of writes)
+    const written = new Set<string>()
+    yield
+    for (const { name, type, before = [], after } of writes) {
+      if (written.size === written.add(setKey({ name, type })).size)
+        throw new Fault('bytes/malformed', 'the change writes a record set twice')
       requireWellFormed({ name, type, entries: [...before, ...after] }, this.apex)
-  }
-}
-
-const certified = { name: 'of a program', names: ['*'], types: ['*'] }
-
-/** The keys of a log, and what each may change. */
-class Rights {
-  readonly #grants = new Map<string, Grant>()
-  readonly #kept = new Map<string, ReadonlySet<string>>()
-
-  constructor(changes: readonly Change[]) {
-    for (const { by, grant, revoke } of changes) {
-      if (by !== 'owner') continue
-      if (grant !== undefined && !this.#grants.has(grant.id)) this.#grants.set(grant.id, grant)
-      if (revoke !== undefined)
-        this.#kept.set(revoke.id, new Set(revoke.kept).union(this.#kept.get(revoke.id) ?? new Set()))
+      yield
     }
   }
-
-  keys(): Grant[] {
-    return [...this.#grants.values()].filter(({ id }) => !this.#kept.has(id))
-  }
-
-  refusalOf(change: Parameters<ChangeLog['refusalOf']>[0]): string | undefined {
-    if (change.by === 'owner') return undefined
-    const grant = change.certificate === undefined ? this.#grants.get(change.by) : certified
-    if (grant === undefined) return 'the key is not a key of this domain'
-    const { name, names, types } = grant
-    if (this.#kept.get(change.by)?.has(change.id) === false) return `the key ${name} is revoked`
-    const isSetting = settingNames.some(setting => change[setting] !== undefined)
-    if (isSetting || change.grant || change.revoke || change.isComplete)
-      return `the key ${name} may change records only`
-    const isIn = (patterns: readonly string[], text: string): boolean =>
-      patterns.some(pattern => matchesParts(pattern.split('*'), text))
-    const outside = change.writes.find(write => !isIn(names, write.name) || !isIn(types, write.type))
-    return outside && `the key ${name} may not change ${setKey(outside)}`
-  }
-}
-
-function inOrder(a: Change, b: Change): number {
-  return a.sequence - b.sequence || (a.id < b.id ? -1 : 1)
-}
-
-function recentOf(changes: readonly Change[]): Change[] {
-  let bytes = 0
-  const latest = changes.slice(-historyMax).reverse()
-  return latest.filter(({ signed }) => (bytes += signed.body.length) <= historyBytesMax)
-}
-
-function writesBySet(changes: readonly Change[]): Map<string, LoggedWrite[]> {
-  const from = changes.findLast(({ isComplete }) => isComplete)?.sequence ?? 0
-  const writes = changes
-    .filter(({ sequence }) => sequence >= from)
-    .flatMap(change => change.writes.map(write => ({ change, write })))
-  return Map.groupBy(writes, ({ write }) => setKey(write))
-}
-
-const sequenceOf = (stamp: string): number => Number.parseInt(stamp, 10)
-
-/** A full list of stamps stands for all earlier writes too. */
-function hasSeen({ seen }: Write, stamp: string): boolean {
-  return seen.includes(stamp) || (seen.length === seenMax && sequenceOf(stamp) <= sequenceOf(seen[0]!))
-}
-
-export function latestStamps(stamps: readonly string[]): string[] {
-  return [...new Set(stamps)]
-    .sort((a, b) => sequenceOf(a) - sequenceOf(b) || (a < b ? -1 : 1))
-    .slice(-seenMax)
-}
-
-/** Adds the changes to `needed` that a later merge may have to apply. */
-function mergeWrites(writes: readonly LoggedWrite[], needed: Set<Change>): LoggedSet {
-  const newest = writes.at(-1)!.write
-  const concurrent = writes.slice(0, -1).filter(({ change }) => !hasSeen(newest, stampOf(change)))
-  let entries = newest.after
-  for (const { write } of concurrent) {
-    const { after, before = after, isWhole } = write
-    if (write.before !== undefined) entries = isWhole ? after : withDifference(entries, { before, after })
-  }
-  const since = Math.max(
-    writes.length - seenMax,
-    writes.findLastIndex(({ write }) => write.isWhole),
-    0,
-  )
-  for (const { change } of [...concurrent, ...writes.slice(since)]) needed.add(change)
-  const stamps = latestStamps([...newest.seen, ...writes.map(({ change }) => stampOf(change))])
-  return { name: newest.name, type: newest.type, entries, stamps }
 }

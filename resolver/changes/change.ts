@@ -7,7 +7,8 @@ import * as v from 'valibot'
 import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
+import { type Infer, parse, parseJson, wholeNumber } from '../../base/schema.ts'
+import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 
 /** A write lists this many of the writes to its record set that its author knew. */
 export const seenMax = 16
@@ -113,6 +114,8 @@ const body = v.object({
   revoke: v.optional(v.object({ id: digest, kept: v.array(digest) })),
 })
 
+const head = v.object({ ...body.entries, writes: v.array(v.unknown()) })
+
 export type Entry = Infer<typeof entry>
 export type Write = Infer<typeof write>
 export type Grant = Infer<typeof grant>
@@ -138,9 +141,23 @@ export interface LogId {
 
 /** Checks the format, but not the signature. Faults: bytes/malformed, bytes/too-large. */
 export function readChange(signed: SignedChange): Change {
+  return runToEnd(readChangeInSteps(signed))
+}
+
+export function* readChangeInSteps(signed: SignedChange): Work<Change> {
   if (signed.body.length > changeBytesMax)
     throw new Fault('bytes/too-large', `a change may have ${changeBytesMax} bytes, not ${signed.body.length}`)
-  return { ...parseJson(body, signed.body, 'bytes/malformed', 'the change'), id: idOf(signed.body), signed }
+  const content = parseJson(head, signed.body, 'bytes/malformed', 'the change')
+  const writes: Write[] = []
+  for (const one of content.writes) {
+    yield
+    writes.push(parse(write, one, 'bytes/malformed', 'a write of the change'))
+  }
+  return { ...content, writes, id: idOf(signed.body), signed }
+}
+
+export function inOrder(a: Change, b: Change): number {
+  return a.sequence - b.sequence || (a.id < b.id ? -1 : Number(a.id > b.id))
 }
 
 export const idOf = (bodyText: string): string => hash('sha256', bodyText)

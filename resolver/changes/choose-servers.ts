@@ -4,9 +4,8 @@
 import type { ClientPrefix } from '../selection/client-subnet.ts'
 import { bandsOf, inProportion } from '../selection/distance-bands.ts'
 import { types } from '../wire/codes.ts'
-import type { Name } from '../wire/name.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
-import type { HostChoice, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
+import type { HostChoice, NodeSet, ZoneNode } from '../zone/zone.ts'
 import type { HostAddresses, Server } from './zone-records.ts'
 
 export interface ServerKnowledge {
@@ -18,34 +17,30 @@ export interface ServerKnowledge {
 
 /** `admitted` limits the edges of sites to these IPv4 addresses. */
 export function withChosenAddresses(
-  zone: Zone,
-  chosen: ReadonlyMap<Name, HostAddresses>,
+  node: ZoneNode,
+  host: HostAddresses,
   knowledge: ServerKnowledge,
   admitted: ReadonlySet<string> | undefined,
-): Zone {
-  const setOf = (host: HostAddresses, type: number): NodeSet => {
+): ZoneNode {
+  const setOf = (type: number): NodeSet => {
     if (host.kind === 'unknown') return { kind: 'unavailable' }
     if (host.kind === 'site') return { kind: 'site', site: host.site, admitted }
     const servers = host.servers.filter(({ address }) => address.includes(':') === (type === types.AAAA))
     return { kind: 'site', site: '', hosts: choiceOf(servers, host.ttlS, knowledge) }
   }
-  const nodes = new Map<Name, ZoneNode>()
-  for (const [name, host] of chosen) {
-    const node = zone.node(name, zone.apex)
-    if (node?.cut !== undefined) continue
-    // A site has A records even while no edge is alive, because their absence would be cached.
-    const [ipv4, ipv6] = [types.A, types.AAAA].map(type =>
-      host.kind === 'unknown' || node?.rrset(type) || (host.kind === 'site' && type === types.A)
-        ? setOf(host, type)
-        : undefined,
-    )
-    nodes.set(name, {
-      empty: false,
-      sets: node?.sets ?? [],
-      rrset: type => (type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node?.rrset(type)),
-    })
+  // A site has A records even while no edge is alive, because their absence would be cached.
+  const [ipv4, ipv6] = [types.A, types.AAAA].map(type =>
+    host.kind === 'unknown' || node.rrset(type) || (host.kind === 'site' && type === types.A)
+      ? setOf(type)
+      : undefined,
+  )
+  return {
+    empty: false,
+    get sets() {
+      return node.sets ?? []
+    },
+    rrset: type => (type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node.rrset(type)),
   }
-  return { ...zone, node: (name, apex) => nodes.get(name) ?? zone.node(name, apex) }
 }
 
 function choiceOf(all: readonly Server[], ttlS: number, { healthy, rttMs }: ServerKnowledge): HostChoice {

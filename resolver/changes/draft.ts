@@ -1,5 +1,6 @@
 // A change in the making: commands, RFC 2136, transfers and imports all edit a draft, and then sign it.
 
+import { changeBytesMax } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { zoneLimits } from '../zone/zone-limits.ts'
@@ -13,7 +14,8 @@ import {
   type Write,
 } from './change.ts'
 import type { Author } from './change-key.ts'
-import { type ChangeLog, latestStamps } from './change-log.ts'
+import type { ChangeLog } from './change-log.ts'
+import { latestStamps } from './merge-writes.ts'
 import {
   choiceText,
   dataOfEntry,
@@ -42,10 +44,14 @@ export interface Signature {
   readonly abandoned?: readonly string[]
 }
 
+type Unsigned = Omit<Signature, 'author'> & { readonly author: Omit<Author, 'sign'> }
+
 /** The edges check this many servers of one domain. */
 export const checkedMax = 32
 /** In a message, a record has this many octets before its data. */
 const recordHeadBytes = 12
+/** An edge parses a part of this size in a few milliseconds. */
+const partBytes = 512 * 1024
 const besideAlias = ['CNAME', 'RRSIG', 'NSEC', 'KEY']
 
 export class Draft {
@@ -64,12 +70,19 @@ export class Draft {
 
   /** Returns the sets that have records after the change. */
   recordSets(): RecordSet[] {
-    const all = new Map<string, RecordSet>([...this.log.sets, ...this.#edited])
+    const all = new Map<string, RecordSet>(this.log.recordSets().map(set => [setKey(set), set]))
+    for (const [key, set] of this.#edited) all.set(key, set)
     return [...all.values()].filter(({ entries }) => entries.length > 0)
   }
 
   typesAt(name: string): string[] {
-    return this.recordSets().flatMap(set => (set.name === name ? set.type : []))
+    const edited = [...this.#edited.values()].filter(set => set.name === name)
+    return this.#typesAt(name, edited)
+  }
+
+  #typesAt(name: string, edited: readonly Pick<RecordSet, 'type'>[]): string[] {
+    const types = new Set([...this.log.names.setsAt(name), ...edited].map(({ type }) => type))
+    return [...types].filter(type => this.entriesOf(name, type).length > 0)
   }
 
   /** The other records of the set get the TTL of the new one (RFC 2181 §5.2). */
@@ -109,25 +122,35 @@ export class Draft {
     return [...this.#edited.values()].flatMap(({ name, type, entries: after, isWhole }) => {
       const before = this.log.entriesOf(name, type)
       if (before.length === after.length && entriesBeyond(after, before).length === 0) return []
-      const seen = this.log.sets.get(setKey({ name, type }))?.stamps ?? []
+      const seen = this.log.stampsOf({ name, type })
       return { name, type, before, after, seen, ...(isWhole && { isWhole }) }
     })
   }
 
   /** Throws Fault `input/invalid` unless the records form a zone that edges can serve. */
   requireValid(): void {
-    const writes = this.writes()
+    this.#requireValid(this.writes())
+  }
+
+  #requireValid(writes: readonly Write[]): void {
     if (writes.length === 0) return
     this.#requireEditable()
-    const sets = this.recordSets()
-    const byName = Map.groupBy(sets, ({ name }) => name)
+    const byName = Map.groupBy(writes, ({ name }) => name)
     for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
       if (!this.#isTransfer && isMadeByEdges({ name, type }))
         throw invalid(`the edges make ${name} ${type} themselves`, 'The NS set follows the registrar.')
-      const problem = setProblem({ name, type, entries: after }) ?? nameProblem(name, byName.get(name)!)
+      const problem =
+        setProblem({ name, type, entries: after }) ??
+        nameProblem(name, this.#typesAt(name, byName.get(name)!))
       if (problem !== undefined) throw problem
     }
-    if (sets.flatMap(({ entries }) => entries).filter(({ check }) => check).length > checkedMax)
+    const { names } = this.log
+    const known = names.marked('check').flatMap(name => names.setsAt(name).flatMap(({ entries }) => entries))
+    const checksOf = (entries: readonly Entry[] = []): number => entries.filter(({ check }) => check).length
+    if (
+      writes.reduce((sum, { before, after }) => sum + checksOf(after) - checksOf(before), checksOf(known)) >
+      checkedMax
+    )
       throw invalid(`a domain may have ${checkedMax} records with a health check`, 'Remove one first.')
   }
 
@@ -148,39 +171,89 @@ export class Draft {
   }
 
   /** Returns undefined if nothing changes. Faults: input/invalid, access/denied, bytes/too-large. */
-  async sign({ author, note, date, abandoned = [] }: Signature): Promise<Change | undefined> {
-    this.requireValid()
-    const { log, extras } = this
+  async sign(signature: Signature): Promise<Change | undefined> {
+    const writes = this.#writesToSign(signature)
+    return writes && this.signBody(this.#bodyOf(signature, writes, 0, this.extras), signature.author)
+  }
+
+  /**
+   * Returns the texts to sign, in the order in which edges must get them. There are several only if the change is
+   * too large for one. Faults: input/invalid, access/denied.
+   */
+  bodies(signature: Unsigned): string[] {
+    const writes = this.#writesToSign(signature)
+    if (writes === undefined) return []
+    const whole = this.#bodyOf(signature, writes, 0, this.extras)
+    if (whole.length <= changeBytesMax || this.extras.isComplete) return [whole]
+    return partsOf(writes).map((part, i, { length }) => {
+      const note = `${signature.note.slice(0, 170)} (part ${i + 1} of ${length})`
+      return this.#bodyOf({ ...signature, note }, part, i, i === length - 1 ? this.extras : {})
+    })
+  }
+
+  /** Fault bytes/too-large. */
+  async signBody(body: string, author: Author): Promise<Change> {
+    return readChange({ body, signature: await author.sign(changeText(this.log.id, idOf(body))) })
+  }
+
+  #writesToSign({ abandoned = [] }: Unsigned): Write[] | undefined {
+    const { extras } = this
     const changed = this.writes()
+    this.#requireValid(changed)
     if (changed.length === 0 && Object.keys(extras).every(key => key === 'isComplete')) return undefined
-    const writes = [...changed, ...(extras.isComplete ? this.#unchanged(changed) : [])].map(write => ({
+    return [...changed, ...(extras.isComplete ? this.#unchanged(changed) : [])].map(write => ({
       ...write,
       seen: latestStamps([...write.seen, ...abandoned]),
     }))
+  }
+
+  #bodyOf({ author, note, date }: Unsigned, writes: readonly Write[], part: number, extras: Extras): string {
+    const { log } = this
     const { by, certificate } = author
-    const content = {
-      version: 1,
-      sequence: log.count + 1,
-      at: date,
-      by,
-      certificate,
-      note,
-      writes,
-      ...extras,
-    } as const
+    const sequence = log.count + 1 + part
+    const content = { version: 1, sequence, at: date, by, certificate, note, writes, ...extras } as const
     const body = JSON.stringify(content)
-    const id = idOf(body)
-    const refusal = log.refusalOf({ ...content, id })
+    const refusal = log.refusalOf({ ...content, id: idOf(body) })
     if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
-    return readChange({ body, signature: await author.sign(changeText(log.id, id)) })
+    return body
   }
 
   #unchanged(changed: readonly Write[]): Write[] {
     const keys = new Set(changed.map(setKey))
-    return [...this.log.sets.values()]
-      .filter(set => set.entries.length > 0 && !keys.has(setKey(set)))
-      .map(({ name, type, entries, stamps }) => ({ name, type, after: entries, isWhole: true, seen: stamps }))
+    return this.log
+      .recordSets()
+      .filter(set => !keys.has(setKey(set)))
+      .map(({ name, type, entries }) => ({
+        name,
+        type,
+        after: entries,
+        isWhole: true,
+        seen: this.log.stampsOf({ name, type }),
+      }))
   }
+}
+
+/**
+ * The writes to one name stay together. Names are removed after others were added. The apex comes last, because its
+ * SOA makes edges serve a new zone.
+ */
+function partsOf(writes: readonly Write[]): Write[][] {
+  const rankOf = (own: readonly Write[]): number =>
+    own[0]!.name === '@' ? 2 : Number(own.every(({ after }) => after.length === 0))
+  const parts: Write[][] = [[]]
+  let bytes = 0
+  for (const own of [...Map.groupBy(writes, ({ name }) => name).values()].sort(
+    (a, b) => rankOf(a) - rankOf(b),
+  )) {
+    const { length } = JSON.stringify(own)
+    if (bytes > 0 && bytes + length > partBytes) {
+      parts.push([])
+      bytes = 0
+    }
+    parts.at(-1)!.push(...own)
+    bytes += length
+  }
+  return parts
 }
 
 export function keyRefused(why: string, domain: string): Fault {
@@ -218,8 +291,7 @@ function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
   return invalid(`the records of ${name} ${type} do not fit into an answer`, 'Use fewer or shorter records.')
 }
 
-function nameProblem(name: string, sets: readonly RecordSet[]): Fault | undefined {
-  const types = sets.map(({ type }) => type)
+function nameProblem(name: string, types: readonly string[]): Fault | undefined {
   if (types.includes('CNAME')) {
     if (name === '@') return invalid('the domain itself cannot have a CNAME record', 'Use the type ALIAS.')
     const other = types.find(type => !besideAlias.includes(type))

@@ -154,7 +154,7 @@ export function requireWellFormed({ name, type, entries }: RecordSet, apex: Name
     throw new Fault('bytes/malformed', `${setKey({ name, type })} is not a name and type of the zone`)
   for (const entry of entries) {
     if (type === 'SITE') siteOf(entry.data)
-    else dataOfEntry(type, entry)
+    else parseText(type, entry.data, rootName)
   }
 }
 

@@ -1,7 +1,7 @@
-// A test helper: change logs of `example.com`. The owner's signature is the signed text itself.
+// A test helper: change logs of `example.com`. The owner's signature is the hash of the signed text.
 
 import { runToEnd } from '../../base/work-in-steps.ts'
-import type { Change } from './change.ts'
+import { type Change, idOf } from './change.ts'
 import type { Author } from './change-key.ts'
 import { ChangeLog } from './change-log.ts'
 import { Draft } from './draft.ts'
@@ -9,10 +9,10 @@ import { typedData } from './record-sets.ts'
 
 export const date = 1_800_000_000_000
 const id = { network: 'test', domain: 'example.com', owner: '0xowner' }
-const owner: Author = { by: 'owner', sign: async text => text }
+const owner: Author = { by: 'owner', sign: async text => idOf(text) }
 
 export function withChanges(log: ChangeLog, ...changes: readonly Pick<Change, 'signed'>[]): ChangeLog {
-  const signerOf = (text: string, signature: string) => (text === signature ? id.owner : undefined)
+  const signerOf = (text: string, signature: string) => (idOf(text) === signature ? id.owner : undefined)
   return runToEnd(
     log.add(
       changes.map(({ signed }) => signed),

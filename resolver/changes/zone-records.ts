@@ -1,23 +1,25 @@
 // Turns the record sets of a domain into the records that its name servers answer with.
 //
 // It adds the NS set of the parent, the addresses of sites and those of ALIAS targets. Hosts whose addresses depend on
-// the client also get fixed ones, for secondaries and for the NSEC chain.
+// the client also get fixed ones, for secondaries and for the NSEC chain. The records of a name are made on request.
 
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { SortedMap } from '../../base/sorted-map.ts'
 import { httpsData } from '../selection/https-record.ts'
 import { classes, types } from '../wire/codes.ts'
-import { childOf, foldCase, isWithin, type Name, nameBytesMax } from '../wire/name.ts'
+import { childOf, isWithin, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
+import { challengeLabel } from '../zone/acme-challenges.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { addressData, linkSet } from '../zone/suffix-zone.ts'
 import type { Entry } from './change.ts'
 import type { ChangeLog } from './change-log.ts'
+import { nameKey, targetOf } from './name-index.ts'
 import {
   addressKinds,
   choiceText,
-  dataOfEntry,
   isMadeByEdges,
   type RecordSet,
   recordsOfSet,
@@ -55,6 +57,15 @@ export type HostAddresses =
   | { readonly kind: 'servers'; readonly servers: readonly Server[]; readonly ttlS: number }
   | { readonly kind: 'unknown' }
 
+export interface NameContent {
+  readonly records: readonly ResourceRecord[]
+  /** The addresses of such a host are chosen for each query. */
+  readonly chosen?: HostAddresses | undefined
+}
+
+/** Comparing more writes than these takes longer than finding the hosts of sites again. */
+const comparedMax = 256
+const linkLabel = '_dnslink'
 const aliasesMax = 8
 const aliasesPerNameMax = 16
 const serversMax = 256
@@ -71,17 +82,14 @@ export function aliasTargets(log: ChangeLog): string[] {
       for (const next of log.entriesOf(name, 'CNAME')) follow(next)
     }
   }
-  for (const { type, entries } of log.sets.values()) if (type === 'ALIAS') entries.forEach(follow)
+  for (const name of log.names.marked('ALIAS')) log.entriesOf(name, 'ALIAS').forEach(follow)
   return [...targets]
 }
 
 /** Returns the name in the zone that an ALIAS or CNAME points to, if that name has addresses here. */
 function targetIn(log: ChangeLog, entry: Entry): string | undefined {
-  const data = dataOfEntry('CNAME', entry)
-  const target = data.kind === 'host' ? foldCase(data.host) : undefined
-  if (target === undefined || !isWithin(target, log.apex)) return undefined
-  const name = relativeName(target, log.apex)
-  return hasAddresses(log, name) || showsClaimedSite(log, name) ? name : undefined
+  const name = targetOf(entry, log.apex)
+  return name !== undefined && (hasAddresses(log, name) || showsClaimedSite(log, name)) ? name : undefined
 }
 
 function hasAddresses(log: ChangeLog, name: string): boolean {
@@ -102,53 +110,177 @@ export function isPresigned(log: ChangeLog): boolean {
 }
 
 export class ZoneRecords {
-  readonly records: ResourceRecord[] = []
-  /** The addresses of these hosts are chosen for each query. */
-  readonly chosen = new Map<Name, HostAddresses>()
   /** These hosts show a site, also through a CNAME. */
-  readonly sites = new Map<Name, string>()
-  readonly problems: string[] = []
+  readonly sites: ReadonlyMap<Name, string>
+  /** These names exist although the log may lack them. The keys are those of `nameKey`. */
+  readonly generated: SortedMap<string>
   readonly #found = new Map<string, HostAddresses | undefined>()
   readonly #log: ChangeLog
   readonly #around: Surroundings
-  readonly #byName: ReadonlyMap<string, readonly RecordSet[]>
+  readonly #isSigned: boolean
 
-  /** `log` must have a zone. */
-  constructor(log: ChangeLog, around: Surroundings) {
+  /** `log` must have a zone that is not presigned. `earlier` is an earlier version with the same surroundings. */
+  constructor(log: ChangeLog, around: Surroundings, isSigned: boolean, earlier?: ZoneRecords) {
     this.#log = log
     this.#around = around
-    this.#byName = Map.groupBy(log.recordSets(), ({ name }) => name)
-    if (isPresigned(log)) {
-      this.records = log.recordSets().flatMap(set => recordsOfSet(set, log.apex))
-      return
-    }
-    for (const name of new Set(['@', ...this.#byName.keys()])) this.#addName(name)
-    if (!this.#byName.has('www') && showsClaimedSite(log, 'www')) this.#addName('www')
-    this.#addNameServers()
+    this.#isSigned = isSigned
+    const isSame = earlier !== undefined && this.#hasSitesOf(earlier)
+    this.sites = isSame ? earlier.sites : this.#findSites()
+    this.generated = isSame ? earlier.generated : this.#findGenerated()
   }
 
-  #addName(name: string): void {
+  at(name: string): NameContent {
     const { apex, settings } = this.#log
     const owner = absoluteName(name, apex)
-    const all = this.#byName.get(name) ?? []
-    const sets = all.filter(set => !isMadeByEdges(set) || (settings.primary && set.type === 'NS'))
-    const addresses = this.#addressesOf(name, aliasesMax)
-    if (addresses?.kind === 'site') this.sites.set(owner, addresses.site)
+    const sets = this.#setsAt(name)
+    const records: ResourceRecord[] = []
     for (const set of sets) {
       if (set.type === 'A' || set.type === 'AAAA' || (set.type === 'SOA' && name !== '@')) continue
-      if (set.type === 'CNAME' && sets.length > 1) {
-        this.problems.push(`concurrent changes gave ${name} a CNAME beside other records: remove one of them`)
-        continue
-      }
-      const records = recordsOfSet(set, apex).slice(0, singleTypes.includes(set.type) ? 1 : undefined)
-      for (const record of records) this.records.push(set.type === 'SOA' ? this.#soa(record) : record)
+      if (set.type === 'CNAME' && sets.length > 1) continue
+      const own = recordsOfSet(set, apex).slice(0, singleTypes.includes(set.type) ? 1 : undefined)
+      for (const record of own) records.push(set.type === 'SOA' ? this.#soa(record) : record)
     }
-    if (addresses === undefined || sets.some(({ type }) => type === 'CNAME' && sets.length === 1)) return
-    if (addresses.kind === 'site') this.#addSite(name, owner, addresses.site)
-    if (addresses.kind === 'servers') this.#addServers(owner, addresses.servers, addresses.ttlS)
+    const addresses = this.#ownAddresses(name)
+    if (addresses?.kind === 'site') records.push(...this.#siteRecords(name, owner, addresses.site))
+    if (addresses?.kind === 'servers')
+      records.push(...serverRecords(owner, addresses.servers, addresses.ttlS))
+    if (name === '@' && (!settings.primary || this.#log.entriesOf('@', 'NS').length === 0)) {
+      const data = this.#around.hosts.map(({ name }): RecordData => ({ kind: 'host', host: name }))
+      records.push(...recordsWith(apex, types.NS, this.#around.hostsTtlS, data))
+    }
+    if (this.generated.get(nameKey(name)) !== undefined)
+      records.push(...this.#generatedAt(name, owner, records))
     const isFixed =
-      addresses.kind === 'servers' && addresses.servers.every(({ entry }) => choiceText(entry) === '')
-    if (!isFixed) this.chosen.set(owner, addresses)
+      addresses?.kind === 'servers' && addresses.servers.every(({ entry }) => choiceText(entry) === '')
+    return { records, chosen: isFixed ? undefined : addresses }
+  }
+
+  problems(): string[] {
+    const { names } = this.#log
+    const foreign = names.marked('SITE').flatMap(name => {
+      const site = this.#log.entriesOf(name, 'SITE')[0]!.data
+      if (Object.hasOwn(this.#around.sites, site)) return []
+      return `${name} cannot show the site ${site}, which is not a name of the domain's owner`
+    })
+    const clashes = names
+      .marked('clash')
+      .map(name => `concurrent changes gave ${name} a CNAME beside other records: remove one of them`)
+    return [...foreign, ...clashes]
+  }
+
+  /** Returns the servers that have a health check. */
+  checked(): Server[] {
+    return this.#log.names.marked('check').flatMap(name => {
+      const host = this.#ownAddresses(name)
+      return host?.kind === 'servers' ? host.servers.filter(({ entry }) => entry.check !== undefined) : []
+    })
+  }
+
+  /** Whether the addresses of a host are not known yet. */
+  hasUnknown(): boolean {
+    return this.#log.names.marked('ALIAS').some(name => this.#ownAddresses(name)?.kind === 'unknown')
+  }
+
+  #setsAt(name: string): RecordSet[] {
+    const { names, settings } = this.#log
+    return names.setsAt(name).filter(set => !isMadeByEdges(set) || (settings.primary && set.type === 'NS'))
+  }
+
+  /** A name with a CNAME has no addresses of its own. */
+  #ownAddresses(name: string): HostAddresses | undefined {
+    const sets = this.#setsAt(name)
+    return sets.length === 1 && sets[0]!.type === 'CNAME' ? undefined : this.#findAddresses(name, aliasesMax)
+  }
+
+  #siteOf(name: string): string | undefined {
+    const addresses = this.#findAddresses(name, aliasesMax)
+    return addresses?.kind === 'site' ? addresses.site : undefined
+  }
+
+  /** Each alias on the way to a site shows that site itself. So a name that shows none changes no other. */
+  #hasSitesOf(earlier: ZoneRecords): boolean {
+    const log = this.#log
+    if (log.settings !== earlier.#log.settings || this.#isSigned !== earlier.#isSigned) return false
+    const { added, forgotten } = log.since(earlier.#log)
+    const changes = [...added, ...forgotten]
+    if (added.some(({ isComplete }) => isComplete)) return false
+    if (changes.reduce((sum, { writes }) => sum + writes.length, 0) > comparedMax) return false
+    const names = new Set(['@', 'www', ...changes.flatMap(({ writes }) => writes.map(({ name }) => name))])
+    const roleOf = (records: ZoneRecords, name: string): string | undefined => {
+      const site = records.#siteOf(name)
+      const aliases = [...records.#log.entriesOf(name, 'ALIAS'), ...records.#log.entriesOf(name, 'CNAME')]
+      const named = records.#log.entriesOf(name, 'SITE')[0]?.data
+      return site && [site, named, records.#ownAddresses(name)?.kind, aliases.map(({ data }) => data)].join()
+    }
+    return [...names].every(name => roleOf(this, name) === roleOf(earlier, name))
+  }
+
+  #findSites(): Map<Name, string> {
+    const { apex, names } = this.#log
+    const sites = new Map<Name, string>()
+    const candidates = new Set([
+      '@',
+      ...(apex.length + 4 <= nameBytesMax ? ['www'] : []),
+      ...names.marked('SITE'),
+    ])
+    for (const name of candidates) {
+      const site = this.#siteOf(name)
+      if (site === undefined) continue
+      sites.set(absoluteName(name, apex), site)
+      for (const alias of names.marked(`to ${name}`)) candidates.add(alias)
+    }
+    return sites
+  }
+
+  #findGenerated(): SortedMap<string> {
+    const { apex } = this.#log
+    let generated = new SortedMap<string>()
+    const add = (owner: Name): void => {
+      const name = relativeName(owner, apex)
+      generated = generated.with(nameKey(name), name)
+    }
+    for (const owner of this.sites.keys()) {
+      if (relativeName(owner, apex) === 'www') add(owner)
+      if (this.#linkOf(owner) !== undefined) add(childOf(linkLabel, owner))
+      if (owner.startsWith('\x01*') && this.#hasChallenge(parentOf(owner)))
+        add(childOf(challengeLabel, parentOf(owner)))
+    }
+    for (const { name, addresses } of this.#around.hosts)
+      if (name !== apex && isWithin(name, apex) && addresses.length > 0) add(name)
+    return generated
+  }
+
+  #generatedAt(name: string, owner: Name, own: readonly ResourceRecord[]): ResourceRecord[] {
+    const { hosts, hostsTtlS, addressTtlS } = this.#around
+    const parent = parentOf(owner)
+    const isLabel = (label: string): boolean => name.split('.', 1)[0] === label
+    const servers = hasAddresses(this.#log, name) ? [] : hosts.filter(host => host.name === owner)
+    const records = servers.flatMap(host =>
+      host.addresses.flatMap(one => addressRecords(owner, hostsTtlS, one)),
+    )
+    const content = isLabel(linkLabel) && this.#log.names.setsAt(name).length === 0 && this.#linkOf(parent)
+    if (content)
+      records.push(...recordsWith(owner, types.TXT, addressTtlS, linkSet(content, addressTtlS).data))
+    const isTaken = own.some(({ type }) => type === types.TXT || type === types.CNAME)
+    if (isLabel(challengeLabel) && !isTaken && this.#hasChallenge(parent))
+      records.push(
+        ...recordsWith(owner, types.TXT, 1, [{ kind: 'text', strings: [Buffer.from('no challenge')] }]),
+      )
+    return records
+  }
+
+  /** Returns the CID that the DNSLink record of a host names, if it has one. */
+  #linkOf(owner: Name): string | undefined {
+    const name = relativeName(owner, this.#log.apex)
+    if (name.startsWith('*') || owner.length + linkLabel.length >= nameBytesMax) return undefined
+    const addresses = this.#ownAddresses(name)
+    return (addresses?.kind === 'site' && this.#around.sites[addresses.site]) || undefined
+  }
+
+  /** Resolvers may use a cached NSEC record to deny a name (RFC 8198), so the name of a challenge must always exist. */
+  #hasChallenge(parent: Name): boolean {
+    const fits = parent.length + challengeLabel.length < nameBytesMax
+    return this.#isSigned && fits && this.sites.has(childOf('*', parent))
   }
 
   /** Many aliases may lead to one name, so its result is kept. */
@@ -163,8 +295,6 @@ export class ZoneRecords {
     const { sites, site: claimed } = this.#around
     const named = log.entriesOf(name, 'SITE')[0]?.data
     if (named !== undefined && Object.hasOwn(sites, named)) return { kind: 'site', site: named }
-    if (named !== undefined && aliasesLeft === aliasesMax)
-      this.problems.push(`${name} cannot show the site ${named}, which is not a name of the domain's owner`)
     if (showsClaimedSite(log, name))
       return claimed && sites[claimed] ? { kind: 'site', site: claimed } : undefined
     const own = [...log.entriesOf(name, 'A'), ...log.entriesOf(name, 'AAAA')]
@@ -199,41 +329,16 @@ export class ZoneRecords {
     }
   }
 
-  #addServers(owner: Name, servers: readonly Server[], ttlS: number): void {
-    for (const family of Map.groupBy(servers, ({ address }) => address.includes(':')).values()) {
-      const usual = family.filter(({ entry }) => !entry.isBackup && entry.weight !== 0)
-      for (const { address, entry } of usual.length > 0 ? usual : family)
-        this.#addAddress(owner, choiceText(entry) === '' ? entry.ttlS : ttlS, address)
-    }
-  }
-
-  #addSite(name: string, owner: Name, site: string): void {
+  #siteRecords(name: string, owner: Name, site: string): ResourceRecord[] {
     const { edges, addressTtlS, alpn, sites } = this.#around
-    for (const type of [types.A, types.AAAA]) this.#add(owner, type, addressTtlS, addressData(edges, type))
-    const content = sites[site]!
+    const records = [types.A, types.AAAA].flatMap(type =>
+      recordsWith(owner, type, addressTtlS, addressData(edges, type)),
+    )
     // A browser that has seen an HTTPS record insists on TLS, and a wildcard certificate covers one label only.
-    if (content === '' || name.startsWith('*')) return
+    if (sites[site] === '' || name.startsWith('*') || this.#log.entriesOf(name, 'HTTPS').length > 0)
+      return records
     const ports = edges.map(({ httpsPort }) => ({ httpsPort }))
-    if (this.#log.entriesOf(name, 'HTTPS').length === 0)
-      this.#add(owner, types.HTTPS, addressTtlS, httpsData(ports, alpn))
-    if (owner.length + 9 > nameBytesMax) return
-    const link = childOf('_dnslink', owner)
-    if (!this.#byName.has(relativeName(link, this.#log.apex)))
-      this.#add(link, types.TXT, addressTtlS, linkSet(content, addressTtlS).data)
-  }
-
-  #addNameServers(): void {
-    const { apex, settings } = this.#log
-    const { hosts, hostsTtlS } = this.#around
-    if (!settings.primary || this.#log.entriesOf('@', 'NS').length === 0) {
-      const data = hosts.map(({ name }): RecordData => ({ kind: 'host', host: name }))
-      this.#add(apex, types.NS, hostsTtlS, data)
-    }
-    for (const { name, addresses } of hosts) {
-      if (name === apex || !isWithin(name, apex) || hasAddresses(this.#log, relativeName(name, apex)))
-        continue
-      for (const address of addresses) this.#addAddress(name, hostsTtlS, address)
-    }
+    return [...records, ...recordsWith(owner, types.HTTPS, addressTtlS, httpsData(ports, alpn))]
   }
 
   /** Tools send updates to the primary that the SOA names. */
@@ -245,14 +350,23 @@ export class ZoneRecords {
     const primary = hosts.find(({ name }) => isWithin(name, this.#log.apex)) ?? hosts[0]
     return { ...record, data: { ...data, serial, primary: primary?.name ?? data.primary } }
   }
+}
 
-  #addAddress(owner: Name, ttlS: number, address: string): void {
-    const bytes = parseIpv4(address) ?? parseIpv6(address)
-    if (bytes !== undefined)
-      this.#add(owner, bytes.length === 4 ? types.A : types.AAAA, ttlS, [{ kind: 'address', bytes }])
-  }
+function serverRecords(owner: Name, servers: readonly Server[], ttlS: number): ResourceRecord[] {
+  return [...Map.groupBy(servers, ({ address }) => address.includes(':')).values()].flatMap(family => {
+    const usual = family.filter(({ entry }) => !entry.isBackup && entry.weight !== 0)
+    return (usual.length > 0 ? usual : family).flatMap(({ address, entry }) =>
+      addressRecords(owner, choiceText(entry) === '' ? entry.ttlS : ttlS, address),
+    )
+  })
+}
 
-  #add(name: Name, type: number, ttlS: number, all: readonly RecordData[]): void {
-    for (const data of all) this.records.push({ name, type, class: classes.IN, ttlS, data })
-  }
+function addressRecords(owner: Name, ttlS: number, address: string): ResourceRecord[] {
+  const bytes = parseIpv4(address) ?? parseIpv6(address)
+  if (bytes === undefined) return []
+  return recordsWith(owner, bytes.length === 4 ? types.A : types.AAAA, ttlS, [{ kind: 'address', bytes }])
+}
+
+function recordsWith(name: Name, type: number, ttlS: number, all: readonly RecordData[]): ResourceRecord[] {
+  return all.map(data => ({ name, type, class: classes.IN, ttlS, data }))
 }

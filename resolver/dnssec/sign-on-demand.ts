@@ -3,25 +3,15 @@
 //
 // Unlike online-signed-zone.ts, it makes no signature for a random name, and it can be transferred to secondaries.
 
-import { classes, types } from '../wire/codes.ts'
+import { types } from '../wire/codes.ts'
 import { foldCase, type Name, readName } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import { Reader } from '../wire/reader.ts'
-import type { ResourceRecord } from '../wire/record.ts'
 import type { Denial } from '../zone/denial-proofs.ts'
-import { type Rrset, rrsetsOf } from '../zone/rrset.ts'
+import type { Rrset } from '../zone/rrset.ts'
 import type { Cut, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
-import { nsecChain, nsecSet } from './nsec.ts'
+import { nsecSet } from './nsec.ts'
 import { negativeTtlS, type OnlineSigner } from './online-signer.ts'
-import { recordsOf } from './rrsig.ts'
-import { chainNames } from './sign-zone.ts'
-
-/** Returns the NSEC records for `records`, which have an SOA at `apex`. */
-export function nsecRecords(records: readonly ResourceRecord[], apex: Name): ResourceRecord[] {
-  const sets = rrsetsOf(records)
-  const ttlS = negativeTtlS(sets.find(({ type }) => type === types.SOA)!)
-  return nsecChain(chainNames(apex, sets), ttlS).flatMap(set => recordsOf(set, classes.IN))
-}
 
 export interface DemandSigning {
   readonly signer: OnlineSigner

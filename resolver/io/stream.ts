@@ -26,11 +26,11 @@ export const defaultStreamLimits: StreamLimits = {
   queriesPerConnectionMax: 100_000,
 }
 
+/** The next message is asked for when a promise has resolved. A rejection ends the connection. */
+type Messages = Iterator<Uint8Array | Promise<void>, void, void>
+
 /** Messages of one answer. The iterator runs to its end, or `return` is called when the client has left. */
-export type Transfer = (
-  packet: Uint8Array,
-  client: ClientAddress,
-) => Iterator<Uint8Array, void, void> | undefined
+export type Transfer = (packet: Uint8Array, client: ClientAddress) => Messages | undefined
 
 export interface StreamOptions extends StreamLimits {
   readonly client: ClientAddress
@@ -47,8 +47,11 @@ export interface StreamOptions extends StreamLimits {
 export function serveStream(socket: Duplex, options: StreamOptions): void {
   const { client, transport, meter } = options
   const framer = createFramer()
-  const current: Current = { transfer: undefined, waiting: 0 }
-  const idle = setTimeout(() => socket.destroy(), options.idleTimeoutMs)
+  const current: Current = { transfer: undefined, isPaused: false, waiting: 0 }
+  const idle: NodeJS.Timeout = setTimeout(
+    () => (current.isPaused ? idle.refresh() : socket.destroy()),
+    options.idleTimeoutMs,
+  )
   let queriesLeft = options.queriesPerConnectionMax
   const end = (): void => {
     queriesLeft = 0
@@ -79,8 +82,15 @@ export function serveStream(socket: Duplex, options: StreamOptions): void {
     void answer.then(sendLate)
     return 'later'
   }
+  const goOn = (): void => {
+    current.isPaused = false
+    if (socket.destroyed) return
+    idle.refresh()
+    proceed()
+  }
   const proceed = (): void => {
     const outcome = answerAll(socket, framer, current, answer)
+    if (outcome instanceof Promise) void outcome.then(goOn, () => socket.destroy())
     if (outcome === 'invalid') socket.destroy()
     else if (current.transfer !== undefined) socket.pause()
     else if (queriesLeft <= 0) end()
@@ -110,7 +120,9 @@ const waitingMax = 100
 
 interface Current {
   /** The answer of several messages that is being sent, if there is one. */
-  transfer: Iterator<Uint8Array, void, void> | undefined
+  transfer: Messages | undefined
+  /** The transfer waits for a promise. */
+  isPaused: boolean
   /** This many answers are not ready yet. */
   waiting: number
 }
@@ -118,20 +130,24 @@ interface Current {
 /**
  * Answers the received messages until none is left (`done`) or too many bytes wait for the client (`full`). Returns
  * `invalid` for a message without an answer, because its sender has lost its place in the stream, and for a transfer
- * that cannot be completed.
+ * that cannot be completed, and the promise for which a transfer waits.
  */
 function answerAll(
   socket: Duplex,
   framer: Framer,
   current: Current,
   respond: (packet: Uint8Array) => Uint8Array | undefined | 'later',
-): 'done' | 'full' | 'invalid' {
+): 'done' | 'full' | 'invalid' | Promise<void> {
   socket.cork()
   try {
-    while (!socket.writableNeedDrain && current.waiting < waitingMax) {
+    while (!socket.writableNeedDrain && !current.isPaused && current.waiting < waitingMax) {
       if (current.transfer !== undefined) {
         const next = nextMessage(current.transfer)
         if (next === 'failed') return 'invalid'
+        if (next instanceof Promise) {
+          current.isPaused = true
+          return next
+        }
         if (next === undefined) current.transfer = undefined
         else socket.write(frame(next))
         continue
@@ -149,7 +165,7 @@ function answerAll(
   }
 }
 
-function nextMessage(transfer: Iterator<Uint8Array, void, void>): Uint8Array | undefined | 'failed' {
+function nextMessage(transfer: Messages): Uint8Array | Promise<void> | undefined | 'failed' {
   try {
     const next = transfer.next()
     return next.done === true ? undefined : next.value

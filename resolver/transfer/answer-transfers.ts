@@ -41,7 +41,7 @@ export interface TransferHandlerOptions {
   readonly keys: readonly TsigKey[]
   /** These addresses may transfer a zone. The key is its apex in lower case. Without it, a key is enough. */
   readonly peers?: ReadonlyMap<Name, readonly string[]>
-  readonly zones: () => readonly Zone[]
+  readonly zones: (transport: Transport) => readonly Zone[]
   /** Without a journal, every transfer sends the complete zone. */
   readonly journal?: Pick<Journal, 'since'>
   /** Answers all other queries. */
@@ -68,6 +68,8 @@ export interface TransferHandler {
   readonly respond: Respond
   /** Returns the messages that answer `packet` over TCP, or undefined if `respond` answers it. */
   readonly transfer: (packet: Uint8Array, client: ClientAddress) => Messages | undefined
+  /** Whether `packet` asks for a transfer, with a valid TSIG. */
+  readonly isSignedTransfer: (packet: Uint8Array) => boolean
 }
 
 export function createTransferHandler(options: TransferHandlerOptions): TransferHandler {
@@ -108,6 +110,18 @@ export function createTransferHandler(options: TransferHandlerOptions): Transfer
   }
   return {
     transfer: (packet, client) => answerTransfer(packet, client, 'tcp'),
+    isSignedTransfer(packet) {
+      try {
+        const signed = mayBeSigned(packet) && requestsTransfer(packet) ? readSigned(packet) : undefined
+        return (
+          signed !== undefined &&
+          verify(signed, options.keys, Math.floor(options.now() / 1000)).kind === 'good'
+        )
+      } catch (error) {
+        if (!isFault(error, 'bytes/malformed')) throw error
+        return false
+      }
+    },
     respond(packet, client, transport) {
       const messages = answerTransfer(packet, client, transport)
       if (messages === undefined) return options.respond(packet, client, transport)
@@ -207,7 +221,7 @@ function transferable(
   if (peers !== undefined && peers.get(apex)?.includes(client.address) !== true) return rcodes.REFUSED
   const mayHave = transport === 'tcp' || (transport === 'udp' && type === types.IXFR)
   if (!mayHave || classCode !== classes.IN) return rcodes.REFUSED
-  const zone = zones().find(zone => zone.apex === apex)
+  const zone = zones(transport).find(zone => zone.apex === apex)
   return zone?.isUnavailable === true ? rcodes.SERVFAIL : (zone ?? rcodes.NOTAUTH)
 }
 

@@ -179,7 +179,7 @@ function surplusOf(set: Rrset, other: Rrset | undefined): ResourceRecord[] {
 }
 
 function without(data: readonly RecordData[], others: readonly RecordData[]): readonly RecordData[] {
-  if (data.length === 0) return data
+  if (data.length === 0 || data === others) return []
   const known = new Set(others.map(octetsText))
   return data.filter(one => !known.has(octetsText(one)))
 }

@@ -66,7 +66,7 @@ export function packZone(records: Iterable<ResourceRecord>, apex: Name): PackedZ
   }
   const entriesEnd = buffer.end
   const links = linksOf(chained, buffer)
-  const hashing = isSigned || params === undefined ? undefined : hashingOf(params)
+  const hashing = isSigned || params === undefined ? undefined : servedHashing(params)
   return { apex: root, entriesEnd, links, hashing, ...slotsOf(offsets), octets: buffer.sealed() }
 }
 
@@ -118,18 +118,20 @@ function cutOf(name: Name, apex: Name, cuts: ReadonlySet<Name>): Name | undefine
 function paramsOf(top: readonly Rrset[], nsec3Sets: readonly Rrset[]): Uint8Array | undefined {
   const chosen = setOf(top, types.NSEC3PARAM)?.data[0]
   if (chosen?.kind !== 'raw' || nsec3Sets.length === 0) return undefined
-  const { iterations } = hashingOf(chosen.bytes)
+  servedHashing(chosen.bytes)
+  return chosen.bytes
+}
+
+/** `params` are the data of NSEC3PARAM. Throws Fault `config/invalid` for too many iterations. */
+export function servedHashing(params: Uint8Array): { iterations: number; salt: Uint8Array } {
+  const iterations = (params[2]! << 8) | params[3]!
   if (iterations > iterationsMax) {
     throw new Fault(
       'config/invalid',
       `NSEC3 with ${iterations} iterations; ${iterationsMax} at most are served`,
     )
   }
-  return chosen.bytes
-}
-
-function hashingOf(params: Uint8Array): { iterations: number; salt: Uint8Array } {
-  return { iterations: (params[2]! << 8) | params[3]!, salt: params.slice(5) }
+  return { iterations, salt: params.slice(5) }
 }
 
 /** While one NSEC3 chain replaces another, only the one that NSEC3PARAM names is complete. Flags may differ. */

@@ -67,6 +67,7 @@ export async function domainImport(
   const draft = new Draft(zone.log)
   edit(draft)
   draft.requireValid()
+  zone.requireRoom(draft)
   const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
   const warnings = [...imported.warnings, ...(await mistakesIn(session, draft.recordSets()))]
   terminal.line()

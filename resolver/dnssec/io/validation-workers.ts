@@ -26,7 +26,7 @@ export type ValidateZone = (
 export interface QueueLimits {
   readonly quickMs: number
   readonly slowMs: number
-  /** This many publications may wait in the slow queue, each with files of up to 4 MiB (zones.bytesMax). */
+  /** This many publications may wait in the slow queue, each with files of up to zones.bytesMax. */
   readonly slowMax: number
 }
 

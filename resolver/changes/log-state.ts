@@ -1,0 +1,158 @@
+// What follows from the changes of a log. A new state shares all that its changes do not touch with the one before.
+//
+// A log forgets changes that neither the zone nor the recent history needs. Edges of all versions must forget the same
+// changes, because they compare the digests of their logs.
+
+import { SortedMap } from '../../base/sorted-map.ts'
+import type { Work } from '../../base/work-in-steps.ts'
+import type { Name } from '../wire/name.ts'
+import { type Change, inOrder, settingNames, type ZoneSettings } from './change.ts'
+import { isAboutKeys, KeyRights } from './key-rights.ts'
+import { type LoggedSet, type LoggedWrite, mergeWrites, neededWrites } from './merge-writes.ts'
+import { NameIndex } from './name-index.ts'
+import { setKey } from './record-sets.ts'
+
+export interface LogState {
+  /** The oldest change comes first. */
+  readonly changes: readonly Change[]
+  /** For the id of each change, this counts how often sets need its writes. */
+  readonly needs: SortedMap<number>
+  readonly sets: SortedMap<LoggedSet>
+  readonly names: NameIndex
+  readonly rights: KeyRights
+  readonly settings: ZoneSettings
+  /** Each setting has the value of this change. */
+  readonly setters: { readonly [Setting in keyof ZoneSettings]?: Change }
+  /** The last complete change ends all writes with a lower sequence. */
+  readonly complete: Change | undefined
+  readonly recent: readonly Change[]
+  readonly bytes: number
+}
+
+/** The latest changes stay for `inxt dns history`, up to this number and size. */
+const historyMax = 100
+const historyBytesMax = 512 * 1024
+
+export function emptyState(apex: Name): LogState {
+  return {
+    changes: [],
+    needs: new SortedMap(),
+    sets: new SortedMap(),
+    names: new NameIndex(apex),
+    rights: new KeyRights([]),
+    settings: {},
+    setters: {},
+    complete: undefined,
+    recent: [],
+    bytes: 0,
+  }
+}
+
+/** `added` are new to `state`, and in order. Returns `state` itself if it needs none of them. */
+export function* stateWith(state: LogState, added: readonly Change[], apex: Name): Work<LogState> {
+  const rights = added.some(isAboutKeys) ? new KeyRights(merged(state.rights.changes, added)) : state.rights
+  const fresh = yield* permitted(added, rights)
+  const old = rights === state.rights ? state.changes : yield* permitted(state.changes, rights)
+  const complete = later(
+    state.complete,
+    fresh.findLast(({ isComplete }) => isComplete),
+  )
+  // Both a complete change and a revocation may end writes anywhere in the zone.
+  if (complete !== state.complete || old.length < state.changes.length)
+    return yield* extended({ ...emptyState(apex), rights, complete }, merged(old, fresh))
+  const next = yield* extended({ ...state, rights }, fresh)
+  const isSame =
+    next.changes.length === old.length && fresh.every(({ id }) => next.needs.get(id) === undefined)
+  return isSame ? state : next
+}
+
+function* permitted(changes: readonly Change[], rights: KeyRights): Work<Change[]> {
+  const valid: Change[] = []
+  for (const change of changes) {
+    if (rights.refusalOf(change) === undefined) valid.push(change)
+    yield
+  }
+  return valid
+}
+
+function* extended(state: LogState, fresh: readonly Change[]): Work<LogState> {
+  const { complete, rights } = state
+  let { needs, sets, names, bytes, settings, setters } = state
+  /** Only these changes may have become needless. Each has the difference of its count. */
+  const touched = new Map([...state.recent, ...Object.values(setters), ...fresh].map(change => [change!, 0]))
+  const count = (set: LoggedSet | undefined, step: number): void => {
+    for (const { change } of set ? neededWrites(set) : [])
+      touched.set(change, (touched.get(change) ?? 0) + step)
+  }
+  const counts = ({ sequence }: Change): boolean => sequence >= (complete?.sequence ?? 0)
+  for (const [key, added] of yield* writesBySet(fresh.filter(counts))) {
+    const before = sets.get(key)
+    const set = mergeWrites((before?.writes ?? []).concat(added).sort((a, b) => inOrder(a.change, b.change)))
+    count(before, -1)
+    count(set, 1)
+    sets = sets.with(key, set)
+    names = names.with(set)
+    yield
+  }
+  for (const name of settingNames) {
+    const last = later(
+      setters[name],
+      fresh.findLast(change => change[name] !== undefined),
+    )
+    if (last === setters[name]) continue
+    setters = { ...setters, [name]: last }
+    settings = { ...settings, [name]: last![name] }
+  }
+  const all = merged(state.changes, fresh)
+  const recent = recentOf(all)
+  const kept = new Set([...recent, ...Object.values(setters), complete])
+  const forgotten = new Set<Change>()
+  for (const [change, step] of touched) {
+    const before = needs.get(change.id)
+    const after = (before ?? 0) + step
+    const isKept = after > 0 || kept.has(change) || isAboutKeys(change)
+    if (!isKept || after !== before) needs = needs.with(change.id, isKept ? after : undefined)
+    bytes += (Number(isKept) - Number(before !== undefined)) * change.signed.body.length
+    if (!isKept) forgotten.add(change)
+    yield
+  }
+  for (const key of (yield* writesBySet([...forgotten].filter(counts))).keys()) {
+    const set = sets.get(key)!
+    const rest = { ...set, writes: set.writes.filter(({ change }) => !forgotten.has(change)) }
+    sets = sets.with(key, rest)
+    names = names.with(rest)
+    yield
+  }
+  const changes = forgotten.size === 0 ? all : all.filter(change => !forgotten.has(change))
+  return { changes, needs, sets, names, rights, settings, setters, complete, recent, bytes }
+}
+
+function* writesBySet(changes: readonly Change[]): Work<Map<string, LoggedWrite[]>> {
+  const bySet = new Map<string, LoggedWrite[]>()
+  for (const change of changes) {
+    for (const write of change.writes) {
+      const key = setKey(write)
+      const others = bySet.get(key)
+      if (others === undefined) bySet.set(key, [{ change, write }])
+      else others.push({ change, write })
+      yield
+    }
+  }
+  return bySet
+}
+
+function later(a: Change | undefined, b: Change | undefined): Change | undefined {
+  return a === undefined || (b !== undefined && inOrder(a, b) < 0) ? b : a
+}
+
+/** Both lists are in order. */
+function merged(old: readonly Change[], added: readonly Change[]): Change[] {
+  const all = old.concat(added)
+  return later(old.at(-1), added[0]) === added[0] ? all : all.sort(inOrder)
+}
+
+function recentOf(changes: readonly Change[]): Change[] {
+  let bytes = 0
+  const latest = changes.slice(-historyMax).reverse()
+  return latest.filter(({ signed }) => (bytes += signed.body.length) <= historyBytesMax)
+}

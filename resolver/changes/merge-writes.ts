@@ -1,0 +1,61 @@
+// The value of a record set follows from its writes.
+//
+// A set has the value of its newest write. Writes that this one had not seen were concurrent, and their differences are
+// applied on top.
+
+import { type Change, seenMax, stampOf, type Write } from './change.ts'
+import { type RecordSet, withDifference } from './record-sets.ts'
+
+export interface LoggedWrite {
+  readonly change: Change
+  readonly write: Write
+}
+
+/** A set whose records were all removed stays, without entries. */
+export interface LoggedSet extends RecordSet {
+  /** There is at least one write, and the oldest comes first. */
+  readonly writes: readonly LoggedWrite[]
+}
+
+const sequenceOf = (stamp: string): number => Number.parseInt(stamp, 10)
+
+/** A full list of stamps stands for all earlier writes too. */
+export function hasSeen({ seen }: Write, stamp: string): boolean {
+  return seen.includes(stamp) || (seen.length === seenMax && sequenceOf(stamp) <= sequenceOf(seen[0]!))
+}
+
+export function latestStamps(stamps: readonly string[]): string[] {
+  return [...new Set(stamps)]
+    .sort((a, b) => sequenceOf(a) - sequenceOf(b) || (a < b ? -1 : 1))
+    .slice(-seenMax)
+}
+
+/** The next write to the set names these stamps as seen. */
+export function stampsOf({ writes }: LoggedSet): string[] {
+  return latestStamps([...writes.at(-1)!.write.seen, ...writes.map(({ change }) => stampOf(change))])
+}
+
+function concurrentOf(writes: readonly LoggedWrite[]): LoggedWrite[] {
+  const newest = writes.at(-1)!.write
+  return writes.slice(0, -1).filter(({ change }) => !hasSeen(newest, stampOf(change)))
+}
+
+export function mergeWrites(writes: readonly LoggedWrite[]): LoggedSet {
+  const newest = writes.at(-1)!.write
+  let entries = newest.after
+  for (const { write } of concurrentOf(writes)) {
+    const { after, before = after, isWhole } = write
+    if (write.before !== undefined) entries = isWhole ? after : withDifference(entries, { before, after })
+  }
+  return { name: newest.name, type: newest.type, entries, writes }
+}
+
+/** Returns the writes that a later merge may have to apply. The result is the same without any of the others. */
+export function neededWrites({ writes }: LoggedSet): LoggedWrite[] {
+  const since = Math.max(
+    writes.length - seenMax,
+    writes.findLastIndex(({ write }) => write.isWhole),
+    0,
+  )
+  return [...concurrentOf(writes), ...writes.slice(since)]
+}
