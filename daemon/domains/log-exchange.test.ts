@@ -43,7 +43,10 @@ async function start(t: TestContext, { areApart = false } = {}) {
   const [one, two] = [await open(all[0]!), await open(all[1]!)]
   const soa = { ttlS: 60, data: 'example.com. hostmaster.example.com. 0 60 60 60 60' }
   const first = await changeOf(one.logs.get(claimant), draft => draft.add('@', 'SOA', soa), owner)
+  // The sender waits only briefly, and the first connection may take longer on a busy machine.
+  const arrived = new Promise(resolve => two.logs.onChange(resolve))
   await one.exchange.propose(claimant, [], first.signed)
+  if (!areApart) await arrived
   return { one, two, members, all }
 }
 
