@@ -192,7 +192,7 @@ export class RemoteZone {
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {
-        const change = await draft.signBody(body, author)
+        const change = readChange(await draft.signBody(body, author))
         const result = await this.#store(change).catch(error => {
           if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
         })

@@ -8,12 +8,15 @@ import * as v from 'valibot'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { runInSlices } from '../../base/io/yield.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
-import { dataOfEntry, recordsOfSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
+import { dataOfEntry, recordsOfSet, setsInSteps } from '../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../resolver/transfer/io/request-transfer.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { BuiltZones } from './built-zones.ts'
@@ -28,7 +31,7 @@ export interface FollowerOptions {
   readonly built: BuiltZones
   readonly secrets: ZoneSecrets
   readonly permits: (address: string) => boolean
-  change(log: ChangeLog, key: TsigKey, note: string, edit: (draft: Draft) => void): Promise<void>
+  change(log: ChangeLog, key: TsigKey, note: string, edit: (draft: Draft) => Promise<void>): Promise<void>
 }
 
 const request = v.object({ domain: v.string() })
@@ -147,17 +150,26 @@ export class PrimaryFollower {
     if (!permits(primary.address))
       throw new Fault('access/denied', `${primary.address} is not public, and not in origin.privateNetworks`)
     const { apex } = log
-    const known = log.recordSets().flatMap(set => recordsOfSet(set, apex))
+    const known = await runInSlices(recordsOf(log))
     const records = await requestTransfer(primary, { apex, key, known }).catch(error => {
       if (!isFault(error) || error.code === 'net/unreachable') throw error
       return requestTransfer(primary, { apex, key })
     })
     if (records === known) return
-    const sets = setsOfRecords(records, apex)
-    await change(log, key, `transfer from ${primary.address}`, draft => {
-      if (draft.log.settings.primary?.address === primary.address) draft.transfer(sets)
+    const sets = await runInSlices(setsInSteps(records, apex))
+    await change(log, key, `transfer from ${primary.address}`, async draft => {
+      if (draft.log.settings.primary?.address === primary.address) await runInSlices(draft.transfer(sets))
     })
   }
+}
+
+function* recordsOf({ names, apex }: ChangeLog): Work<ResourceRecord[]> {
+  const records: ResourceRecord[] = []
+  for (const sets of names.all.values()) {
+    for (const set of sets) for (const record of recordsOfSet(set, apex)) records.push(record)
+    yield
+  }
+  return records
 }
 
 function refreshMsOf(log: ChangeLog): number {

@@ -4,6 +4,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
+import { runInSlices } from '../../base/io/yield.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
 import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -249,16 +250,17 @@ export class ZoneProtocols {
     { id }: ChangeLog,
     { secret, certificate }: UpdateKey,
     note: string,
-    edit: (draft: Draft) => void,
+    edit: (draft: Draft) => void | Promise<void>,
   ): Promise<void> {
     const { logs, exchange } = this.#options
     return this.#mutex(id.domain, async () => {
       for (let attempt = 1; ; attempt++) {
         const draft = new Draft(logs.get(id))
-        edit(draft)
-        const change = await draft.sign({ author: keyAuthor(secret, certificate), note, date: Date.now() })
+        await edit(draft)
+        const author = keyAuthor(secret, certificate)
+        const body = await runInSlices(draft.body({ author, note, date: Date.now() }))
         try {
-          if (change !== undefined) await exchange.propose(id, [], change.signed)
+          if (body !== undefined) await exchange.propose(id, [], await draft.signBody(body, author))
           return
         } catch (error) {
           if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error

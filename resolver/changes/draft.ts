@@ -1,7 +1,8 @@
 // A change in the making: commands, RFC 2136, transfers and imports all edit a draft, and then sign it.
 
-import { changeBytesMax } from '../../base/api/domains.ts'
+import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
+import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { zoneLimits } from '../zone/zone-limits.ts'
 import {
@@ -112,27 +113,41 @@ export class Draft {
   }
 
   /** Takes the zone of a primary server as it is, with its NS set and signatures. */
-  transfer(sets: readonly RecordSet[]): void {
+  *transfer(sets: readonly RecordSet[]): Work<void> {
     this.#isTransfer = true
-    this.replaceAll(sets)
+    for (const own of this.log.names.all.values()) {
+      for (const { name, type } of own) this.replace({ name, type, entries: [] })
+      yield
+    }
+    for (const set of sets) {
+      this.replace(set)
+      yield
+    }
   }
 
   /** Returns the sets that differ from those of the log. */
   writes(): Write[] {
-    return [...this.#edited.values()].flatMap(({ name, type, entries: after, isWhole }) => {
+    return runToEnd(this.#writes([]))
+  }
+
+  *#writes(abandoned: readonly string[]): Work<Write[]> {
+    const writes: Write[] = []
+    for (const { name, type, entries: after, isWhole } of this.#edited.values()) {
+      yield
       const before = this.log.entriesOf(name, type)
-      if (before.length === after.length && entriesBeyond(after, before).length === 0) return []
-      const seen = this.log.stampsOf({ name, type })
-      return { name, type, before, after, seen, ...(isWhole && { isWhole }) }
-    })
+      if (before.length === after.length && entriesBeyond(after, before).length === 0) continue
+      const seen = latestStamps([...this.log.stampsOf({ name, type }), ...abandoned])
+      writes.push({ name, type, before, after, seen, ...(isWhole && { isWhole }) })
+    }
+    return writes
   }
 
   /** Throws Fault `input/invalid` unless the records form a zone that edges can serve. */
   requireValid(): void {
-    this.#requireValid(this.writes())
+    runToEnd(this.#requireValid(this.writes()))
   }
 
-  #requireValid(writes: readonly Write[]): void {
+  *#requireValid(writes: readonly Write[]): Work<void> {
     if (writes.length === 0) return
     this.#requireEditable()
     const byName = Map.groupBy(writes, ({ name }) => name)
@@ -143,14 +158,13 @@ export class Draft {
         setProblem({ name, type, entries: after }) ??
         nameProblem(name, this.#typesAt(name, byName.get(name)!))
       if (problem !== undefined) throw problem
+      yield
     }
     const { names } = this.log
     const known = names.marked('check').flatMap(name => names.setsAt(name).flatMap(({ entries }) => entries))
     const checksOf = (entries: readonly Entry[] = []): number => entries.filter(({ check }) => check).length
-    if (
-      writes.reduce((sum, { before, after }) => sum + checksOf(after) - checksOf(before), checksOf(known)) >
-      checkedMax
-    )
+    const added = writes.reduce((sum, { before, after }) => sum + checksOf(after) - checksOf(before), 0)
+    if (checksOf(known) + added > checkedMax)
       throw invalid(`a domain may have ${checkedMax} records with a health check`, 'Remove one first.')
   }
 
@@ -172,8 +186,14 @@ export class Draft {
 
   /** Returns undefined if nothing changes. Faults: input/invalid, access/denied, bytes/too-large. */
   async sign(signature: Signature): Promise<Change | undefined> {
-    const writes = this.#writesToSign(signature)
-    return writes && this.signBody(this.#bodyOf(signature, writes, 0, this.extras), signature.author)
+    const body = runToEnd(this.body(signature))
+    return body === undefined ? undefined : readChange(await this.signBody(body, signature.author))
+  }
+
+  /** Returns the text to sign, or undefined if nothing changes. Faults: input/invalid, access/denied. */
+  *body(signature: Unsigned): Work<string | undefined> {
+    const writes = yield* this.#writesToSign(signature)
+    return writes && this.#bodyOf(signature, writes, 0, this.extras)
   }
 
   /**
@@ -181,7 +201,7 @@ export class Draft {
    * too large for one. Faults: input/invalid, access/denied.
    */
   bodies(signature: Unsigned): string[] {
-    const writes = this.#writesToSign(signature)
+    const writes = runToEnd(this.#writesToSign(signature))
     if (writes === undefined) return []
     const whole = this.#bodyOf(signature, writes, 0, this.extras)
     if (whole.length <= changeBytesMax || this.extras.isComplete) return [whole]
@@ -191,20 +211,16 @@ export class Draft {
     })
   }
 
-  /** Fault bytes/too-large. */
-  async signBody(body: string, author: Author): Promise<Change> {
-    return readChange({ body, signature: await author.sign(changeText(this.log.id, idOf(body))) })
+  async signBody(body: string, author: Author): Promise<SignedChange> {
+    return { body, signature: await author.sign(changeText(this.log.id, idOf(body))) }
   }
 
-  #writesToSign({ abandoned = [] }: Unsigned): Write[] | undefined {
+  *#writesToSign({ abandoned = [] }: Unsigned): Work<Write[] | undefined> {
     const { extras } = this
-    const changed = this.writes()
-    this.#requireValid(changed)
+    const changed = yield* this.#writes(abandoned)
+    yield* this.#requireValid(changed)
     if (changed.length === 0 && Object.keys(extras).every(key => key === 'isComplete')) return undefined
-    return [...changed, ...(extras.isComplete ? this.#unchanged(changed) : [])].map(write => ({
-      ...write,
-      seen: latestStamps([...write.seen, ...abandoned]),
-    }))
+    return extras.isComplete ? [...changed, ...this.#unchanged(changed, abandoned)] : changed
   }
 
   #bodyOf({ author, note, date }: Unsigned, writes: readonly Write[], part: number, extras: Extras): string {
@@ -218,7 +234,7 @@ export class Draft {
     return body
   }
 
-  #unchanged(changed: readonly Write[]): Write[] {
+  #unchanged(changed: readonly Write[], abandoned: readonly string[]): Write[] {
     const keys = new Set(changed.map(setKey))
     return this.log
       .recordSets()
@@ -228,7 +244,7 @@ export class Draft {
         type,
         after: entries,
         isWhole: true,
-        seen: this.log.stampsOf({ name, type }),
+        seen: latestStamps([...this.log.stampsOf({ name, type }), ...abandoned]),
       }))
   }
 }

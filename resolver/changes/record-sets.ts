@@ -3,6 +3,7 @@
 // Two types exist only here. SITE names a site that the host shows, and ALIAS a host whose addresses it has.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import { classes, parseType, types, typeText } from '../wire/codes.ts'
 import { asciiName, foldCase, isWithin, type Name, nameText, parseName, rootName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
@@ -170,13 +171,29 @@ export function recordsOfSet({ name, type, entries }: RecordSet, apex: Name): Re
 
 /** Groups records into sets. Records outside the zone and repeated ones are left out. */
 export function setsOfRecords(records: readonly ResourceRecord[], apex: Name): RecordSet[] {
-  const inside = records.filter(({ name }) => isWithin(foldCase(name), apex))
-  const rows = inside.map(({ name, type, ttlS, data }) => ({
-    name: relativeName(name, apex),
-    type: typeText(type),
-    entries: [{ ttlS, data: dataText(data, type) }],
-  }))
-  return joinedSets(rows)
+  return runToEnd(setsInSteps(records, apex))
+}
+
+export function* setsInSteps(records: readonly ResourceRecord[], apex: Name): Work<RecordSet[]> {
+  const rows = new Map<string, RecordSet[]>()
+  for (const { name, type, ttlS, data } of records) {
+    yield
+    if (!isWithin(foldCase(name), apex)) continue
+    const row = {
+      name: relativeName(name, apex),
+      type: typeText(type),
+      entries: [{ ttlS, data: dataText(data, type) }],
+    }
+    const others = rows.get(setKey(row))
+    if (others === undefined) rows.set(setKey(row), [row])
+    else others.push(row)
+  }
+  const sets: RecordSet[] = []
+  for (const same of rows.values()) {
+    sets.push(...joinedSets(same))
+    yield
+  }
+  return sets
 }
 
 /** Joins the sets of the same name and type. */

@@ -34,7 +34,7 @@ const around: Surroundings = {
   serialOffset: 0,
 }
 /** Signatures depend only on their sets, which the tests compare. */
-const signer = { sign: set => set } as OnlineSigner
+const signer: OnlineSigner = { sign: set => set, deny: () => assert.fail(), counts: { signed: 0, kept: 0 } }
 const optionsOf = (isSigned: boolean): BuildOptions => ({
   names: { site: () => undefined, serial: () => 1 },
   knowledge: { healthy: servers => servers, rttMs: () => undefined },
@@ -159,7 +159,12 @@ test('the signed zone of a primary answers like its packed form, with NSEC and N
       const signature = { ttlS: 60, data: 'SOA 15 2 60 20300101000000 20290101000000 1 example.com. AAAA' }
       const log = await edited(await logWith(), draft => {
         draft.extras.primary = { address: '192.0.2.9', port: 53, key: '0'.repeat(64) }
-        draft.transfer([...setsOfRecords(records, apex), { name: '@', type: 'RRSIG', entries: [signature] }])
+        runToEnd(
+          draft.transfer([
+            ...setsOfRecords(records, apex),
+            { name: '@', type: 'RRSIG', entries: [signature] },
+          ]),
+        )
       }).catch(error => assert(isFault(error, 'input/invalid')))
       if (log === undefined) continue
       const { zone } = buildServedZone(log, around, optionsOf(false))

@@ -2,6 +2,7 @@
 
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 import { classes, rcodes, rcodeText, types } from '../wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../wire/message.ts'
 import { foldCase, type Name, nameText } from '../wire/name.ts'
@@ -53,7 +54,7 @@ export class IncomingTransfer {
   }
 
   /** Returns all records of the zone once the last message has arrived. Faults: access/denied, bytes/*. */
-  receive(packet: Uint8Array, nowS: number): readonly ResourceRecord[] | undefined {
+  *receive(packet: Uint8Array, nowS: number): Work<readonly ResourceRecord[] | undefined> {
     const { id, flags, answers } = decodeMessage(packet)
     const zone = nameText(this.#request.apex)
     if ((flags & 0xf) !== rcodes.NOERROR)
@@ -72,7 +73,7 @@ export class IncomingTransfer {
     const [first] = this.#records
     if (id !== this.#id || first?.type !== types.SOA || foldCase(first.name) !== this.#request.apex)
       throw new Fault('bytes/malformed', `the transfer of ${zone} does not begin with its SOA`)
-    const records = this.#completed(first)
+    const records = yield* this.#completed(first)
     if (records !== undefined && this.#unsigned.length > 0) throw unsigned()
     return records
   }
@@ -93,7 +94,7 @@ export class IncomingTransfer {
     this.#hasVerified = true
   }
 
-  #completed(soa: ResourceRecord): readonly ResourceRecord[] | undefined {
+  *#completed(soa: ResourceRecord): Work<readonly ResourceRecord[] | undefined> {
     const records = this.#records
     const serial = serialOf(soa)
     const isLatest = (record: ResourceRecord): boolean =>
@@ -103,7 +104,7 @@ export class IncomingTransfer {
     if (records.length < 2 || !isLatest(records.at(-1)!)) return undefined
     if (!known || records[1]!.type !== types.SOA || isLatest(records[1]!)) return records.slice(0, -1)
     // The latest SOA opens the answer, begins the last additions, and closes the answer.
-    return records.filter(isLatest).length < 3 ? undefined : withChanges(known, records.slice(1, -1))
+    return records.filter(isLatest).length < 3 ? undefined : yield* withChanges(known, records.slice(1, -1))
   }
 }
 
@@ -114,16 +115,24 @@ function unsigned(): Fault {
 }
 
 /** Each SOA in `changes` switches between removed and added records (RFC 1995 §4). */
-function withChanges(known: readonly ResourceRecord[], changes: readonly ResourceRecord[]): ResourceRecord[] {
+function* withChanges(
+  known: readonly ResourceRecord[],
+  changes: readonly ResourceRecord[],
+): Work<ResourceRecord[]> {
   const keyOf = ({ name, type, data }: ResourceRecord): string =>
     `${foldCase(name)} ${type} ${type === types.SOA ? '' : Buffer.from(canonicalData(data, type)).toString('latin1')}`
-  const records = new Map(known.map(record => [keyOf(record), record]))
+  const records = new Map<string, ResourceRecord>()
+  for (const record of known) {
+    records.set(keyOf(record), record)
+    yield
+  }
   let isAdding = true
   for (const record of changes) {
     if (record.type === types.SOA) isAdding = !isAdding
     if (isAdding) records.set(keyOf(record), record)
     else if (!records.delete(keyOf(record)))
       throw new Fault('bytes/malformed', `the changes remove an unknown record of ${nameText(record.name)}`)
+    yield
   }
   return [...records.values()]
 }

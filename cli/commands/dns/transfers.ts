@@ -2,6 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { runToEnd } from '../../../base/work-in-steps.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
 import { admissionHint } from '../../../client/domains/give-secrets.ts'
 import {
@@ -115,7 +116,7 @@ export async function primarySet(
   const result = await changeZone(session, `follow the primary ${server.address}`, draft => {
     draft.extras.primary = { ...server, key: by }
     if (draft.log.settings.published) draft.extras.published = null
-    draft.transfer(sets)
+    runToEnd(draft.transfer(sets))
   })
   printResult(session, result, options)
 }

@@ -80,7 +80,7 @@ async function importOf(logs: ChangeLogs, records: number) {
   draft.extras.signing = { ttlS: 60, keys: [dnskeyText(zoneKey)], otherKeys: [], signatures: [], secrets: [] }
   draft.extras.grant = { id: keyAuthor(secret).by, name: 'tool', names: ['*'], types: ['*'], boxes: [] }
   const bodies = draft.bodies({ author: owner, note: 'import', date: Date.now() })
-  return Promise.all(bodies.map(async body => (await draft.signBody(body, owner)).signed))
+  return Promise.all(bodies.map(body => draft.signBody(body, owner)))
 }
 
 async function measure(records: number, folder: string): Promise<string[]> {

@@ -2,8 +2,10 @@
 
 import { randomInt } from 'node:crypto'
 import { connect } from 'node:net'
+import { setImmediate } from 'node:timers/promises'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
+import { runInSlices } from '../../../base/io/yield.ts'
 import type { ResourceRecord } from '../../wire/record.ts'
 import { createFramer, frame } from '../../wire/stream-frame.ts'
 import { IncomingTransfer, type TransferRequest } from '../receive-transfer.ts'
@@ -26,8 +28,9 @@ export async function requestTransfer(
     for await (const chunk of socket) {
       framer.push(chunk)
       for (let packet = framer.next(); packet !== undefined; packet = framer.next()) {
-        const records = transfer.receive(Uint8Array.from(packet), nowS())
+        const records = await runInSlices(transfer.receive(Uint8Array.from(packet), nowS()))
         if (records !== undefined) return records
+        await setImmediate()
       }
     }
     throw new Error('the connection ended before the zone did')
