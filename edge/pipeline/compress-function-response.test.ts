@@ -8,7 +8,11 @@ import { compressAnswer } from './compress-function-response.ts'
 const text = utf8('hello '.repeat(1000))
 
 async function answer(accept: string, fields: readonly Field[], body: Uint8Array | undefined = text) {
-  const request = { fields: [['Accept-Encoding', accept]] } as unknown as IngressRequest
+  const request = {
+    method: 'GET',
+    target: '/',
+    fields: [['Accept-Encoding', accept]],
+  } as unknown as IngressRequest
   const sizeBytes = body?.length ?? text.length
   const response = await compressAnswer(request, { status: 200, fields, body, sizeBytes })
   return { ...response, coding: fieldValue(response.fields, 'content-encoding') }
@@ -21,7 +25,7 @@ test('text of functions is compressed as the client wants', async () => {
   assert.deepEqual(gunzipSync(gzip.body as Uint8Array), Buffer.from(text))
   assert.deepEqual(
     [fieldValue(gzip.fields, 'etag'), fieldValue(gzip.fields, 'vary')],
-    ['W/"a"', 'Accept-Encoding'],
+    ['"a-inxt-gzip"', 'Accept-Encoding'],
   )
   assert.equal(gzip.sizeBytes, (gzip.body as Uint8Array).length)
   const brotli = await answer('gzip, deflate, br, zstd', [html])
@@ -34,6 +38,7 @@ test('everything else is sent as it is', async () => {
     ['gzip', [['Content-Type', 'image/png']]],
     ['gzip', [html, ['Content-Encoding', 'br']]],
     ['gzip', [html, ['Cache-Control', 'no-transform']]],
+    ['gzip', [html, ['Repr-Digest', 'sha-256=:AA==:']]],
     ['gzip', [html], utf8('short')],
   ]
   for (const [accept, fields, body = text] of rows) {

@@ -4,13 +4,14 @@
 import { chunksOf, collect } from '../semantics/body.ts'
 import type { Answer, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { codingFor, compressBytes, mayCompress, withCoding } from '../sites/compress-response.ts'
+import { isHarmlessToCompress } from '../sites/harmless-compression.ts'
 
 const sizeBytesMax = 1024 * 1024
 
 export function compressAnswer(request: IngressRequest, response: IngressResponse): Answer {
   const { sizeBytes, body } = response
   if (sizeBytes === undefined || sizeBytes > sizeBytesMax || response.status !== 200) return response
-  if (!mayCompress(response)) return response
+  if (!mayCompress(response) || !isHarmlessToCompress(request, response)) return response
   const coding = codingFor(request)
   if (coding === undefined || body === undefined) return withCoding(response, coding, undefined)
   return collect(chunksOf(body), sizeBytesMax)

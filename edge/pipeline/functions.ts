@@ -13,6 +13,7 @@ import { loops, type OriginAnswer } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
 import { type Answer, type Field, type IngressResponse, withChanges } from '../semantics/message.ts'
+import { withClientTag, withOriginTags } from '../sites/coded-tags.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
 
@@ -67,11 +68,11 @@ export function answerByFunction(
       source,
     })
     return Promise.resolve(
-      andThen(originRequest(context, sentAs), sent =>
+      andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
         service.request(site, route, password === undefined ? sent : withChanges(sent, { password })),
       ),
     ).then(
-      answer => compressAnswer(request, responseOf(answer)),
+      answer => compressAnswer(request, withClientTag(request, responseOf(answer))),
       error => {
         if (isFault(error) && error.code.startsWith('function/')) return failed(error)
         throw error

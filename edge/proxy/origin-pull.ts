@@ -15,6 +15,8 @@ import { originFailed } from '../pipeline/forward-to-origin.ts'
 import { type RequestContext, requestedAddress, required } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { type Answer, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
+import { withClientTag, withOriginTags } from '../sites/coded-tags.ts'
+import { isHarmlessToCompress } from '../sites/harmless-compression.ts'
 import type { OriginTarget } from '../sites/redirects.ts'
 import { applyCacheRule, type OriginChanges } from './apply-cache-rule.ts'
 import { withoutEdgeFields } from './edge-fields.ts'
@@ -106,21 +108,29 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)
     const { otherNames, applyHeaders, compress } = settings
     // Compression reads bytes, and ranges are never compressed.
-    const needsBytes = compress && !request.fields.some(([name]) => isNamed(name, 'range'))
+    const needsBytes = compress !== false && !request.fields.some(([name]) => isNamed(name, 'range'))
     const sent = needsBytes ? { ...changes, acceptsFiles: false } : changes
     return andThen(forwardPublicly(context, { origin, paths, otherNames }, chain, sent), received => {
       if (received.source === undefined) return received
       const response = applyHeaders ? withSiteHeaders(context, received) : received
-      return needsBytes ? compression.apply(request, response) : response
+      const compresses = needsBytes && (compress ?? isHarmlessToCompress(request, response))
+      return compresses ? compression.apply(request, response) : response
     })
   }
-  return (context, target) => {
+  const pull: OriginPull = (context, target) => {
     const why = options.refuses(target.origin)
     if (why !== undefined) return notForwarded(why)
     const knows: Knowledge | Promise<Knowledge> = otherEdges?.knowsPurges() ?? true
     return knows instanceof Promise
       ? knows.then(known => forward(context, target, known))
       : forward(context, target, knows)
+  }
+  return (context, target) => {
+    const request = withOriginTags(context.request)
+    if (request === context.request) return pull(context, target)
+    return andThen(pull({ ...context, request }, target), response =>
+      withClientTag(context.request, response),
+    )
   }
 }
 

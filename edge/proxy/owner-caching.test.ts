@@ -155,15 +155,81 @@ describe('compression', () => {
       const { bytes, headers } = await send('/', accepting('gzip'))
       assert.deepEqual(
         [`${gunzipSync(bytes)}`, headers.etag, headers.vary],
-        [page, 'W/"1"', 'Accept-Encoding'],
+        [page, '"1-inxt-gzip"', 'Accept-Encoding'],
       )
     }
     assert.equal((await send('/')).text, page)
     assert.equal((await send('/', { headers: { 'accept-encoding': 'br', range: 'bytes=0-2' } })).text, '<p>')
     assert.equal((await send('/', { headers: { 'if-none-match': 'W/"1"' } })).status, 304)
+    const unchanged = await send('/', { headers: { 'if-none-match': '"0", "1-inxt-br"' } })
+    assert.deepEqual(
+      [unchanged.status, unchanged.headers.etag, unchanged.headers.vary],
+      [304, '"1-inxt-br"', 'Accept-Encoding'],
+    )
+    const resumed = await send('/', { headers: { range: 'bytes=9-', 'if-range': '"1-inxt-br"' } })
+    assert.deepEqual([resumed.status, resumed.text], [200, page])
     assert.deepEqual([counts()['origin.compressed'], seen.length], [2, 1])
     const unlisted = await startEdge(t, { origin })
     assert.equal((await unlisted.send('/', accepting('gzip'))).text, page)
+  })
+
+  test('leaves alone what a client may rely on, unless the owner demands it', async t => {
+    const { url: origin } = await startOrigin(t, ({ headers }, to) =>
+      to.writeHead(200, { 'Content-Type': 'text/plain', ...JSON.parse(`${headers['x-answer']}`) }).end(page),
+    )
+    const usual = await startEdge(t, { origin, settings: {} })
+    const always = await startEdge(t, { origin, settings: { compress: true } })
+    const [shown, fetched] = [{ 'sec-fetch-dest': 'document' }, { 'sec-fetch-dest': 'empty' }]
+    const signed = { authorization: 'AWS4-HMAC-SHA256 Signature=1' }
+    for (const [line, asked, answer, isCompressed] of [
+      ['GET /', {}, {}, true],
+      ['POST /', {}, { ETag: 'W/"1"' }, true],
+      ['GET /', {}, { ETag: '"1"', 'Content-Type': 'text/css' }, true],
+      ['GET /', { ...signed, ...fetched }, {}, true],
+      ['GET /', { ...signed, ...shown }, { ETag: '"1"', 'X-Amz-Request-Id': '1' }, true],
+      ['GET /', signed, { 'Content-Type': 'text/html' }, false],
+      ['GET /?a=1&X-Amz-Signature=1', {}, {}, false],
+      ['GET /', {}, { 'X-Amz-Request-Id': '1', 'Content-Type': 'text/html' }, false],
+      ['GET /', {}, { 'Docker-Content-Digest': 'sha256:1' }, false],
+      ['GET /', fetched, { 'X-Checksum-Sha1': '1' }, false],
+      ['GET /', fetched, { ETag: '"1"' }, false],
+      ['GET /', {}, { ETag: '1' }, false],
+      ['GET /', shown, { 'Content-Disposition': 'attachment' }, false],
+      ['PUT /', {}, {}, false],
+    ] as const) {
+      const [method, path] = line.split(' ') as [string, string]
+      const headers = { ...asked, 'accept-encoding': 'gzip', 'x-answer': JSON.stringify(answer) }
+      const { bytes } = await usual.send(path, { method, headers })
+      assert.equal(`${isCompressed ? gunzipSync(bytes) : bytes}`, page, `${line} ${JSON.stringify(headers)}`)
+      assert.equal(`${gunzipSync((await always.send(path, { method, headers })).bytes)}`, page)
+    }
+  })
+
+  test('gives the origin its own tags back, but joins no range to compressed bytes', async t => {
+    const { url: origin, seen } = await startOrigin(t, (_, to) =>
+      to.writeHead(200, { 'Content-Type': 'text/html', ETag: '"1"' }).end(page),
+    )
+    const { send } = await startEdge(t, { origin, settings: {} })
+    const tag = (await send('/', accepting('br'))).headers.etag!
+    for (const [method, name, value, expected, others] of [
+      ['PUT', 'if-match', `"0", ${tag}`, '"0", "1"'],
+      ['PUT', 'if-match', 'W/"1"', 'W/"1"'],
+      ['PUT', 'if-none-match', tag, '"1"'],
+      [
+        'MOVE',
+        'if',
+        `(<urn:a> [${tag}]) (Not [${tag}])`,
+        '(<urn:a> ["1"]) (Not ["1"])',
+        { destination: '/b' },
+      ],
+      ['PUT', 'x-note', tag, tag],
+      ['GET', 'if-match', tag, tag, { range: 'bytes=9-' }],
+      ['GET', 'if-range', tag, tag, { range: 'bytes=9-' }],
+    ] as const) {
+      const before = seen.length
+      await send('/', { method, headers: { [name]: value, ...others } })
+      assert.equal(seen[before]!.headers[name], expected, `${method} ${name}`)
+    }
   })
 
   test('passes each part of a personal page on at once, and a broken page as broken', async t => {

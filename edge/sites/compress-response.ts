@@ -13,6 +13,7 @@ import {
   isNamed,
 } from '../semantics/message.ts'
 import { acceptedCodings, isCompressible } from './accept-encoding.ts'
+import { codedTag, varyByCoding } from './coded-tags.ts'
 
 export type QuickCoding = 'br' | 'gzip'
 
@@ -54,14 +55,12 @@ export function withCoding(
   coding: QuickCoding | undefined,
   body: Body | undefined,
 ): IngressResponse {
-  const isVarying = /\baccept-encoding\b/i.test(fieldValue(response.fields, 'vary') ?? '')
-  const vary: Field[] = isVarying ? [] : [['Vary', 'Accept-Encoding']]
+  const vary = varyByCoding(response.fields)
   if (coding === undefined) return { ...response, fields: [...response.fields, ...vary] }
   const fields: Field[] = []
   for (const field of response.fields) {
     const [name, value] = field
-    // The compressed bytes are others (RFC 9110 §8.8.1).
-    if (isNamed(name, 'etag') && value.startsWith('"')) fields.push([name, `W/${value}`])
+    if (isNamed(name, 'etag')) fields.push([name, codedTag(value, coding)])
     else if (!isNamed(name, 'accept-ranges') && !isNamed(name, 'content-md5')) fields.push(field)
   }
   fields.push(...vary, ['Content-Encoding', coding])

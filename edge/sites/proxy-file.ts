@@ -142,7 +142,8 @@ const origin = fields({
   secretHeaders: v.optional(v.record(fieldName, secretName), {}),
   clientCertificate: v.optional(secretName),
   addressHeader: v.optional(fieldName, 'X-Real-IP'),
-  compress: v.optional(v.boolean(), true),
+  /** Without it, only what no client relies on is compressed. */
+  compress: v.optional(v.boolean()),
   applyHeaders: v.optional(v.boolean(), true),
 })
 
