@@ -25,6 +25,7 @@ import {
   type Answer,
   type Field,
   fieldLines,
+  fieldValue,
   type IngressRequest,
   type IngressResponse,
   isNamed,
@@ -130,11 +131,19 @@ function forwardInterim({ interim }: IngressRequest): OriginRequest['interim'] &
   }
 }
 
-function upgradeOf({ fields, version, method }: IngressRequest): string | undefined {
-  if (version !== '1.1' || method !== 'GET') return undefined
-  const wanted = fieldLines(fields, 'connection').some(value => /(^|,)\s*upgrade\s*(,|$)/i.test(value))
-  const protocols = fieldLines(fields, 'upgrade')
-  return wanted && protocols.length === 1 && /^websocket$/i.test(protocols[0]!) ? protocols[0] : undefined
+/** After these upgrades (TLS: RFC 2817), the client could send requests that the rules of the site never see. */
+const carriesRequests = /^(h2c?(-\d+)?|https?|tls)(\/|$)/i
+const protocolSyntax = /^[\w!#$%&'*+.^`|~-]+(\/[\w!#$%&'*+.^`|~-]+)?$/
+
+/** RFC 9110 §7.8 */
+function upgradeOf({ fields, version }: IngressRequest): string | undefined {
+  const offered = version === '1.1' ? fieldValue(fields, 'upgrade') : undefined
+  if (offered === undefined || !/(^|,)\s*upgrade\s*(,|$)/i.test(fieldValue(fields, 'connection') ?? ''))
+    return undefined
+  const protocols = offered.split(',').map(text => text.trim())
+  return (
+    protocols.filter(one => protocolSyntax.test(one) && !carriesRequests.test(one)).join(', ') || undefined
+  )
 }
 
 export function responseFrom(request: IngressRequest, answer: OriginAnswer, which: string): IngressResponse {

@@ -128,7 +128,8 @@ export function endToEnd(fields: readonly Field[], isDropped?: (name: string) =>
 
 /** Origins believe these fields, because a proxy or CDN in front of them sets them. */
 const trustedFields = [
-  'forwarded(-for)?|x-forwarded(-.*)?|x-original-.*|x-rewrite-url|x-host|x-(url-)?scheme|front-end-https',
+  'forwarded(-for)?|x-forwarded(-.*)?|x-rewrite-url|x-host|x-(url-)?scheme|front-end-https',
+  'x-original-(ur[il]|path|prefix|method|host|port|proto|scheme|for|forwarded.*|remote-.*|(client-|real-)?ip)',
   '(x-)?(real|(true-|cluster-)?client)-ip|(fastly|fly)-client-ip|fastly-ssl|x-proxyuser-ip',
   'cf-(connecting-.*|ip.*|pseudo-ipv4|visitor|ray|worker|access-(jwt-assertion|authenticated-.*))',
   'cloudfront-.*|x-azure-(client|socket)ip|x-envoy-(external-address|internal|original-.*)|x-appengine-.*',

@@ -1,7 +1,8 @@
 // What an origin receives of a visitor's request, and what the visitor receives of its response.
 
 import assert from 'node:assert/strict'
-import type { ServerResponse } from 'node:http'
+import { once } from 'node:events'
+import { request, type ServerResponse } from 'node:http'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { BodyQueue } from '../io/body-queue.ts'
@@ -48,6 +49,8 @@ test('the owner chooses the Host, and visitors cannot forge what origins trust',
     'True-Client-IP',
     'X_Forwarded_For',
     'X-Original-URL',
+    'X-Original-Method',
+    'X_Original_Forwarded_For',
     'X-Real-IP',
     'Proxy',
   ]
@@ -68,6 +71,60 @@ test('the owner chooses the Host, and visitors cannot forge what origins trust',
   const { status, text } = await (await startEdge(t, { origin, settings: { secretHeaders } })).send('/')
   assert.deepEqual([status, seen.length], [502, 3])
   assert.match(text, /the secret KEY is not set/)
+})
+
+test('fields of the application arrive, even if their names resemble those of proxies', async t => {
+  const { url: origin, seen } = await startOrigin(t, (_, to) => to.end())
+  const headers = { 'x-original-filename': 'a.txt', 'x-original-format': 'raw', 'x-hostname': 'laptop' }
+  await (await startEdge(t, { origin })).send('/', { headers })
+  assert.partialDeepStrictEqual(seen[0]!.headers, headers)
+})
+
+test('every upgrade passes, except to a protocol that carries further requests', async t => {
+  const { url: origin, server } = await startOrigin(t, ({ headers }, to) => to.end(headers.upgrade ?? 'none'))
+  server.on('upgrade', ({ headers }, socket, first) => {
+    let received = `${first}`
+    const switchProtocol = (): void => {
+      if (received.length < Number(headers['content-length'] ?? 0))
+        return void socket.once('data', part => {
+          received += part
+          switchProtocol()
+        })
+      socket.write(`HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: ${headers.upgrade}\r\n\r\n`)
+      socket.once('data', (part: Buffer) => socket.end(`${received}${part}`))
+    }
+    switchProtocol()
+  })
+  const { port, send } = await startEdge(t, { origin, settings: {} })
+  for (const [method, upgrade, body, passed = upgrade] of [
+    ['POST', 'tailscale-control-protocol', ''],
+    ['POST', 'tcp', '{"Tty":true}'],
+    ['GET', 'SPDY/3.1', ''],
+    ['GET', 'h2c, websocket', '', 'websocket'],
+  ] as const) {
+    const headers = { host: 'shop.example', connection: 'Upgrade', upgrade }
+    const asked = request({ host: '127.0.0.1', port, method, headers, agent: false }).end(body)
+    asked.on('response', ({ statusCode }) => asked.emit('error', new Error(`${upgrade} got ${statusCode}`)))
+    const [response, socket] = await once(asked, 'upgrade')
+    socket.write('ping')
+    assert.deepEqual(
+      [response.headers.upgrade, `${(await once(socket, 'data'))[0]}`],
+      [passed, `${body}ping`],
+    )
+    socket.destroy()
+  }
+  for (const upgrade of [
+    'h2c',
+    'H2C',
+    'h2c-14',
+    'h2',
+    'HTTP/2.0',
+    'TLS/1.2, HTTP/1.1',
+    'a h2c',
+    '"h2c"',
+    ',',
+  ])
+    assert.equal((await send('/', { headers: { connection: 'Upgrade', upgrade } })).text, 'none', upgrade)
 })
 
 test('cookies keep a Domain of the owner, and none that reaches other sites', async t => {
