@@ -70,7 +70,10 @@ export function addDomains(program: Command): void {
 
   example(signing(asOwner(changing(domain.command('import')))), 'inxt domain import example.com export.txt')
     .description('replace the records of a domain by those of its present provider')
-    .argument('[file]', 'export of Cloudflare, Route 53 or BIND (default: ask the present name servers)')
+    .argument(
+      '[file]',
+      'export of Cloudflare, Route 53, Google Cloud or BIND (default: ask the present name servers)',
+    )
     .option(...fromOption)
     .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
     .option(...repeatable('--name <name>', 'further name to ask for if the servers do not list the zone'))

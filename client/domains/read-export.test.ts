@@ -2,8 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { addedRecords } from './added-records.ts'
 import { exportWarnings } from './export-zone.ts'
 import { requireMailKept } from './guard-domain.ts'
+import { providerRecords, requireOwnMail } from './provider-records.ts'
 import { readExport } from './read-export.ts'
 import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
@@ -142,4 +144,56 @@ test('an ALIAS gets a warning if its target is known to have no address', async 
   assert.deepEqual(await aliasWarnings('example.com', sets, { resolve }), [
     'a.example.com is an ALIAS to gone.test., for which no address is found',
   ])
+})
+
+test('records that work only at the old provider are named, and its mail is refused', () => {
+  const found = (text: string) => providerRecords('example.com', read(text).sets)
+  for (const [text, loss, says] of [
+    ['@ MX 1 route1.mx.cloudflare.net.\n@ MX 2 route2.mx.cloudflare.net.', 'mail', /Email Routing/],
+    ['sub MX 10 eforward1.registrar-servers.com.', 'mail', /^sub\.example\.com MX .*Namecheap/],
+    ['a CNAME 0a1b.CFargotunnel.com.', 'host', /tunnel/],
+    ['@ CNAME public.r2.dev.', 'host', /R2/],
+    ['@ CNAME shop.pages.dev.', 'host', /Pages/],
+    ['a AAAA 0100:0::', 'placeholder', /placeholder/],
+    ['a A 192.0.2.1', 'placeholder', /placeholder/],
+    ['a A 213.186.33.5', 'doubt', /OVH/],
+    ['@ TXT "1|www.example.com"', 'doubt', /OVH/],
+    ['www CNAME webredir.vip.gandi.net.', 'doubt', /Gandi/],
+  ] as const) {
+    const records = found(text)
+    assert.deepEqual(
+      records.map(one => one.loss),
+      [loss],
+      text,
+    )
+    assert.match(records[0]!.text, says)
+    const guard = () => requireOwnMail('example.com', records)
+    if (loss === 'mail') assert.throws(guard, { code: 'dns/drops-mail' })
+    else guard()
+  }
+  assert.deepEqual(
+    found('@ MX 1 mx.example.net.\nwww CNAME shop.pages.dev.\na A 192.0.2.10\nb TXT "100::"'),
+    [],
+  )
+})
+
+test('the addresses that edges add are listed', () => {
+  const added = (text: string) => {
+    const { sets } = read(text)
+    const entriesOf = (name: string, type: string) =>
+      sets.find(set => set.name === name && set.type === type)?.entries ?? []
+    const zone = { apex: parseName('example.com'), settings: {}, entriesOf }
+    return addedRecords('example.com', zone, 'shop').map(line => line.split(' ')[0])
+  }
+  assert.deepEqual(added('1 PTR host.example.net.'), ['example.com', 'www.example.com'])
+  assert.deepEqual(added('@ A 192.0.2.7'), ['www.example.com'])
+  assert.deepEqual(added('@ A 192.0.2.7\n* A 192.0.2.7'), [])
+})
+
+test('the parameters of an imported CAA record count', () => {
+  const warnings = (parameter: string) =>
+    zoneWarnings('example.com', read(`@ CAA 0 issue "letsencrypt.org; ${parameter}"`).sets).join()
+  assert.match(warnings('validationmethods=dns-01'), /by tls-alpn-01 or http-01/)
+  assert.match(warnings('accounturi=https://ca.example/1'), /accounturi/)
+  assert.equal(warnings('validationmethods=http-01,dns-01'), '')
 })

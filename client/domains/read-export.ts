@@ -1,4 +1,4 @@
-// Reads the export of a DNS provider: a zone file of BIND, Cloudflare or cli53, or the JSON of Route 53.
+// Reads the export of a DNS provider: a zone file of BIND, Cloudflare or cli53, or a format of export-formats.ts.
 //
 // Providers have features that DNS lacks, and write them as types or comments of their own. Each becomes its closest
 // equivalent here, and everything that differs afterwards is listed.
@@ -26,7 +26,8 @@ import {
   readMaster,
 } from '../../resolver/zone/parse-zone-file.ts'
 import { decodeZoneText } from '../../resolver/zone/zone-file-encoding.ts'
-import { route53Text } from './route53-json.ts'
+import { convertedExport, otherFormat } from './export-formats.ts'
+import { type RoutedRecord, routedSets, wordIn } from './provider-routing.ts'
 
 export interface ImportedZone {
   /** The sets lack the SOA and everything that edges make themselves. */
@@ -52,8 +53,10 @@ const automaticTtlS = 300
 const aliasTtlS = 60
 /** Older exports of Cloudflare have its name nowhere, but begin with this notice. */
 const cloudflareNotice = /^;; This file is intended for use for informational and archival/m
+/** These exports put the SOA at the root, and name the zone as its server. */
+const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
 const aliasLine =
-  /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)[^;\r]*(.*)/i
+  /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*(.*)/i
 /** DigitalOcean writes text without quotes. Mail policies need their spaces, and the tags after a semicolon. */
 const policyStart = /v=(?:spf1|DKIM1|DMARC1|STSv1|TLSRPTv1|BIMI1)|k=rsa/.source
 const policyCharacter = /[^;"\\()\r]|\\.|;(?=\s*(?:\w+=|$))/.source
@@ -74,9 +77,12 @@ export function readExport(
   include?: (path: string, from: string | undefined) => IncludedText,
 ): ImportedZone {
   const lines = new Map<string | undefined, string[]>()
+  const converted = new Set<string | undefined>()
   const prepared = (source: IncludedText): IncludedText => {
     const decoded = decodeZoneText(source.text)
-    const own = (/^\s*[[{]/.test(decoded) ? route53Text(decoded, source.file) : decoded).split('\n')
+    const zoneFile = convertedExport(decoded, source.file)
+    if (zoneFile !== undefined) converted.add(source.file)
+    const own = (zoneFile ?? decoded.replace(rootSoa, '$1$3$2')).split('\n')
     lines.set(source.file, own.map(standardLine))
     return { file: source.file, text: lines.get(source.file)!.join('\n') }
   }
@@ -88,6 +94,16 @@ export function readExport(
     ...(isBare && { defaultTtlS: 3600 }),
     ...(include && { include: (path, from) => prepared(include(path, from)) }),
   })
+  // The lines of a converted file are not those that its owner sees.
+  const textOf = (one: MasterFile['errors'][number]): string => {
+    if (!converted.has(one.file)) return diagnosticText(one)
+    const record = lines.get(one.file)![one.line - 1]?.split(' ; ')[0]?.slice(0, 100)
+    return `${one.file}: ${record === undefined ? '' : `${record}: `}${one.message}`
+  }
+  if (master.errors.length > 0) {
+    const named = converted.has(file) ? undefined : otherFormat(decodeZoneText(text), file)
+    throw named ?? new Fault('config/invalid', master.errors.map(textOf).join('\n'))
+  }
   requireZone(master, apex, file)
   const rows = master.records.map((record, i) => {
     const { file, line } = master.positions[i]!
@@ -107,7 +123,7 @@ export function readExport(
     imported.warnings.add(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
-  return { ...imported.result(), warnings: [...notes.map(diagnosticText), ...imported.warnings] }
+  return { ...imported.result(), warnings: [...notes.map(textOf), ...imported.warnings] }
 }
 
 /** Rewrites what a zone file cannot say. A comment tells `Import` what it was. */
@@ -115,7 +131,7 @@ function standardLine(line: string): string {
   const [, head, policy, comment = ''] = barePolicyLine.exec(line) ?? []
   if (policy !== undefined && /[ ;]/.test(policy.trim()))
     return `${head}"${policy.trim()}" ; unquoted ${comment}`
-  return line.replace(aliasLine, '$1CNAME $3 ; alias=$2 $4')
+  return line.replace(aliasLine, '$1CNAME $3 ; alias=$2 evaluate=$4 $5')
 }
 
 /** Takes the records of a transfer, or of queries. */
@@ -127,8 +143,7 @@ export function importRecords(records: readonly ResourceRecord[], apex: Name): I
   ).result()
 }
 
-function requireZone({ errors, records }: MasterFile, apex: Name, file: string): void {
-  if (errors.length > 0) throw new Fault('config/invalid', errors.map(diagnosticText).join('\n'))
+function requireZone({ records }: MasterFile, apex: Name, file: string): void {
   const other = records.find(({ name, type }) => type === types.SOA && foldCase(name) !== apex)
   if (other !== undefined)
     throw new Fault('config/invalid', `${file} is the zone ${nameText(other.name)}, not ${nameText(apex)}`)
@@ -158,16 +173,15 @@ function ownSet(line: string, apex: Name, file: string): RecordSet[] {
   }
 }
 
-/** Reads the comments of cli53 and of `inxt dns export`. */
+/** Reads the comments of `inxt dns export`. */
 function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
-  if (!/; (AWS routing=|inxt )/.test(comment)) return {}
-  const word = (name: string): string | undefined => new RegExp(`\\s${name}="?([^\\s"]+)`).exec(comment)?.[1]
-  const [weight, check, near] = [word('weight'), word('check'), word('near')]
+  if (!comment.includes('; inxt ')) return {}
+  const [weight, check, near] = ['weight', 'check', 'near'].map(name => wordIn(comment, name))
   return {
     ...(/^\d{1,4}$/.test(weight ?? '') && { weight: Number(weight) }),
     ...(checkPattern.test(check ?? '') && { check }),
     ...(near !== undefined && { near }),
-    ...((word('failover') === 'SECONDARY' || /; inxt.* backup\b/.test(comment)) && { isBackup: true }),
+    ...(/; inxt.* backup\b/.test(comment) && { isBackup: true }),
   }
 }
 
@@ -185,10 +199,11 @@ class Import {
       rows.some(({ comment }) => comment.includes('cf_tags=')) ||
       (soa?.kind === 'authority' && nameText(soa.primary).includes('cloudflare.com'))
     this.#serial = soa?.kind === 'authority' ? soa.serial : undefined
-    const single = rows.flatMap(({ record, comment }) =>
+    const records = rows.flatMap(({ record, comment }) =>
       setsOfRecords([record], apex).flatMap(set => this.#convert(set, comment, isCloudflare)),
     )
-    const counts = Map.groupBy(joinedSets([...single, ...own]), ({ name }) => name)
+    const routed = routedSets(records, { changed: this.#changed, warnings: this.warnings })
+    const counts = Map.groupBy(joinedSets([...routed, ...own]), ({ name }) => name)
     this.#sets = joinedSets(
       [...counts.values()].flatMap(sets => sets.map(set => this.#flatten(set, sets.length))),
     )
@@ -200,7 +215,7 @@ class Import {
     return { sets, serial: this.#serial, proxied, changed, warnings }
   }
 
-  #convert(set: RecordSet, comment: string, isCloudflare: boolean): RecordSet[] {
+  #convert(set: RecordSet, comment: string, isCloudflare: boolean): RoutedRecord[] {
     const { name } = set
     let { type } = set
     let entry = set.entries[0]!
@@ -233,31 +248,8 @@ class Import {
     if (comment.startsWith('; unquoted '))
       this.#changed.add(`${name} TXT had no quotes, and is read as one text`)
     if (comment.includes('cf-proxied:true')) this.#proxied.add(name)
-    return [{ name, type, entries: [{ ...entry, ...this.#routing({ name, type }, comment) }] }]
-  }
-
-  #routing({ name, type }: Omit<RecordSet, 'entries'>, comment: string): Omit<Entry, 'ttlS' | 'data'> {
-    const [, policy] = /; AWS routing="(\w+)"/.exec(comment) ?? []
-    const key = setKey({ name, type })
     const isAddress = ['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type)
-    if (comment.includes('healthCheckId='))
-      this.warnings.add(
-        `${key} had a health check, which the export lacks: add it with \`inxt dns add --check\``,
-      )
-    if (policy === undefined) return isAddress ? choiceOf(comment) : {}
-    if (isAddress && ['WEIGHTED', 'FAILOVER'].includes(policy)) {
-      this.#changed.add(
-        `${key} keeps its ${policy === 'WEIGHTED' ? 'weights' : 'primary and backup servers'}`,
-      )
-      return choiceOf(comment)
-    }
-    if (policy !== 'MULTIVALUE') {
-      const instead = isAddress ? ': `inxt dns add --near` chooses by distance' : ''
-      this.warnings.add(
-        `${key} was chosen by ${policy.toLowerCase()} routing, and now has all its records${instead}`,
-      )
-    }
-    return {}
+    return [{ name, type, entry: { ...entry, ...(isAddress && choiceOf(comment)) }, comment }]
   }
 
   /** Providers resolve a CNAME themselves where DNS allows none. */

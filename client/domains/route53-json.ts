@@ -2,20 +2,22 @@
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
+import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 
-const line = v.pipe(v.string(), v.regex(/^[^\r\n]*$/, 'must be one line'))
-const word = v.pipe(v.string(), v.regex(/^\S+$/, 'must be one word'))
+export const oneLine = v.pipe(v.string(), v.regex(/^[^\r\n]*$/, 'must be one line'))
+export const oneWord = v.pipe(v.string(), v.regex(/^[^\s;$][^\s;]*$/, 'must be one word'))
 
 const recordSet = v.object({
-  Name: word,
-  Type: word,
+  Name: oneWord,
+  Type: oneWord,
   TTL: v.optional(wholeNumber, 300),
-  ResourceRecords: v.optional(v.array(v.object({ Value: line })), []),
-  AliasTarget: v.optional(v.object({ DNSName: word })),
+  ResourceRecords: v.optional(v.array(v.object({ Value: oneLine })), []),
+  AliasTarget: v.optional(
+    v.object({ DNSName: oneWord, EvaluateTargetHealth: v.optional(v.boolean(), false) }),
+  ),
   Weight: v.optional(wholeNumber),
-  Failover: v.optional(word),
-  HealthCheckId: v.optional(word),
+  Failover: v.optional(oneWord),
+  HealthCheckId: v.optional(oneWord),
   Region: v.optional(v.unknown()),
   GeoLocation: v.optional(v.unknown()),
   GeoProximityLocation: v.optional(v.unknown()),
@@ -30,9 +32,8 @@ const listing = v.object({
 })
 
 /** Fault config/invalid. */
-export function route53Text(json: string, file: string): string {
-  const whole = json.trimStart().startsWith('[') ? `{"ResourceRecordSets":${json}}` : json
-  const { ResourceRecordSets, IsTruncated, NextToken } = parseJson(listing, whole, 'config/invalid', file)
+export function route53Text(json: unknown, file: string): string {
+  const { ResourceRecordSets, IsTruncated, NextToken } = parse(listing, json, 'config/invalid', file)
   if (IsTruncated || NextToken) {
     throw new Fault('config/invalid', `${file} has only the first page of the zone`, {
       hint: 'Export it again without --max-items and --no-paginate.',
@@ -41,21 +42,24 @@ export function route53Text(json: string, file: string): string {
   return ResourceRecordSets.flatMap(linesOf).join('\n')
 }
 
-function linesOf(set: Infer<typeof recordSet>): string[] {
+function linesOf(set: Infer<typeof recordSet>, index: number): string[] {
   const { Type, TTL, ResourceRecords, AliasTarget } = set
   const head = `${absolute(octal(set.Name))} ${TTL}`
-  if (AliasTarget)
-    return [`${head} AWS ALIAS ${Type} ${absolute(octal(AliasTarget.DNSName))}${routingOf(set)}`]
+  const routing = routingOf(set, index)
+  if (AliasTarget) {
+    const { DNSName, EvaluateTargetHealth } = AliasTarget
+    return [`${head} AWS ALIAS ${Type} ${absolute(octal(DNSName))} $self ${EvaluateTargetHealth}${routing}`]
+  }
   if (ResourceRecords.length === 0) return [`${head} ${Type}`]
   // Route 53 takes every host name as absolute.
   const endsInHost = ['CNAME', 'MX', 'NS', 'PTR', 'SRV'].includes(Type.toUpperCase())
   return ResourceRecords.map(({ Value }) => {
     const data = octal(Value.trim())
-    return `${head} ${Type} ${endsInHost ? absolute(data) : data}${routingOf(set)}`
+    return `${head} ${Type} ${endsInHost ? absolute(data) : data}${routing}`
   })
 }
 
-const absolute = (name: string): string => (name.endsWith('.') ? name : `${name}.`)
+export const absolute = (name: string): string => (name.endsWith('.') ? name : `${name}.`)
 
 /** Route 53 writes escapes in octal digits, and zone files in decimal ones. */
 function octal(text: string): string {
@@ -64,9 +68,9 @@ function octal(text: string): string {
   )
 }
 
-function routingOf(set: Infer<typeof recordSet>): string {
+function routingOf(set: Infer<typeof recordSet>, index: number): string {
   const policies = [
-    set.Weight !== undefined && `"WEIGHTED" weight=${set.Weight}`,
+    set.Weight !== undefined && `"WEIGHTED" weight=${set.Weight} identifier="${index}"`,
     set.Failover !== undefined && `"FAILOVER" failover="${set.Failover}"`,
     set.Region !== undefined && '"LATENCY"',
     (set.GeoLocation ?? set.GeoProximityLocation) !== undefined && '"GEOLOCATION"',

@@ -92,12 +92,15 @@ function targetIn(log: ChangeLog, entry: Entry): string | undefined {
   return name !== undefined && (hasAddresses(log, name) || showsClaimedSite(log, name)) ? name : undefined
 }
 
-function hasAddresses(log: ChangeLog, name: string): boolean {
+function hasAddresses(log: Pick<ChangeLog, 'entriesOf'>, name: string): boolean {
   return addressKinds.some(type => log.entriesOf(name, type).length > 0)
 }
 
 /** The domain and its `www` show the site of the claim, unless the owner's records say otherwise. */
-export function showsClaimedSite(log: ChangeLog, name: string): boolean {
+export function showsClaimedSite(
+  log: Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>,
+  name: string,
+): boolean {
   if (hasAddresses(log, name) || log.settings.primary) return false
   if (name !== 'www') return name === '@'
   const isTaken = log.entriesOf('www', 'NS').length + log.entriesOf('@', 'DNAME').length > 0

@@ -6,11 +6,17 @@ import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { addedRecords } from '../../../client/domains/added-records.ts'
 import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { checkMove } from '../../../client/domains/check-move.ts'
 import { setRecords } from '../../../client/domains/edit-records.ts'
 import { admissionHint } from '../../../client/domains/give-secrets.ts'
 import { hostOf, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import {
+  namesWithoutServer,
+  providerRecords,
+  requireOwnMail,
+} from '../../../client/domains/provider-records.ts'
 import { type ImportedZone, importRecords, readExport } from '../../../client/domains/read-export.ts'
 import { scanZone } from '../../../client/domains/scan-zone.ts'
 import { aliasWarnings, zoneWarnings } from '../../../client/domains/zone-warnings.ts'
@@ -21,7 +27,7 @@ import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
 import { addressKinds, type RecordSet, typedName } from '../../../resolver/changes/record-sets.ts'
 import { parseTsigKeys } from '../../../resolver/transfer/tsig-key-file.ts'
 import { zoneFileContent } from '../../../resolver/zone/io/zone-file-with-includes.ts'
-import { printJson } from '../../terminal.ts'
+import { printJson, printWarning } from '../../terminal.ts'
 import { admissionOf, admit, nameServersFor } from '../dns/admit-edges.ts'
 import { requireOwnSite } from '../dns/records.ts'
 import { mailElsewhere, recordsOf } from '../dns/served-records.ts'
@@ -69,14 +75,31 @@ export async function domainImport(
   draft.requireValid()
   zone.requireRoom(draft)
   const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
-  const warnings = [...imported.warnings, ...(await mistakesIn(session, draft.recordSets()))]
+  const { apex, settings } = zone.log
+  const entriesOf = draft.entriesOf.bind(draft)
+  changed.push(...addedRecords(session.domain, { apex, settings, entriesOf }, (await session.claim()).label))
+  const bound = providerRecords(session.domain, draft.recordSets())
+  const warnings = [
+    ...imported.warnings,
+    ...bound.map(({ text }) => text),
+    ...(await mistakesIn(session, draft.recordSets())),
+  ]
   terminal.line()
   printDifference(terminal, difference, options.dryRun)
   if (changed.length + warnings.length > 0) terminal.line()
   for (const text of changed) terminal.line(`  ${terminal.paint('cyan', 'changed')} ${text}`)
   for (const text of warnings) terminal.line(`  ${terminal.paint('yellow', 'warning')} ${text}`)
   const before = [...served.sets, ...(await mailElsewhere(session.domain, parent))]
-  if (!options.dropMx) requireMailKept(session.domain, before, draft.recordSets())
+  try {
+    if (!options.dropMx) {
+      requireMailKept(session.domain, before, draft.recordSets())
+      requireOwnMail(session.domain, bound)
+    }
+  } catch (error) {
+    // The JSON of an error has no warnings.
+    if (options.json) for (const text of warnings) printWarning(text)
+    throw error
+  }
   const edges = await admissionOf(session, options.edges)
   const isToSign =
     !zone.log.settings.signing || !zone.log.hasZone
@@ -186,15 +209,17 @@ async function planImport(session: Session, imported: ImportedZone, options: Imp
       set.name === name && addressKinds.includes(set.type) ? set.entries.map(({ data }) => data) : [],
     )
   const kept = ['@', 'www'].filter(name => !shown.has(name) && targetsOf(name).length > 0)
+  const serverless = namesWithoutServer(domain, sets)
   const changed = [
     ...imported.changed,
     ...[...shown].map(
       name =>
         `${name} shows the site ${label}${targetsOf(name).length > 0 ? `, not ${targetsOf(name).join(', ')}` : ''}`,
     ),
-    ...(options.proxied === 'direct' ? proxied.filter(name => !shown.has(name)) : []).map(
-      name => `${name} was proxied, and now names its server directly`,
-    ),
+    ...(options.proxied === 'direct'
+      ? proxied.filter(name => !shown.has(name) && !serverless.has(name))
+      : []
+    ).map(name => `${name} was proxied, and now names its server directly`),
     ...(kept.length > 0
       ? [
           `nothing at ${kept.join(' and ')}: to show the site, run \`inxt dns set ${domain} ${kept[0]} SITE ${label}\``,
@@ -236,7 +261,7 @@ async function wantsSigning(
 export async function domainCheck(domain: string, options: DnsOptions & { from?: string }): Promise<void> {
   await using session = await openSession(domain, options)
   const { zone, terminal } = session
-  const [parent, { sets }, edges, { claim }] = await Promise.all([
+  const [parent, { sets }, edges, { claim, label }] = await Promise.all([
     askParent(zone.answering, zone.log.id),
     recordsOf(session),
     listEdges(await session.chain()),
@@ -265,8 +290,18 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
     parent.isServed || parent.isDelegated
       ? []
       : [`add ${record} at the present provider; edges find it within a minute`]
-  const problems = [...waits, ...report.problems]
-  const notes = [...report.notes, ...(await mistakesIn(session, sets))]
+  // A domain that leaves may be going to the provider of these services.
+  const isLeaving = parent.isDelegated && options.from !== undefined
+  const bound = Object.groupBy(providerRecords(session.domain, sets), ({ loss }) =>
+    (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
+  )
+  const problems = [...waits, ...report.problems, ...(bound.problems ?? []).map(({ text }) => text)]
+  const notes = [
+    ...report.notes,
+    ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
+    ...(bound.notes ?? []).map(({ text }) => text),
+    ...(await mistakesIn(session, sets)),
+  ]
   if (problems.length > 0) process.exitCode = 1
   if (options.json) return printJson({ domain: session.domain, compared: report.compared, problems, notes })
   terminal.line()

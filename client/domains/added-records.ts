@@ -1,0 +1,20 @@
+// Lists the addresses that edges answer with although the zone has no record for them.
+
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
+import { hostOf } from './guard-domain.ts'
+
+/** `label` is the site of the claim. */
+export function addedRecords(
+  domain: string,
+  zone: Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>,
+  label: string | undefined,
+): string[] {
+  if (label === undefined) return []
+  return ['@', 'www']
+    .filter(name => showsClaimedSite(zone, name))
+    .map(
+      name =>
+        `${hostOf(name, domain)} has no address, so the edges add their own, and the other records of the site ${label}`,
+    )
+}
