@@ -1,7 +1,6 @@
 // `inxt proxy` and `inxt origin`: publish a site that is nothing but its origin, and change its settings.
 
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
@@ -10,6 +9,7 @@ import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { RuleFiles } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
+import { publishRuleFiles, withFiles, writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { liveVersion } from '../../client/publish/follow-source.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
@@ -87,10 +87,11 @@ export async function originSettings(typed: string | undefined, options: OriginO
   }
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
-  const request = { ...sessionOptions(options, network, terminal), name, isTemporary: true }
-  const published = await withFiles(live.changed({ url: options.url, rules }), folder =>
-    publishFolder({ ...request, folder, source: { message: 'Change the origin settings' } }),
-  )
+  const published = await publishRuleFiles(live.changed({ url: options.url, rules }), {
+    ...sessionOptions(options, network, terminal),
+    name,
+    source: { message: 'Change the origin settings' },
+  })
   for (const note of published.ruleNotes) printWarning(note)
   await warnOfFailure(network, published)
   if (options.json) return printJson(published)
@@ -106,30 +107,12 @@ async function warnOfFailure({ edges }: Network, { urls: [url], holders }: Publi
     printWarning(printableLines(`The start page answers ${status ?? 'nothing:'} ${about}`))
 }
 
-async function withFiles<T>(
-  files: ReadonlyMap<string, string>,
-  use: (folder: string) => Promise<T>,
-): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
-  try {
-    await writeFiles(folder, files)
-    return await use(folder)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-}
-
 async function requireEmpty(folder: string): Promise<void> {
   const names = await readdir(folder).catch(error => (error.code === 'ENOENT' ? [] : [folder]))
   if (names.length > 0)
     throw new Fault('input/invalid', `--folder: ${folder} exists, and is no empty folder`, {
       hint: `Name another one, or publish it as it is: inxt publish ${folder}`,
     })
-}
-
-async function writeFiles(folder: string, files: ReadonlyMap<string, string>): Promise<void> {
-  await mkdir(folder, { recursive: true })
-  for (const [name, text] of files) await writeFile(join(folder, name), text)
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */

@@ -12,6 +12,7 @@ import {
   spending,
   wholeNumber,
   withWallet,
+  yesOption,
 } from './options.ts'
 
 const domainWords = ['<domain>', 'the domain, such as example.com'] as const
@@ -79,8 +80,16 @@ export function addDomains(program: Command): void {
     .option(...repeatable('--name <name>', 'further name to ask for if the servers do not list the zone'))
     .option(...repeatable('--site <name>', 'host that shows the site instead; @ is the domain itself'))
     .addOption(
-      new Option('--proxied <way>', "what hosts behind Cloudflare's proxy show").choices(['site', 'direct']),
+      new Option(
+        '--proxied <way>',
+        "what hosts behind Cloudflare's proxy show: your site, or their server, directly or through the edges",
+      ).choices(['site', 'direct', 'origin', 'origin-http']),
     )
+    .option(
+      '--ca <file>',
+      'for --proxied origin: certificates in PEM format to trust instead of the public authorities',
+    )
+    .option(...yesOption)
     .option('--unsigned', 'do not let the edges sign the zone', false)
     .option(...dropMxOption)
     .option('--dry-run', 'show all differences, and change nothing', false)

@@ -15,6 +15,6 @@ export function addedRecords(
     .filter(name => showsClaimedSite(zone, name))
     .map(
       name =>
-        `${hostOf(name, domain)} has no address, so the edges add their own, and the other records of the site ${label}`,
+        `${hostOf(name, domain)} has no address, so the edges add theirs, and the records of the site ${label}`,
     )
 }

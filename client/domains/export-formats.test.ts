@@ -104,6 +104,7 @@ for (const [name, text] of Object.entries({
   transaction: 'additions:\n- name: example.com.\n  rrdatas:\n  - 198.51.100.1\n',
   CSV: 'Name,Type,Value\nwww,A,198.51.100.1\n',
   'web page': '<!DOCTYPE html>\n<title>Log in</title>\n',
+  'after other text': '// Our zone\n{"result":[]}',
   'unknown kind': '{"zone":[]}',
 })) {
   test(`a format that is not read is named: ${name}`, () =>

@@ -27,6 +27,11 @@ const otherFormats: readonly (readonly [string, RegExp, string])[] = [
   ['a configuration of DNSControl', /^D\(\s*["']/m, inPanel],
   ['a configuration of octoDNS', /^[ -]+values?:( |\r?$)/m, inPanel],
   ['a data file of tinydns', /^[+=@&Z][\w.*-]+\.\w+:[\w.]*:/m, 'Use --from with the address of axfrdns'],
+  [
+    'JSON after other text',
+    /^\s*[^\s[{][\s\S]{0,2000}\n[[{][\s[{]{0,40}"\w+"\s*:/,
+    'Remove the lines around the JSON',
+  ],
   ['a web page', /^\s*<(!doctype|html)/i, 'Log in, and download the export again'],
   ['a table (CSV)', /^(?=[^\n]{0,200}\btype\b)("?[\w ]{1,40}"?[,;]){2}/i, inPanel],
 ]

@@ -1,4 +1,4 @@
-// Turns the record sets of Google Cloud DNS, as `gcloud dns record-sets export` and `list` print them, into a zone file.
+// Turns the record sets of Google Cloud DNS, as `gcloud dns record-sets` prints them, into a zone file.
 
 import * as v from 'valibot'
 import { parseAllDocuments } from 'yaml'

@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { hostOf } from './guard-domain.ts'
 
-/** `mail` and `host` stop working. A `placeholder` does too, unless a lab uses its address. `doubt` may go on working. */
+/** `mail` and `host` stop working, and so does a `placeholder` outside a lab. `doubt` may go on working. */
 type Loss = 'mail' | 'host' | 'placeholder' | 'doubt'
 
 export interface ProviderRecord {
@@ -44,7 +44,7 @@ const services: readonly Service[] = [
   {
     loss: 'host',
     pattern: /^\S+ (CNAME|ALIAS) \S+\.(r2\.dev|r2\.cloudflarestorage\.com)\.$/i,
-    what: 'is a bucket of R2, which has this host only at Cloudflare: use `inxt proxy --host origin` with its public URL',
+    what: 'is a bucket of R2, which has this host only at Cloudflare: put `inxt proxy --host origin` before it',
   },
   {
     loss: 'host',
@@ -54,7 +54,7 @@ const services: readonly Service[] = [
   {
     loss: 'placeholder',
     pattern: /^\S+ (AAAA 100::|A 192\.0\.2\.[01])$/,
-    what: 'is no public address, but the usual placeholder for a Worker or a redirect of Cloudflare: publish that as a site',
+    what: 'is no public address, but a placeholder, as for a Worker or redirect of Cloudflare: publish a site',
   },
   {
     loss: 'doubt',

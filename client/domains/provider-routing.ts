@@ -44,7 +44,7 @@ export function routedSets(records: readonly RoutedRecord[], notes: RoutingNotes
       notes.warnings.add(`${name} had different aliases for A and AAAA, and now has all addresses of both`)
     else if (four !== six)
       notes.changed.add(
-        `${name} had an alias for ${four ? 'A' : 'AAAA'} only, and gets the ${four ? 'AAAA' : 'A'} records of its target too`,
+        `${name} had an alias for ${four ? 'A' : 'AAAA'} only, and gets the ${four ? 'AAAA' : 'A'} records too`,
       )
     return { name, type, entries: [...families.values()].flat() }
   })
@@ -69,7 +69,7 @@ function entriesOf(key: string, records: readonly RoutedRecord[], notes: Routing
     const { entries, isSplit } = weighted(records)
     if (type === 'ALIAS' || type === 'CNAME')
       notes.warnings.add(
-        `${key} gives the weight of a target to each of its addresses, so a target with more addresses gets more than its share`,
+        `${key} gives a target's weight to each of its addresses, so one with several gets more than its share`,
       )
     else if (isSplit)
       notes.changed.add(`${key} answers with one address, and the addresses of a set divide its weight`)

@@ -52,11 +52,16 @@ const automaticTtlS = 300
 /** Route 53 gives an alias the TTL of its target, which is this for its load balancers. */
 const aliasTtlS = 60
 /** Older exports of Cloudflare have its name nowhere, but begin with this notice. */
-const cloudflareNotice = /^;; This file is intended for use for informational and archival/m
+const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+informational/m
 /** These exports put the SOA at the root, and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
-const aliasLine =
-  /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*(.*)/i
+const aliasType = /(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))/.source
+/** After the target, cli53 writes its zone and whether Route 53 follows its health. */
+const aliasData = /([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*/.source
+const aliasLine = new RegExp(
+  `^(\\S*(?:[ \\t]+(?:\\d\\w*|IN))*[ \\t]+)${aliasType}[ \\t]+${aliasData}(.*)`,
+  'i',
+)
 /** DigitalOcean writes text without quotes. Mail policies need their spaces, and the tags after a semicolon. */
 const policyStart = /v=(?:spf1|DKIM1|DMARC1|STSv1|TLSRPTv1|BIMI1)|k=rsa/.source
 const policyCharacter = /[^;"\\()\r]|\\.|;(?=\s*(?:\w+=|$))/.source

@@ -11,6 +11,7 @@ export interface ProxySite {
   readonly ca?: string | undefined
   readonly http2?: boolean | undefined
   readonly fallbacks?: readonly string[] | undefined
+  readonly balance?: boolean | undefined
   readonly healthPath?: string | undefined
   readonly shield?: boolean | undefined
 }

@@ -45,7 +45,8 @@ export function openServer(
   const ownNames = new Set([addressHeader, ...secretHeaders.map(([name]) => name)].map(spelling))
   const ownHost: Field[] = host === 'visitor' || host === 'origin' ? [] : [['Host', host]]
   let certificate: string | undefined
-  const tlsName = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
+  const named = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
+  const tlsName = settings.tlsName === 'visitor' ? undefined : named
   const origin = sources.open(url, { tlsName, ca, http2, clientCertificate: () => certificate })
   const send = (request: OriginRequest, secrets: Values) => {
     const missing = needed.find(name => !Object.hasOwn(secrets, name))

@@ -12,6 +12,7 @@ import { checkMove } from '../../../client/domains/check-move.ts'
 import { setRecords } from '../../../client/domains/edit-records.ts'
 import { admissionHint } from '../../../client/domains/give-secrets.ts'
 import { hostOf, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { type OriginSite, planOriginSites, publishOriginSites } from '../../../client/domains/origin-sites.ts'
 import {
   namesWithoutServer,
   providerRecords,
@@ -41,6 +42,7 @@ import {
   warnOfUnconfirmed,
 } from '../dns/session.ts'
 import { prepareSigning, printSigningSteps, type SignOptions, servedKeys, signingJson } from '../dns/sign.ts'
+import { sessionOptions } from '../publication-options.ts'
 import { printServers } from './print-servers.ts'
 
 export interface ImportOptions extends SignOptions {
@@ -48,13 +50,17 @@ export interface ImportOptions extends SignOptions {
   readonly tsigFile?: string
   readonly name: readonly string[]
   readonly site: readonly string[]
-  readonly proxied?: 'site' | 'direct'
+  readonly proxied?: 'site' | 'direct' | 'origin' | 'origin-http'
+  readonly ca?: string
+  readonly yes: boolean
   readonly unsigned: boolean
   readonly dropMx: boolean
   readonly dryRun: boolean
 }
 
 const siteTtlS = 300
+/** This is the default of `inxt publish`. */
+const publishTimeoutS = 120
 
 export async function domainImport(
   domain: string,
@@ -63,12 +69,14 @@ export async function domainImport(
 ): Promise<void> {
   if (file !== undefined && options.from !== undefined)
     throw new Fault('input/invalid', 'the records come from a file or from --from, not from both')
+  if (options.ca !== undefined && options.proxied !== 'origin')
+    throw new Fault('input/invalid', '--ca needs --proxied origin')
   await using session = await openSession(domain, options)
   const { zone, terminal } = session
   const author = options.dryRun ? undefined : await session.author()
   const parent = await askParent(zone.answering, zone.log.id)
   const imported = await (file === undefined ? askFor(session, parent, options) : readFile(session, file))
-  const { edit, changed } = await planImport(session, imported, options)
+  const { edit, changed, origins } = await planImport(session, imported, options)
   const served = await recordsOf(session)
   const draft = new Draft(zone.log)
   edit(draft)
@@ -81,6 +89,7 @@ export async function domainImport(
   const bound = providerRecords(session.domain, draft.recordSets())
   const warnings = [
     ...imported.warnings,
+    ...origins.warnings,
     ...bound.map(({ text }) => text),
     ...(await mistakesIn(session, draft.recordSets())),
   ]
@@ -111,6 +120,7 @@ export async function domainImport(
       '\n  Nothing was changed. Run the command without --dry-run to import these records.\n',
     )
   }
+  await publishOrigins(session, origins.sites, options)
   const prepared = isToSign ? await prepareSigning(session, parent, edges!, options) : undefined
   const result = await zone.change(author, 'import', next => {
     edit(next)
@@ -142,6 +152,50 @@ export async function domainImport(
   terminal.line(`\n  Then run \`inxt domain check ${session.domain}\` until it finds no problem.`)
   printServers(terminal, claim, servers)
   terminal.line()
+}
+
+async function publishOrigins(session: Session, sites: readonly OriginSite[], options: ImportOptions) {
+  if (sites.length === 0) return
+  const publishing = sessionOptions(
+    { ...options, timeout: publishTimeoutS },
+    session.network,
+    session.terminal,
+  )
+  let passphrase: Promise<string> | undefined
+  session.terminal.line()
+  const warnings = await publishOriginSites(
+    sites,
+    await session.chain(),
+    { ...publishing, passphrase: file => (passphrase ??= publishing.passphrase!(file)) },
+    label => requireOwnSite(session, label),
+  )
+  for (const text of warnings) printWarning(text)
+}
+
+async function planOrigins(
+  domain: string,
+  { sets, proxied }: Pick<ImportedZone, 'sets' | 'proxied'>,
+  shown: ReadonlySet<string>,
+  options: ImportOptions,
+) {
+  if (!options.proxied?.startsWith('origin')) return { sites: [], warnings: [] }
+  const scheme = options.proxied === 'origin' ? 'https' : 'http'
+  const { sites, warnings } = planOriginSites({
+    domain,
+    sets,
+    proxied: proxied.filter(name => !shown.has(name)),
+    shown: [...shown],
+    scheme,
+    ca: options.ca === undefined ? undefined : await readTextFile(options.ca),
+  })
+  const unknown =
+    scheme === 'https'
+      ? 'each origin needs a valid certificate for its hosts: use --ca for the origin certificates of Cloudflare, ' +
+        'or --proxied origin-http for servers without TLS'
+      : 'edges reach the origins without TLS, so others can read the requests on the way'
+  const open =
+    'the origins must accept connections from the edges, and their addresses are in the public files of the sites'
+  return { sites, warnings: sites.length > 0 ? [...warnings, unknown, open] : warnings }
 }
 
 async function mistakesIn({ domain }: Session, sets: readonly RecordSet[]): Promise<string[]> {
@@ -194,7 +248,9 @@ async function planImport(session: Session, imported: ImportedZone, options: Imp
       `Cloudflare's proxy hides the servers of ${proxied.map(name => hostOf(name, domain)).join(', ')}`,
       {
         meaning: 'The export contains their addresses, which would become public.',
-        hint: 'Use --proxied site to show your site at these hosts, or --proxied direct to publish the addresses.',
+        hint:
+          'Use --proxied origin to put these servers behind the edges, ' +
+          '--proxied site to show your site at these hosts, or --proxied direct to publish the addresses.',
       },
     )
   }
@@ -208,13 +264,20 @@ async function planImport(session: Session, imported: ImportedZone, options: Imp
     sets.flatMap(set =>
       set.name === name && addressKinds.includes(set.type) ? set.entries.map(({ data }) => data) : [],
     )
-  const kept = ['@', 'www'].filter(name => !shown.has(name) && targetsOf(name).length > 0)
+  const origins = await planOrigins(domain, { sets, proxied }, shown, options)
+  const forwarded = new Set(origins.sites.flatMap(({ names }) => names))
+  const kept = ['@', 'www'].filter(
+    name => !shown.has(name) && !forwarded.has(name) && targetsOf(name).length > 0,
+  )
   const serverless = namesWithoutServer(domain, sets)
   const changed = [
     ...imported.changed,
     ...[...shown].map(
       name =>
         `${name} shows the site ${label}${targetsOf(name).length > 0 ? `, not ${targetsOf(name).join(', ')}` : ''}`,
+    ),
+    ...origins.sites.map(
+      site => `the site ${site.label} forwards ${site.names.join(', ')} to ${site.origins.join(' and ')}`,
     ),
     ...(options.proxied === 'direct'
       ? proxied.filter(name => !shown.has(name) && !serverless.has(name))
@@ -231,9 +294,12 @@ async function planImport(session: Session, imported: ImportedZone, options: Imp
     beginZone(draft, imported.serial)
     for (const name of shown)
       setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data: label! }] })
+    for (const { label, names } of origins.sites)
+      for (const name of names)
+        setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data: label }] })
     if (draft.log.settings.published) draft.extras.published = null
   }
-  return { edit, changed }
+  return { edit, changed, origins }
 }
 
 /** Decides for a zone that the edges do not sign yet. Faults: dns/bogus. */

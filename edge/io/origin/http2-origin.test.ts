@@ -39,6 +39,10 @@ test('an origin at an address has a name for its certificate, and may demand one
     (await (await edge({ ...right, http2: true })).send('/')).text,
     '2.0 origin.example shop.example',
   )
+  const byHost = { ...right, tlsName: 'visitor' }
+  assert.equal((await (await edge(byHost)).send('/')).status, 502, 'the certificate lacks the host')
+  const matching = await edge({ ...byHost, host: 'origin.example' })
+  assert.equal((await matching.send('/')).text, '1.1 origin.example origin.example')
   const { headers } = await (await edge({ ...right, host: 'origin' })).send('/plain')
   assert.equal(headers.location, 'https://shop.example/plain', 'the redirect to HTTPS must not become a loop')
   for (const wrong of [

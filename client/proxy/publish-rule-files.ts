@@ -1,0 +1,32 @@
+// Publishes a site that is nothing but files with rules, from their texts.
+
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
+
+/** Faults: those of `publishFolder`. */
+export function publishRuleFiles(
+  files: ReadonlyMap<string, string>,
+  request: Omit<PublishRequest, 'folder'>,
+): Promise<Publication> {
+  return withFiles(files, folder => publishFolder({ ...request, folder, isTemporary: true }))
+}
+
+export async function withFiles<T>(
+  files: ReadonlyMap<string, string>,
+  use: (folder: string) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
+  try {
+    await writeFiles(folder, files)
+    return await use(folder)
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+export async function writeFiles(folder: string, files: ReadonlyMap<string, string>): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  for (const [name, text] of files) await writeFile(join(folder, name), text)
+}
