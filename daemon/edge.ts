@@ -389,7 +389,13 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       ? undefined
       : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
   const zones = gateway ? memoize(parts.zones, others => [...others, ...gateway.zones]) : parts.zones
-  const own = await createDnsResponder(context, { ...parts, zones, withRefusalHook: domains.withRefusalHook })
+  const own = await createDnsResponder(context, {
+    ...parts,
+    zones,
+    withRefusalHook: domains.withRefusalHook,
+    logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
+    keysOf: log => parts.domainZones.secrets.zoneKeys(log),
+  })
   const respond = services.dns?.wrap(own) ?? own
   // DNS answers until the last HTTP response has ended.
   const dnsStack = context.stack.use(new AsyncDisposableStack())

@@ -8,7 +8,7 @@ import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createSuffixZone, defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { withClaimedDomains } from '../domains/claimed-domains.ts'
+import { type ClaimedDomainsOptions, withClaimedDomains } from '../domains/claimed-domains.ts'
 import type { ZoneProtocols } from '../domains/zone-protocols.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
@@ -20,7 +20,7 @@ import { answeringFrom, ratesOf } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 import { openTransports } from './transports.ts'
 
-export interface DnsSources {
+export interface DnsSources extends Pick<ClaimedDomainsOptions, 'logOf' | 'keysOf'> {
   readonly network: Network
   readonly clients: EdgeSelector
   readonly names: Names
@@ -33,7 +33,7 @@ export interface DnsSources {
 
 /** Answers for all names that this edge serves. Opens no port. */
 export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsSources): Promise<Respond> {
-  const { network, clients, names, zones, withRefusalHook, admittedTo } = sources
+  const { network, clients, names, zones, withRefusalHook, admittedTo, logOf, keysOf } = sources
   const { settings, meter, log } = edgeContext
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
   const addresses = memoize(network.liveEdges, live => {
@@ -85,6 +85,8 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   return withClaimedDomains(withRefusalHook(respond), {
     registry: network.follower.registry,
     ttls,
+    logOf,
+    keysOf,
     respondWith: claimed => createResponder({ ...common, suffixes: [], zones: claimed }),
   })
 }

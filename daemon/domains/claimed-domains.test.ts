@@ -36,7 +36,7 @@ const respondWith = (zones: () => readonly Zone[]) =>
 const registry = { claims: () => claims, edges: () => edges }
 const respond = withClaimedDomains(
   respondWith(() => []),
-  { registry, ttls: defaultTtls, respondWith },
+  { registry, ttls: defaultTtls, respondWith, logOf: () => undefined, keysOf: () => undefined },
 )
 
 function ask(name: string, type: number) {
@@ -57,10 +57,27 @@ test('a claimed domain has SOA and NS with authority before its delegation', () 
   assert.equal(ask('one.example', types.SOA).answers.length, 1)
 })
 
+test('the printed hosts have their addresses, with authority', () => {
+  const addresses = [1, 2, 3].flatMap(i => {
+    const host = `NS${i}.${'a'.repeat(32)}.one.example`
+    const [ipv4, ipv6] = [ask(host, types.A), ask(host, types.AAAA)]
+    for (const { flags } of [ipv4, ipv6]) assert.equal(flags & (flagBits.AA | 0xf), flagBits.AA)
+    assert.deepEqual(ipv6.answers, [])
+    return ipv4.answers.map(({ data }) => (data.kind === 'address' ? data.bytes.join('.') : ''))
+  })
+  assert.deepEqual(addresses.sort(), ['192.0.2.1', '192.0.2.2', '192.0.2.3'])
+})
+
 test('everything else stays refused', () => {
   for (const [name, type] of [
     ['one.example', types.A],
+    ['one.example', types.MX],
+    ['one.example', types.DNSKEY],
     ['www.one.example', types.NS],
+    ['www.one.example', types.A],
+    [`ns4.${'a'.repeat(32)}.one.example`, types.A],
+    [`ns1.${'b'.repeat(32)}.one.example`, types.A],
+    [`ns1.${'a'.repeat(32)}.two.example`, types.A],
     ['two.example', types.NS],
     ['three.example', types.SOA],
   ] as const)

@@ -1,19 +1,28 @@
-// Answers SOA and NS for a claimed domain before its parent delegates it.
+// Answers what a registry asks about a claimed domain before it delegates: SOA, NS, the addresses of the name servers,
+// and the keys if the claimant has signed the zone.
 //
 // Some registries accept name servers only if these already answer with authority: DENIC for .de, and nic.ru wants the
-// NS set to equal the request. The set is the one that `inxt domain claim` prints. Nothing else is answered, because a
-// claim alone proves nothing, and a domain with several claimants stays refused.
+// NS set to equal the request. The set is the one that the commands print. Nothing else is answered, because a claim
+// alone proves nothing, and a domain with several claimants stays refused.
 
 import { LRUCache } from 'lru-cache'
+import { withoutFault } from '../../base/fault.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
+import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { keyRecords } from '../../resolver/changes/build-served-zone.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { refusedQuestion } from '../../resolver/delegation/report-refused-names.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import { signOnline } from '../../resolver/dnssec/online-signed-zone.ts'
+import { createOnlineSigner, defaultOnlineOptions } from '../../resolver/dnssec/online-signer.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
+import { rrsetsOf } from '../../resolver/zone/rrset.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 
@@ -21,44 +30,105 @@ export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
+  readonly logOf: (claim: ClaimEntry) => ChangeLog | undefined
+  /** Returns the zone-signing keys, if this edge has them. */
+  readonly keysOf: (log: ChangeLog) => readonly SigningKey[] | undefined
+}
+
+interface ClaimedZone {
+  readonly zones: readonly [Zone]
+  readonly servers: readonly NameServer[]
+  /** The zone is made again when one of these is replaced. */
+  readonly sources: readonly unknown[]
+  /** The claimant has signed the zone, but the key has not arrived yet. */
+  readonly lacksKey: boolean
 }
 
 /** The host names `ns1.TOKEN.DOMAIN` must fit into 253 characters, and anybody can claim a longer domain. */
 export const domainCharsMax = 216
 /** Registries check a domain several times within minutes. */
 const zonesMax = 100
+const keyRetryMs = 5000
 const ttlS = 3600
-const answered: ReadonlySet<number> = new Set([types.SOA, types.NS])
+const apexTypes: ReadonlySet<number> = new Set([types.SOA, types.NS, types.DNSKEY])
+const hostPattern = /^ns\d\.[0-9a-z]{32}\.(.+)$/
 
 export function withAddresses<Edge extends { address: string; ipv6: string }>(edge: Edge) {
   return { ...edge, addresses: [edge.address, edge.ipv6].filter(text => text !== '') }
 }
 
-export function withClaimedDomains(
-  respond: Respond,
-  { registry, ttls, respondWith }: ClaimedDomainsOptions,
-): Respond {
-  const zones = new LRUCache<string, Zone>({ max: zonesMax })
-  let list: readonly Zone[] = []
-  const add = (claim: ClaimEntry): void => {
-    const hosts = nameServersOf(claim, registry.edges().map(withAddresses)).map(({ host, addresses }) => ({
-      name: parseName(host),
-      addresses,
-    }))
-    // Without a site, the zone has nothing but its name servers.
-    const names = { site: () => undefined, serial: () => 1 }
-    zones.set(claim.name, createDomainZone({ domain: claim.name, site: 'site', names, hosts, ttlS, ttls }))
-    list = [...zones.values()]
+/** Returns the name servers that the claimant is told to enter. Only admitted edges can sign. */
+export function serversOfClaim(
+  claim: ClaimEntry,
+  edges: readonly EdgeEntry[],
+  log: ChangeLog | undefined,
+): NameServer[] {
+  const able = edges.filter(({ address }) => !log?.settings.signing || log.admits(address)).map(withAddresses)
+  return nameServersOf(claim, able)
+}
+
+export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOptions): Respond {
+  const { registry, logOf } = options
+  const cache = new LRUCache<string, ClaimedZone>({ max: zonesMax })
+  const zoneAt = (domain: string): ClaimedZone | undefined => {
+    const claims = domain.length > domainCharsMax ? [] : claimsTo(registry.claims(), domain)
+    if (claims.length !== 1) return undefined
+    const claim = claims[0]!
+    const sources = [claim, registry.edges(), logOf(claim)?.digest]
+    const kept = cache.get(domain)
+    if (kept?.sources.every((source, i) => source === sources[i])) return kept
+    const made = { ...createClaimedZone(claim, options), sources }
+    cache.set(domain, made, { ttl: made.lacksKey ? keyRetryMs : 0 })
+    return made
   }
-  const respondClaimed = respondWith(() => list)
+  const zoneFor = ({ name, type }: { name: string; type: number }): ClaimedZone | undefined => {
+    const domain = hostPattern.exec(name)?.[1]
+    const above = domain === undefined ? undefined : zoneAt(domain)
+    if (above?.servers.some(({ host }) => host === name)) return above
+    const own = apexTypes.has(type) ? zoneAt(name) : undefined
+    // Commands of release 0.3.0 take any answer for DNSKEY as proof that the claim is confirmed.
+    return type === types.DNSKEY && own?.zones[0].denial === undefined ? undefined : own
+  }
+  let asked: readonly Zone[] = []
+  const respondClaimed = options.respondWith(() => asked)
   return (packet, client, transport) => {
     const answer = respond(packet, client, transport)
     const refused = refusedQuestion(answer)
-    if (refused === undefined || !answered.has(refused.type) || refused.name.length > domainCharsMax)
-      return answer
-    const claims = claimsTo(registry.claims(), refused.name)
-    if (claims.length !== 1) return answer
-    add(claims[0]!)
+    const claimed = refused && zoneFor(refused)
+    if (claimed === undefined) return answer
+    asked = claimed.zones
     return respondClaimed(packet, client, transport)
+  }
+}
+
+function createClaimedZone(
+  claim: ClaimEntry,
+  { registry, ttls, logOf, keysOf }: ClaimedDomainsOptions,
+): Omit<ClaimedZone, 'sources'> {
+  const log = logOf(claim)
+  const servers = serversOfClaim(claim, registry.edges(), log)
+  const hosts = servers.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
+  // Without a site, the zone has nothing but its name servers.
+  const names = { site: () => undefined, serial: () => 1 }
+  const zone = createDomainZone({ domain: claim.name, site: 'site', names, hosts, ttlS, ttls })
+  const keys = log?.settings.signing ? keysOf(log) : undefined
+  const signed = keys && signedZone(zone, log!, keys)
+  return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }
+}
+
+/** Each denial covers one name only, so none can be used against the owner's records later (RFC 8198). */
+function signedZone(zone: Zone, log: ChangeLog, keys: readonly SigningKey[]): Zone | undefined {
+  try {
+    const signer = createOnlineSigner({ ...defaultOnlineOptions, keys, cacheMax: 32 })
+    return signOnline(zone, {
+      denial: 'compact',
+      signer,
+      // The owner has signed the keys.
+      keySigner: { ...signer, sign: set => set },
+      keySets: rrsetsOf(keyRecords(log)),
+      nowS: () => Math.floor(Date.now() / 1000),
+    })
+  } catch (error) {
+    return withoutFault(error)
   }
 }

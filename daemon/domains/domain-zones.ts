@@ -46,9 +46,9 @@ const repairIntervalMs = 5000
 export class DomainZones {
   readonly exchange: LogExchange
   readonly protocols: ZoneProtocols
+  readonly secrets: ZoneSecrets
   readonly #options: DomainZonesOptions
   readonly #built: BuiltZones
-  readonly #secrets: ZoneSecrets
   readonly #aliases: AliasTargets
   readonly #health: ServerHealth
   readonly #permits: (address: string) => boolean
@@ -71,7 +71,7 @@ export class DomainZones {
     )
     this.#options = options
     this.#permits = permits
-    this.#secrets = secrets
+    this.secrets = secrets
     this.#aliases = aliases
     this.#health = new ServerHealth(
       context,
@@ -277,7 +277,7 @@ export class DomainZones {
   async #repair(): Promise<void> {
     const { domains } = this.#options
     for (const log of domains.logs.all()) {
-      if (domains.logs.isClaimed(log.id) && (await this.#secrets.fetchMissing(log)))
+      if (domains.logs.isClaimed(log.id) && (await this.secrets.fetchMissing(log)))
         this.#update(log.id.domain)
     }
   }

@@ -14,7 +14,6 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import {
@@ -37,7 +36,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { ChangeLogs, type ChangeLogsOptions, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
-import { withAddresses } from './claimed-domains.ts'
+import { serversOfClaim } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
@@ -102,11 +101,7 @@ export async function openDomains(
       claims: claimsTo(registry.claims(), domain),
       isServed: served.confirmedOf(domain) !== undefined,
       isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
-      serversOf(claim) {
-        const log = logs.find({ domain, owner: claim.owner })
-        const edges = registry.edges().filter(({ address }) => !log?.settings.signing || log.admits(address))
-        return nameServersOf(claim, edges.map(withAddresses))
-      },
+      serversOf: claim => serversOfClaim(claim, registry.edges(), logs.find({ domain, owner: claim.owner })),
     })
   const liveNow = (): Set<string> =>
     new Set(network.liveEdges().flatMap(({ address, ipv6 }) => [address, ipv6]))

@@ -2,7 +2,7 @@
 
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { toHex } from '../../../base/bytes.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
@@ -38,7 +38,7 @@ export async function securityAt(
 }
 
 /** The keys that the first answering edge has for the domain; undefined if none serves it. */
-export async function keysAtAny(
+async function keysAtAny(
   edges: readonly RegisteredEdge[],
   domain: string,
 ): Promise<Uint8Array[] | undefined> {
@@ -49,14 +49,28 @@ export async function keysAtAny(
   return Promise.any(asked).catch(() => undefined)
 }
 
-/** Whether an edge has a zone for exactly this domain. */
+/** Whether an edge has a zone for exactly this domain. Edges refuse a query for CAA while it is only claimed. */
 export async function answersFor(edges: readonly RegisteredEdge[], domain: string): Promise<boolean> {
   const asked = edges.slice(0, askedMax).map(async ({ addresses, dnsPort }) => {
     const at = { server: addresses[0] ?? '', port: dnsPort, name: domain }
-    const { answers, authorities } = await queryDns({ ...at, type: types.DNSKEY, timeoutMs: keysTimeoutMs })
+    const { answers, authorities } = await queryDns({ ...at, type: types.CAA, timeoutMs: keysTimeoutMs })
     return [...answers, ...authorities].some(({ name }) => nameText(name) === `${domain}.`)
   })
   return (await Promise.allSettled(asked)).some(result => result.status === 'fulfilled' && result.value)
+}
+
+/** Returns the addresses of the name servers that send no answer of any kind to this machine. */
+export async function silentServers(
+  domain: string,
+  servers: readonly NameServer[],
+  edges: readonly RegisteredEdge[],
+): Promise<string[]> {
+  const asked = servers.map(async ({ addresses: [server = ''] }) => {
+    const port = edges.find(({ addresses }) => addresses[0] === server)?.dnsPort ?? 53
+    const query = { server, port, name: domain, type: types.SOA, timeoutMs: keysTimeoutMs }
+    return (await queryDns(query).catch(withoutFault)) === undefined ? [server] : []
+  })
+  return (await Promise.all(asked)).flat()
 }
 
 /** The RDATA of the DNSKEY set of a server. Throws if the server is not authoritative for the zone. */

@@ -38,9 +38,10 @@ import {
   requireForeign,
   requireRoots,
   securityAt,
+  silentServers,
 } from './domain-lookup.ts'
 import { keepZoneOf, requireMailMoved } from './keep-records.ts'
-import { hostRecords, printHostRecords, printServers } from './print-servers.ts'
+import { hostRecords, printHostRecords, printServers, printSilent } from './print-servers.ts'
 
 interface SpendOptions extends AccountOptions {
   yes: boolean
@@ -97,6 +98,7 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   const edges = await listEdges(chain)
   const servers = nameServersOf(claim, edges)
   const records = options.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined
+  const silent = options.cname ? [] : await silentServers(domain, servers, edges)
   const watch = async (): Promise<void> => {
     if (!options.watch) return
     const { watchDomain } = await import('./watch.ts')
@@ -110,6 +112,7 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
       siteOwner: owner,
       token: claim.token,
       servers,
+      silent,
       ...(records && { records }),
       transaction: spent.transaction,
     })
@@ -117,6 +120,7 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   if (records === undefined) {
     terminal.line(`\n  If ${domain} has mail or other records, copy them first: inxt domain import ${domain}`)
     printServers(terminal, claim, servers)
+    printSilent(terminal, silent)
   } else printHostRecords(terminal, records)
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(spent)}\n`)
   await watch()

@@ -20,6 +20,14 @@ export function printServers(
   terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
 }
 
+export function printSilent(terminal: Terminal, addresses: readonly string[]): void {
+  if (addresses.length === 0) return
+  terminal.line(
+    `  ${terminal.paint('yellow', 'warning')} This machine gets no DNS answer from ${addresses.join(', ')}. ` +
+      'Some registries require every name server to answer. `inxt status` shows which edges run.',
+  )
+}
+
 interface HostRecord {
   readonly name: string
   readonly type: string

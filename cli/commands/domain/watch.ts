@@ -8,7 +8,7 @@ import { evaluateClaims } from '../../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import type { Terminal } from '../../terminal.ts'
-import { answersFor, delegationOf, keysAtAny } from './domain-lookup.ts'
+import { answersFor, delegationOf } from './domain-lookup.ts'
 
 export interface WatchedDomain {
   readonly claim: ClaimEntry
@@ -38,7 +38,7 @@ export async function watchDomain(
       }
       const finding = await lookUp.find(claim.name)
       const result = evaluateClaims([claim], finding)
-      if (result.kind === 'served' && (await keysAtAny(edges, claim.name)) !== undefined) break
+      if (result.kind === 'served' && (await answersFor(edges, claim.name))) break
       const now = new Set(delegationOf(finding).hosts.map(({ host }) => host))
       const what =
         result.kind === 'served' ? 'is delegated; the edges notice it within a minute' : resultText(result)
