@@ -51,7 +51,13 @@ type Question = Pick<RecordSet, 'name' | 'type'>
 /** Fault net/unreachable if none of the old servers answers. */
 export async function checkMove(move: Move): Promise<MoveReport> {
   const apex = parseName(move.domain)
-  const keys = await Promise.all(move.newServers.map(server => keysAt(server, apex)))
+  const keys = await Promise.all(
+    move.newServers.map(async server => {
+      // An edge answers for the keys of a domain that is only claimed, but for no other records.
+      const [answer] = await answerOf([server], apex, { name: '@', type: 'CAA' })
+      return answer === 'no answer' ? undefined : keysAt(server, apex)
+    }),
+  )
   const serving = move.newServers.filter((_, i) => keys[i] !== undefined)
   const problems = move.newServers.flatMap(({ address }, i) => {
     if (keys[i] === undefined) return `the edge ${address} does not answer for ${move.domain}`
@@ -95,10 +101,18 @@ function zoneKeysOf(keys: readonly Uint8Array[]): Uint8Array[] {
 
 /** Returns the DS records of the entry points among `keys`, as a zone file writes their data. */
 export function dsTextsOf(apex: Name, keys: readonly Uint8Array[]): string[] {
-  return parsedKeys(apex, keys)
-    .filter(({ flags }) => (flags & 1) === 1)
-    .map(key => dataText({ kind: 'raw', bytes: dsBytes(key, digestTypes.SHA256) }, types.DS))
+  return entryKeysOf(apex, keys).map(key =>
+    dataText({ kind: 'raw', bytes: dsBytes(key, digestTypes.SHA256) }, types.DS),
+  )
 }
+
+/** Returns the DNSKEY records to which `dsTextsOf` refers. Some registrars take these instead. */
+export function entryKeyTextsOf(apex: Name, keys: readonly Uint8Array[]): string[] {
+  return entryKeysOf(apex, keys).map(dnskeyText)
+}
+
+const entryKeysOf = (apex: Name, keys: readonly Uint8Array[]): PublicKey[] =>
+  parsedKeys(apex, keys).filter(({ flags }) => (flags & 1) === 1)
 
 function dsProblems({ domain, parent, ownKeys }: Move, apex: Name): string[] {
   if (!parent.isClear)
@@ -108,7 +122,8 @@ function dsProblems({ domain, parent, ownKeys }: Move, apex: Name): string[] {
     return [
       `the parent has a DS record, but the zone at the edges is unsigned: run \`inxt dns sign ${domain}\``,
     ]
-  return [`the parent has no DS record for the key of the edges' zone: add DS ${dsTextsOf(apex, ownKeys)[0]}`]
+  const records = `DS ${dsTextsOf(apex, ownKeys)[0]} or DNSKEY ${entryKeyTextsOf(apex, ownKeys)[0]}`
+  return [`the parent has no DS record for the key of the edges' zone: add ${records}`]
 }
 
 function signerProblems(

@@ -11,7 +11,7 @@ import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
 import type { Keyring } from '../../resolver/dnssec/keyring.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Parent } from './ask-parent.ts'
-import { dsTextsOf } from './check-move.ts'
+import { dsTextsOf, entryKeyTextsOf } from './check-move.ts'
 import { keyOctets } from './guard-domain.ts'
 
 /** A signing has room for four secrets, and one is the new key. */
@@ -53,8 +53,9 @@ export function requireDsKnown(
   const seenAtS = keys.find(({ dsSeenAtS }) => dsSeenAtS !== undefined)?.dsSeenAtS
   if (seenAtS === undefined) {
     const [ds] = dsTextsOf(zone, entryKeys)
+    const [key] = entryKeyTextsOf(zone, entryKeys)
     throw new Fault('dns/bogus', `the parent of ${domain} shows no DS record for the new key yet`, {
-      meaning,
+      meaning: `${meaning} For registrars that take keys: ${domain}. IN DNSKEY ${key}`,
       hint: `Add this record at the registrar, keep the old one, and repeat the command: ${domain}. IN DS ${ds}`,
     })
   }

@@ -7,7 +7,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
-import { dsTextsOf, keysAt } from '../../../client/domains/check-move.ts'
+import { dsTextsOf, entryKeyTextsOf, keysAt } from '../../../client/domains/check-move.ts'
 import {
   type Admission,
   admissionHint,
@@ -213,13 +213,17 @@ async function otherKeysOf(
 export function signingJson(
   { zone }: Session,
   { keys, secrets }: Signing,
-): { ds: string[]; dnskey: string[] } {
-  return { ds: dsTextsOf(zone.log.apex, keyOctets(keys)), dnskey: secrets.map(({ id }) => id) }
+): { ds: string[]; parentDnskey: string[]; dnskey: string[] } {
+  return {
+    ds: dsTextsOf(zone.log.apex, keyOctets(keys)),
+    parentDnskey: entryKeyTextsOf(zone.log.apex, keyOctets(keys)),
+    dnskey: secrets.map(({ id }) => id),
+  }
 }
 
 export function printSigningSteps(session: Session, parent: Parent, signing: Signing): void {
   const { domain, terminal, zone } = session
-  const { ds, dnskey } = signingJson(session, signing)
+  const { ds, parentDnskey, dnskey } = signingJson(session, signing)
   terminal.line('\n  The edges sign the zone. Back up the folder that `inxt zone keys` shows.')
   const print = (
     title: string,
@@ -241,6 +245,7 @@ export function printSigningSteps(session: Session, parent: Parent, signing: Sig
       'DS',
       ds,
     )
+  print('Some registrars take the key instead of the DS record:', 'DNSKEY', parentDnskey)
 }
 
 export async function dnsUnsign(domain: string, options: DnsOptions): Promise<void> {

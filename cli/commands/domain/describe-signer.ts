@@ -1,7 +1,7 @@
 // Says on whose machine the DNSSEC of a domain depends, until when, and how to go on without that machine.
 
 import { withoutFault } from '../../../base/fault.ts'
-import { dsTextsOf } from '../../../client/domains/check-move.ts'
+import { dsTextsOf, entryKeyTextsOf } from '../../../client/domains/check-move.ts'
 import { keyOctets } from '../../../client/domains/guard-domain.ts'
 import { teamOf } from '../../../client/domains/open-zone.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -21,6 +21,8 @@ export interface Signer {
     readonly by: 'edges' | 'file'
     readonly account?: string | undefined
     readonly endsAtS: number
+    readonly ds?: readonly string[]
+    readonly parentDnskey?: readonly string[]
   }
   readonly lines: readonly string[]
 }
@@ -46,13 +48,16 @@ export function signerOf(
     const account = log.accountOf(log.changes.findLast(({ signing }) => signing)!, signerOfText)!
     const team = await teamOf(chain, owner)
     const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())
+    const keys = keyOctets(log.settings.signing.keys)
+    const [ds, parentDnskey] = [dsTextsOf(log.apex, keys), entryKeyTextsOf(log.apex, keys)]
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
       `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,
-      ...dsTextsOf(log.apex, keyOctets(log.settings.signing.keys)).map(ds => `Its DS record is ${ds}`),
+      ...ds.map(text => `Its DS record is ${text}`),
+      ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
       `To replace the key from another machine: inxt dns sign ${domain} --new-key`,
     ]
-    return { json: { by: 'edges', account, endsAtS }, lines }
+    return { json: { by: 'edges', account, endsAtS, ds, parentDnskey }, lines }
   }
   return describe().catch(withoutFault)
 }

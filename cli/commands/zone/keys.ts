@@ -20,13 +20,14 @@ import { nameText } from '../../../resolver/wire/name.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireNoOtherKeys } from './known-keys.ts'
 import {
-  dsTexts,
   firstRing,
   type KeyOptions,
   keyHead,
   keyRows,
   openZoneKeys,
+  parentRecords,
   parseAlgorithm,
+  printParentRecords,
   ringOf,
   type ZoneKeys,
 } from './open-keyring.ts'
@@ -131,10 +132,10 @@ function methodOf(text: string): Method {
 }
 
 async function printKeys({ keys }: ZoneKeys, ring: Keyring, asJson: boolean): Promise<void> {
-  const ds = await dsTexts(keys, ring)
+  const forParent = await parentRecords(keys, ring)
   const zone = nameText(ring.zone)
   if (asJson) {
-    const found = { zone, folder: keys.folder, algorithm: ring.algorithm, keys: ring.keys, ds }
+    const found = { zone, folder: keys.folder, algorithm: ring.algorithm, keys: ring.keys, ...forParent }
     printJson(found)
     return
   }
@@ -143,6 +144,6 @@ async function printKeys({ keys }: ZoneKeys, ring: Keyring, asJson: boolean): Pr
   terminal.line(`  folder   ${keys.folder}\n`)
   terminal.table(keyHead, keyRows(ring))
   terminal.line('\n  DS records for the parent:\n')
-  for (const line of ds) terminal.line(`  ${line}`)
+  printParentRecords(terminal, forParent)
   terminal.line()
 }

@@ -7,6 +7,7 @@ import { Fault } from '../../../base/fault.ts'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
 import { makeFolder } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../daemon/io/folder-lock.ts'
+import { dnskeyText } from '../../../resolver/changes/change-key.ts'
 import { type Algorithm, algorithms } from '../../../resolver/dnssec/algorithms.ts'
 import { dataOf } from '../../../resolver/dnssec/canonical-form.ts'
 import { digestTypes, dsBytes, type PublicKey } from '../../../resolver/dnssec/dnskey.ts'
@@ -25,6 +26,7 @@ import { types } from '../../../resolver/wire/codes.ts'
 import { foldCase, type Name, nameText, parseName } from '../../../resolver/wire/name.ts'
 import { dataText } from '../../../resolver/wire/presentation.ts'
 import { choosePassphrase, readPassphrase } from '../../passphrase-prompt.ts'
+import type { Terminal } from '../../terminal.ts'
 
 export interface KeyOptions {
   readonly zone: string
@@ -91,15 +93,29 @@ export function ringOf({ ring, apex, keys }: ZoneKeys): Keyring {
   })
 }
 
-/** DS records for the registrar, with SHA-256 and SHA-384, of the keys that the parent should publish. */
-export async function dsTexts(keys: KeyFolder, ring: Keyring): Promise<string[]> {
-  const texts: string[] = []
+export interface ParentRecords {
+  /** Each key has one with SHA-256 and one with SHA-384. */
+  readonly ds: readonly string[]
+  readonly parentDnskey: readonly string[]
+}
+
+/** Returns the records for the registrar, of the keys that the parent should publish. */
+export async function parentRecords(keys: KeyFolder, ring: Keyring): Promise<ParentRecords> {
+  const ds: string[] = []
+  const parentDnskey: string[] = []
   for (const state of ring.keys) {
     if (!usesOf(state, ring.keys).isWanted) continue
     const key = await keys.readPublic(algorithmOf(ring, state), state.tag)
-    texts.push(...[digestTypes.SHA256, digestTypes.SHA384].map(digest => dsText(key, digest)))
+    parentDnskey.push(`${nameText(key.zone)} IN DNSKEY ${dnskeyText(key)}`)
+    ds.push(...[digestTypes.SHA256, digestTypes.SHA384].map(digest => dsText(key, digest)))
   }
-  return texts
+  return { ds, parentDnskey }
+}
+
+export function printParentRecords(terminal: Terminal, { ds, parentDnskey }: ParentRecords): void {
+  for (const line of ds) terminal.line(`  ${line}`)
+  terminal.line('\n  Some registrars take the key instead:\n')
+  for (const line of parentDnskey) terminal.line(`  ${line}`)
 }
 
 function dsText(key: PublicKey, digestType: number): string {

@@ -40,7 +40,7 @@ import { canHaveAddresses } from '../../../resolver/zone/domain-zone.ts'
 import { readZoneFile } from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printFault, printJson, quiet, type Terminal } from '../../terminal.ts'
-import { nowInS, timeText, zoneOf } from './open-keyring.ts'
+import { nowInS, printParentRecords, timeText, zoneOf } from './open-keyring.ts'
 import {
   type AddressOptions,
   admit,
@@ -293,6 +293,7 @@ function printPublication(done: ZonePublication, report: Report | undefined, asJ
   const { zone, serial, root, bytes, edges, holders } = done
   const signed = report && {
     ds: report.ds,
+    parentDnskey: report.parentDnskey,
     endsAtS: report.validation.endsAtS,
     signAgainAtS: report.signAgainAtS,
   }
@@ -321,14 +322,15 @@ function printPublication(done: ZonePublication, report: Report | undefined, asJ
   terminal.line()
 }
 
-function printSigned({ apex, validation, signAgainAtS, ds }: Report, terminal: Terminal): void {
+function printSigned(report: Report, terminal: Terminal): void {
+  const { apex, validation, signAgainAtS } = report
   terminal.line(
     `  valid    until ${timeText(validation.endsAtS)}; \`inxt zone keep\` from ${timeText(signAgainAtS)} on`,
   )
   terminal.line(
     `\n  DS records for the operator of ${parentText(nameText(apex))} (one of each key is enough):\n`,
   )
-  for (const line of ds) terminal.line(`  ${line}`)
+  printParentRecords(terminal, report)
 }
 
 function parentText(zone: string): string {

@@ -69,6 +69,7 @@ describe('inxt zone', () => {
     const first = await sign()
     assert.deepEqual([first.serial, first.ring.keys.length, first.ds.length], [10, 1, 2])
     assert.match(first.ds[0]!, /^example\.com\. IN DS \d+ 13 2 [0-9A-F]{64}$/)
+    assert.match(first.parentDnskey.join(), /^example\.com\. IN DNSKEY 257 3 13 [\w+/]{86}==$/)
     assert.deepEqual((await sign()).ds, first.ds)
     assert.match(readFileSync(signed, 'utf8'), /SOA .* 11 3600/)
     assert.deepEqual(findings(signed), [])

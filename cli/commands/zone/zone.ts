@@ -34,14 +34,16 @@ import {
   requireNoOtherKeys,
 } from './known-keys.ts'
 import {
-  dsTexts,
   firstRing,
   type KeyOptions,
   keyHead,
   keyRows,
   nowInS,
   openZoneKeys,
+  type ParentRecords,
+  parentRecords,
   parseAlgorithm,
+  printParentRecords,
   timeText,
   zoneOf,
 } from './open-keyring.ts'
@@ -119,7 +121,7 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
   else await writeWhole(out, Buffer.from(masterText(signed), 'latin1'))
   if (admitted !== undefined) await writeBundle(options.bundle ?? `${file}.places`, admitted, plan, nowS)
   await keys.writeRing(ring)
-  const ds = await dsTexts(keys, ring)
+  const forParent = await parentRecords(keys, ring)
   const signAgainAtS = nowS + Math.floor((plan.lifetimeS * 2) / 3)
   const unlisted = await keys.unlistedKeys(ring)
   const texts = [
@@ -132,7 +134,17 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
       ),
     ...unlisted.map(name => `${name}.key is not in the key ring of the folder, so it is not used`),
   ]
-  return { apex, out, serial, records: signed.length, validation, ring, ds, signAgainAtS, warnings: texts }
+  return {
+    apex,
+    out,
+    serial,
+    records: signed.length,
+    validation,
+    ring,
+    ...forParent,
+    signAgainAtS,
+    warnings: texts,
+  }
 }
 
 async function writeBundle(
@@ -175,20 +187,19 @@ function nextSerial(own: number, last: number | undefined): number {
   return last === undefined || isLaterSerial(own, last) ? own : (last + 1) >>> 0
 }
 
-export interface Report {
+export interface Report extends ParentRecords {
   readonly apex: Name
   readonly out: string
   readonly serial: number
   readonly records: number
   readonly validation: ZoneReport
   readonly ring: Keyring
-  readonly ds: readonly string[]
   readonly signAgainAtS: number
   readonly warnings: readonly string[]
 }
 
 export function printReport(report: Report, asJson: boolean): void {
-  const { apex, out, serial, records, validation, ring, ds, signAgainAtS, warnings } = report
+  const { apex, out, serial, records, validation, ring, ds, parentDnskey, signAgainAtS, warnings } = report
   if (asJson) {
     const { keys } = ring
     const done = {
@@ -200,6 +211,7 @@ export function printReport(report: Report, asJson: boolean): void {
       signAgainAtS,
       keys,
       ds,
+      parentDnskey,
       warnings,
     }
     // If the zone goes to standard output, the report goes to standard error.
@@ -216,7 +228,7 @@ export function printReport(report: Report, asJson: boolean): void {
   )
   terminal.table(keyHead, keyRows(ring))
   terminal.line('\n  DS records for the registrar (one of each key is enough):\n')
-  for (const line of ds) terminal.line(`  ${line}`)
+  printParentRecords(terminal, report)
   terminal.line()
 }
 
