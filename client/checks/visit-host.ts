@@ -53,6 +53,15 @@ export async function visitHost(host: string, edge: NetworkEdge, address = edge.
   }
 }
 
+/** Whether the edge shows a current certificate for the host, of any authority. */
+export async function hasCertificate(host: string, address: string, port: number): Promise<boolean> {
+  const opened = await shakeHands(host, address, port)
+  if ('why' in opened) return false
+  const leaf = opened.getPeerX509Certificate()!
+  opened.destroy()
+  return leaf.checkHost(host) !== undefined && +leaf.validToDate > Date.now()
+}
+
 function shakeHands(
   servername: string,
   host: string,

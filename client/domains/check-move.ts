@@ -20,6 +20,7 @@ import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import type { Parent } from './ask-parent.ts'
 import { hostOf } from './guard-domain.ts'
 import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
@@ -165,6 +166,7 @@ async function compare(
   // The edges make the link to the content, and the confirmation belongs to the other provider only.
   const asked = [...sets, ...setsOfRecords(scan.records, apex)]
     .filter(set => set.type !== 'SOA' && !isMadeByEdges(set) && !/^_(dnslink|inxt$)/.test(set.name))
+    .filter(set => !isChallengeAlias(set))
     .flatMap(({ name, type }) => (parseType(type) ? [type] : ['A', 'AAAA']).map(type => ({ name, type })))
   const isLeaving = move.parent.isDelegated && move.parent.otherServers.length === 0
   // These hosts show the site of the claim without any record.
@@ -208,6 +210,10 @@ async function compare(
     notes.add('the other provider does not list the zone, so only known and common names were compared')
   return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
 }
+
+/** Only the other provider needs it. */
+const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
+  type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
 
 const shown = (texts: readonly string[]): string =>
   texts.length === 0 ? 'missing' : texts.join(', ').slice(0, 200)

@@ -23,6 +23,7 @@ import { createKey, keyMatches, parseCertificate } from '../../edge/acme/x509.ts
 import type { EdgeContext } from '../edge-context.ts'
 import { type EncryptedFiles, openEncryptedFiles, type Seal } from '../io/encrypted-files.ts'
 import { AcmeOrders, type OrdersOptions } from './acme-order-journal.ts'
+import { waitsForDns } from './public-dns.ts'
 
 export type CertificateContext = Omit<EdgeContext, 'onReload'>
 
@@ -70,6 +71,7 @@ export class AcmeAccount {
       calendarNow: Date.now,
       after: realClock.after,
       isCauseGone: host => this.#orders!.isCauseGone(host),
+      waitsForDns,
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {
         onStored?.(certificate)

@@ -8,6 +8,7 @@ import { lookUpRecords, rootOf } from '../../resolver/delegation/iterative-looku
 import { runLookup } from '../../resolver/delegation/run-lookup.ts'
 import { ServerTimes } from '../../resolver/delegation/server-response-times.ts'
 import { createInternet, message, zone } from '../../resolver/delegation/testing-internet.ts'
+import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
 import { PublicDns } from './public-dns.ts'
 
@@ -15,6 +16,8 @@ const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 const [root, provider, edge] = ['198.51.100.1', '198.51.100.2', '203.0.113.7']
 const [first, second] = ['https://ca.test/dir', 'https://ca2.test/dir']
 const [host, hourMs] = ['www.shop.test', 3_600_000]
+const suffix = 'cdn.test'
+const aliasTo = (other: string): string => `_acme-challenge.www CNAME ${challengeAlias(other, suffix)}.`
 
 /** The authorities reject every order with `state.reply`. Each `start` is a new run with the same journal. */
 function world(t: TestContext) {
@@ -26,6 +29,8 @@ function world(t: TestContext) {
     hasRoot: true,
     parentRecords: '',
     providerAddress: '192.0.2.80',
+    providerRecords: '',
+    suffixServer: edge,
   }
   const ordered: string[] = []
   const send = async ({ url }: { url: string }): Promise<HttpReply> => {
@@ -38,12 +43,15 @@ function world(t: TestContext) {
   }
   const openLookup = () => {
     const top = `shop.test NS ns.shop.test.\nns.shop.test A ${state.nameServer}\n${state.parentRecords}
-ca.test A 198.51.100.9\ninner.test A 10.0.0.9`
+cdn.test NS ns.cdn.test.\nns.cdn.test A ${state.suffixServer}\nca.test A 198.51.100.9\ninner.test A 10.0.0.9`
     const ask = message(
       createInternet({
         ...(state.hasRoot && { [root]: { '.': zone(top, root) } }),
-        [provider]: { 'shop.test': zone(`www A ${state.providerAddress}`, provider) },
-        [edge]: { 'shop.test': zone(`www A ${edge}`, edge) },
+        [provider]: {
+          'shop.test': zone(`www A ${state.providerAddress}\n${state.providerRecords}`, provider),
+          [suffix]: zone('', provider),
+        },
+        [edge]: { 'shop.test': zone(`www A ${edge}`, edge), [suffix]: zone('', edge) },
       }),
     )
     const cache = createDelegationCache(rootOf([root]), 100, Date.now)
@@ -67,7 +75,7 @@ ca.test A 198.51.100.9\ninner.test A 10.0.0.9`
       prepare: async () => () => {},
       types: ['tls-alpn-01', 'http-01'],
       totalMs: 1000,
-      dns: new PublicDns({ openLookup, isEdge: address => address === edge, isAuthorityPrivate }),
+      dns: new PublicDns({ suffix, openLookup, isEdge: address => address === edge, isAuthorityPrivate }),
     })
     await orders.open()
     const fail = (name = host, replaces?: string): Promise<string> =>
@@ -138,6 +146,18 @@ test('a public authority gets no first order until DNS leads to the edges', asyn
   assert.equal(ordered.length, 5, 'a renewal is sent with and without the certificate that it replaces')
 })
 
+test('an alias for the challenge allows an order, if it is that of the host and leads to the edges', async t => {
+  const { state, ordered, start } = world(t)
+  const { fail } = await start()
+  Object.assign(state, { nameServer: provider, providerRecords: aliasTo('shop.test') })
+  assert.match(await fail(), /DNS does not lead to the edges/)
+  Object.assign(state, { providerRecords: aliasTo(host), suffixServer: provider })
+  assert.match(await fail(), /DNS does not lead to the edges/)
+  state.suffixServer = edge
+  await fail()
+  assert.deepEqual(ordered, [first])
+})
+
 test('a private authority gets orders without a delegation', async t => {
   const { state, ordered, start } = world(t)
   state.nameServer = provider
@@ -149,6 +169,7 @@ test('a private authority gets orders without a delegation', async t => {
 
 for (const [what, broken, mended] of [
   ['the delegation appears', { nameServer: provider }, { nameServer: edge }],
+  ['the alias appears', { nameServer: provider }, { providerRecords: aliasTo(host) }],
   ['the authority answers again', { isDown: true }, { isDown: false }],
   ['a CAA record above the host changes', { parentRecords: 'test CAA 0 issue ";"' }, { parentRecords: '' }],
 ] as const)

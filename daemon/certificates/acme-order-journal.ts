@@ -132,7 +132,7 @@ export class AcmeOrders {
       try {
         return await (earlier
           ? this.#finish(host, replaces, authority, earlier.types ?? this.#types, earlier)
-          : this.#tryEachType(host, replaces, authority))
+          : this.#tryEachType(host, replaces, authority, inspecting))
       } catch (error) {
         if (!isFault(error)) throw error
         failure = error
@@ -225,8 +225,10 @@ export class AcmeOrders {
     host: string,
     replaces: string | undefined,
     authority: string,
+    inspecting: Promise<HostInDns> | undefined,
   ): Promise<IssuedCertificate> {
-    if (host.startsWith('*.')) return this.#finish(host, replaces, authority, ['dns-01'])
+    if (host.startsWith('*.') || (await inspecting)?.hasAlias)
+      return this.#finish(host, replaces, authority, ['dns-01'])
     const failures: string[] = []
     for (let types = this.#types; types.length > 0; ) {
       try {

@@ -45,6 +45,7 @@ export interface IssuerOptions {
 export class CertificateIssuer {
   readonly account: AcmeAccount
   readonly #options: IssuerOptions
+  readonly #dns: PublicDns
   /** Holds the challenge of each own order, by host. */
   readonly #challenges = new Map<string, string>()
 
@@ -53,7 +54,8 @@ export class CertificateIssuer {
     const { settings } = options.context
     const { registry } = options.network.follower
     const roots = settings['domains.roots'].split(',')
-    const dns = new PublicDns({
+    this.#dns = new PublicDns({
+      suffix: settings['edge.suffix'],
       openLookup: () => createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 4000 }),
       isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
       isAuthorityPrivate: settings['certificates.trustFile'] !== '',
@@ -62,7 +64,7 @@ export class CertificateIssuer {
       seal: options.seal,
       prepare: challenge => this.#publishChallenge(challenge),
       types: ['tls-alpn-01', 'http-01'],
-      dns,
+      dns: this.#dns,
     })
   }
 
@@ -169,14 +171,19 @@ export class CertificateIssuer {
   }
 
   async #publishChallenge({ type, host, keyAuthorization }: Challenge): Promise<() => void> {
-    const { network, dnsChallenges } = this.#options
+    const { context, network, dnsChallenges } = this.#options
     if (type !== 'dns-01') this.#challenges.set(host, keyAuthorization)
     await network.overlay.records.publish(
       recordKey(host),
       encodeCertificate(keyAuthorization),
       challengeTtlMs,
     )
-    if (type === 'dns-01') await dnsChallenges.publish(host, keyAuthorization)
+    if (type === 'dns-01') {
+      const isOfSuffix = host.endsWith(`.${context.settings['edge.suffix']}`)
+      const hasAlias =
+        !host.startsWith('*.') || (!isOfSuffix && (await this.#dns.inspect(host)).hasAlias === true)
+      await dnsChallenges.publish(host, keyAuthorization, hasAlias)
+    }
     return () => void this.#challenges.delete(host)
   }
 

@@ -2,7 +2,7 @@
 //
 //   handshake → certificate manager → one edge (by rendezvous hashing) orders → it shares the certificate, encrypted
 //                                       └ the challenge is a record in the P-Grid, so any edge can answer it
-//                                         (that of a wildcard is sent to the name servers)
+//                                         (a DNS-01 challenge is sent to the name servers)
 //
 // Authorities count certificates by name, so one edge orders for all. Only edges that DNS may name for a host order its
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its

@@ -6,7 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import { withChallenges } from '../../resolver/zone/acme-challenges.ts'
+import { challengeAlias, withChallenges } from '../../resolver/zone/acme-challenges.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
@@ -30,8 +30,9 @@ function network(others: readonly NameServer[] = []) {
   const create = (self: PeerId): DnsChallenges =>
     new DnsChallenges({
       self,
+      suffix: 'example.org',
       serversOf: () => others.concat(peers.map(peer => ({ address: peer, port: 53, peer }))),
-      mayOrder: (wildcard, peer) => wildcard === '*.example.org' && peer !== 'c',
+      mayOrder: (host, peer) => ['*.example.org', 'shop.test'].includes(host) && peer !== 'c',
       async send(peer, request) {
         if (peer === 'c' && state.now < state.deafUntil) throw new Fault('net/unreachable', 'no response')
         edges.get(peer)!.receive(request, self)
@@ -45,7 +46,7 @@ function network(others: readonly NameServer[] = []) {
     state,
     edges,
     answerOf,
-    publish: () => edges.get('a')!.publish('*.example.org', 'token.thumbprint'),
+    publish: () => edges.get('a')!.publish('*.example.org', 'token.thumbprint', false),
   }
 }
 
@@ -57,6 +58,15 @@ test('an order waits for the last name server, and the value expires', async () 
   for (const edge of 'abc') assert.deepEqual(answerOf(edge), ['own', value])
   state.now += 300_000
   for (const edge of 'abc') assert.deepEqual(answerOf(edge), ['own'])
+})
+
+test('the challenge of a host with another provider is at its alias only', async () => {
+  const { edges, answerOf } = network()
+  await edges.get('a')!.publish('shop.test', 'token.thumbprint', true)
+  for (const edge of 'abc') {
+    assert.deepEqual(answerOf(edge, challengeAlias('shop.test', 'example.org')), [value])
+    assert.deepEqual(edges.get(edge)!.valuesAt(parseName('shop.test')), [])
+  }
 })
 
 test('a name server that answers without the value is named, and one that is down is skipped', async () => {

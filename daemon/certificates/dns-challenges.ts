@@ -1,4 +1,4 @@
-// DNS-01 challenges (RFC 8555 §8.4) for wildcard certificates.
+// DNS-01 challenges (RFC 8555 §8.4) for wildcards, and for hosts whose present DNS provider has an alias to the suffix.
 //
 // An authority asks any name server of the zone, and one wrong answer fails the order. So the edge that orders sends
 // the value to all of them, and queries each one before the authority is told to validate. Answers to queries never
@@ -11,7 +11,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { parentHost } from '../../edge/acme/wildcard-names.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
-import { challengeLabel } from '../../resolver/zone/acme-challenges.ts'
+import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
 
 export interface NameServer {
   readonly address: string
@@ -22,10 +22,11 @@ export interface NameServer {
 
 export interface DnsChallengesOptions {
   readonly self: PeerId
+  readonly suffix: string
   /** Returns the name servers of the zone that contains `host`. */
   readonly serversOf: (host: string) => readonly NameServer[]
-  /** Whether `peer` may have the key of `wildcard`. Others could get a certificate with the help of this edge. */
-  readonly mayOrder: (wildcard: string, peer: PeerId) => boolean
+  /** Whether `peer` may have the key of `host`. Others could get a certificate with the help of this edge. */
+  readonly mayOrder: (host: string, peer: PeerId) => boolean
   /** Passes the request to `receive` of another edge. */
   readonly send: (peer: PeerId, request: Uint8Array) => Promise<unknown>
   /** Returns the TXT values that a server answers, or undefined if it does not answer. */
@@ -41,12 +42,12 @@ const retryMs = 1000
 /** One edge orders at a time. This many values fit into an answer over UDP. */
 const valuesMax = 8
 const namesMax = 10_000
-const requestPattern = /^(\*\.[a-z0-9._-]{1,237}) ([\w-]{43})$/
+const requestPattern = /^((?:\*\.)?[a-z0-9._-]{1,237}) ([\w-]{43})$/
 
 export class DnsChallenges {
   readonly #options: DnsChallengesOptions
-  /** The key is the parent of the wildcard. */
-  readonly #pending = new LRUCache<Name, Map<PeerId, { value: string; endsAt: number }>>({ max: namesMax })
+  /** The key is the parent of the record. The inner key is the edge and the host that it orders. */
+  readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>({ max: namesMax })
 
   constructor(options: DnsChallengesOptions) {
     this.#options = options
@@ -61,26 +62,24 @@ export class DnsChallenges {
 
   /** Stores the challenge of another edge. Fault `certificate/refused`. */
   receive(request: Uint8Array, from: PeerId): void {
-    const [, wildcard, value] = requestPattern.exec(fromUtf8(request) ?? '') ?? []
-    if (wildcard === undefined || !this.#options.mayOrder(wildcard, from))
-      throw new Fault(
-        'certificate/refused',
-        `edge ${from.slice(-8)} may not order ${wildcard ?? 'this name'}`,
-      )
-    this.#store(wildcard, from, value!)
+    const [, host, value] = requestPattern.exec(fromUtf8(request) ?? '') ?? []
+    if (host === undefined || !this.#options.mayOrder(host, from))
+      throw new Fault('certificate/refused', `edge ${from.slice(-8)} may not order ${host ?? 'this name'}`)
+    this.#store(host, from, value!)
   }
 
   /** Resolves when every name server that is up answers with the value. Fault `certificate/refused`. */
-  async publish(wildcard: string, keyAuthorization: string): Promise<void> {
-    const { self, serversOf, now, pause } = this.#options
+  async publish(host: string, keyAuthorization: string, hasAlias: boolean): Promise<void> {
+    const { self, suffix, serversOf, now, pause } = this.#options
     const value = createHash('sha256').update(keyAuthorization).digest('base64url')
-    this.#store(wildcard, self, value)
+    this.#store(host, self, value)
+    const name = hasAlias ? challengeAlias(host, suffix) : challengeName(host)
     const confirmed = new Set<string>()
     const waiting = (): readonly NameServer[] =>
-      serversOf(parentHost(wildcard)).filter(({ address }) => !confirmed.has(address))
+      serversOf(hasAlias ? suffix : parentHost(host)).filter(({ address }) => !confirmed.has(address))
     for (const deadline = now() + confirmMs; ; await pause(retryMs)) {
       const confirm = async (server: NameServer): Promise<void> => {
-        if (await this.#confirm(server, wildcard, value)) confirmed.add(server.address)
+        if (await this.#confirm(server, host, name, value)) confirmed.add(server.address)
       }
       await Promise.all(waiting().map(confirm))
       const missing = waiting().map(({ address }) => address)
@@ -88,7 +87,7 @@ export class DnsChallenges {
       if (now() < deadline) continue
       throw new Fault(
         'certificate/refused',
-        `${wildcard}: these name servers do not answer the DNS-01 challenge: ${missing.join(', ')}`,
+        `${host}: these name servers do not answer the DNS-01 challenge: ${missing.join(', ')}`,
         {
           hint: 'Every name server must be an edge of this version, and edges must be able to sign the zone.',
         },
@@ -96,28 +95,33 @@ export class DnsChallenges {
     }
   }
 
-  async #confirm(server: NameServer, wildcard: string, value: string): Promise<boolean> {
+  async #confirm(server: NameServer, host: string, name: string, value: string): Promise<boolean> {
     const { self, send, query } = this.#options
     let hasValue = server.peer === self
     if (server.peer !== undefined && !hasValue) {
       try {
-        await send(server.peer, utf8(`${wildcard} ${value}`))
+        await send(server.peer, utf8(`${host} ${value}`))
         hasValue = true
       } catch (error) {
         if (!isFault(error)) throw error
       }
     }
-    const values = await query(server, `${challengeLabel}.${parentHost(wildcard)}`)
+    const values = await query(server, name)
     // Resolvers skip a server that is down. An edge behind a router may not reach its own public address.
     return values === undefined ? hasValue || server.peer === undefined : values.includes(value)
   }
 
-  #store(wildcard: string, peer: PeerId, value: string): void {
-    const parent = parseName(parentHost(wildcard))
-    const values = this.#pending.get(parent) ?? new Map()
-    values.delete(peer)
-    values.set(peer, { value, endsAt: this.#options.now() + lifetimeMs })
-    if (values.size > valuesMax) values.delete(values.keys().next().value)
-    this.#pending.set(parent, values)
+  /** Only the order of a wildcard writes into the zone of a domain, because that record validates the wildcard too. */
+  #store(host: string, peer: PeerId, value: string): void {
+    const { suffix, now } = this.#options
+    const names = [challengeAlias(host, suffix), ...(host.startsWith('*.') ? [challengeName(host)] : [])]
+    const order = `${peer} ${host}`
+    for (const parent of names.map(name => parseName(parentHost(name)))) {
+      const values = this.#pending.get(parent) ?? new Map()
+      values.delete(order)
+      values.set(order, { value, endsAt: now() + lifetimeMs })
+      if (values.size > valuesMax) values.delete(values.keys().next().value)
+      this.#pending.set(parent, values)
+    }
   }
 }

@@ -52,6 +52,7 @@ export function openDnsChallenges(
   })
   const challenges: DnsChallenges = new DnsChallenges({
     self: network.overlay.peer,
+    suffix: settings['edge.suffix'],
     serversOf,
     mayOrder,
     send: (peer, request) => requests.ask(peer, request),

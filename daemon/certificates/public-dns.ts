@@ -1,4 +1,4 @@
-// What a public authority finds in DNS about a host: whether it leads to the edges, and its CAA records.
+// What a public authority finds about a host: whether it or its challenge leads to the edges, and its CAA records.
 //
 // Authorities limit failed validations, so a host that leads elsewhere is not ordered. A private authority may use
 // other name servers than those below the root, so it is always asked.
@@ -12,27 +12,32 @@ import { RecordResolver, type Resolved } from '../../resolver/changes/io/resolve
 import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
 import type { DelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
+import { foldCase, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
-import { challengeLabel } from '../../resolver/zone/acme-challenges.ts'
+import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
 
 /** A member is undefined if no server gave a usable answer. */
 export interface HostInDns {
   readonly leadsHere: boolean | undefined
+  /** Another provider has the CNAME for the challenge, and the edges answer for its target. */
+  readonly hasAlias?: boolean | undefined
   /** This is a hash of the records that govern the host (RFC 8659 §3). */
   readonly caa: string | undefined
 }
 
 export interface PublicDnsOptions {
   /** Each look-up begins at the root, because a cache would keep the earlier name servers for days. */
-  readonly openLookup: () => Pick<DelegationLookup, 'findRecords' | 'close'>
+  readonly openLookup: () => Lookup
+  readonly suffix: string
   readonly isEdge: (address: string) => boolean
   /** The settings say so. Otherwise the address of the authority decides. */
   readonly isAuthorityPrivate: boolean
 }
 
+type Lookup = Pick<DelegationLookup, 'findRecords' | 'close'>
 type Resolve = (name: string, type: number) => Promise<Resolved | undefined>
 
+const notLeadingHere = 'DNS does not lead to the edges'
 const isOnInternet = allowedServers([])
 
 export class PublicDns {
@@ -47,11 +52,24 @@ export class PublicDns {
     const { isEdge } = this.#options
     const isWildcard = host.startsWith('*.')
     const base = isWildcard ? parentHost(host) : host
-    return this.#withResolver(async resolve => {
-      const found = await resolve(isWildcard ? `${challengeLabel}.${base}` : host, types.A)
+    return this.#withResolver(async (resolve, lookup) => {
+      const found = await resolve(isWildcard ? challengeName(host) : host, types.A)
       const leadsHere = found && [found.server, ...addressesIn(found)].some(isEdge)
-      return { leadsHere, caa: found && (await findCaa(resolve, base)) }
+      const mayHaveAlias = found !== undefined && (isWildcard || !leadsHere)
+      const hasAlias = mayHaveAlias && (await this.#hasAlias(host, resolve, lookup).catch(withoutFault))
+      return { leadsHere, hasAlias, caa: found && (await findCaa(resolve, base)) }
     })
+  }
+
+  async #hasAlias(host: string, resolve: Resolve, lookup: Lookup): Promise<boolean> {
+    const { suffix, isEdge } = this.#options
+    const target = challengeAlias(host, suffix)
+    const reply = await lookup.findRecords(parseName(challengeName(host)), types.TXT)
+    const alias =
+      'message' in reply ? reply.message.answers.find(({ type }) => type === types.CNAME)?.data : undefined
+    if (alias?.kind !== 'host' || nameText(foldCase(alias.host)) !== `${target}.`) return false
+    const found = await resolve(target, types.TXT)
+    return found !== undefined && isEdge(found.server)
   }
 
   /** Returns why none of the authorities can validate `host`, if that is certain. */
@@ -60,10 +78,12 @@ export class PublicDns {
     inspecting: Promise<HostInDns>,
     authorities: readonly string[],
   ): Promise<string | undefined> {
-    if (this.#options.isAuthorityPrivate || (await inspecting).leadsHere !== false) return undefined
+    if (this.#options.isAuthorityPrivate) return undefined
+    const { leadsHere, hasAlias } = await inspecting
+    if (leadsHere !== false || hasAlias) return undefined
     const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
     if (arePublic.includes(false)) return undefined
-    return `DNS does not lead to the edges for ${host} yet, so no certificate is ordered`
+    return `${notLeadingHere} for ${host} yet, so no certificate is ordered`
   }
 
   async #isPublic(url: string): Promise<boolean> {
@@ -73,18 +93,21 @@ export class PublicDns {
     return found !== undefined && addressesIn(found).some(isOnInternet)
   }
 
-  async #withResolver<T>(use: (resolve: Resolve) => Promise<T>): Promise<T> {
+  async #withResolver<T>(use: (resolve: Resolve, lookup: Lookup) => Promise<T>): Promise<T> {
     const lookup = this.#options.openLookup()
     const resolver = new RecordResolver(lookup)
     // A name may be too long for the label of the challenge.
     const resolve: Resolve = async (name, type) => resolver.resolve(parseName(name), type)
-    return use((name, type) => resolve(name, type).catch(withoutFault)).finally(() => lookup.close())
+    return use((name, type) => resolve(name, type).catch(withoutFault), lookup).finally(() => lookup.close())
   }
 }
 
+/** `reason` may come from the edge that orders. */
+export const waitsForDns = (reason: string): boolean => reason.includes(notLeadingHere)
+
 export function hasImproved(before: HostInDns | undefined, now: HostInDns | undefined): boolean {
   if (before === undefined || now === undefined) return false
-  if (now.leadsHere && !before.leadsHere) return true
+  if ((now.leadsHere && !before.leadsHere) || (now.hasAlias && !before.hasAlias)) return true
   return before.caa !== undefined && now.caa !== undefined && before.caa !== now.caa
 }
 

@@ -63,6 +63,26 @@ describe('the certificate manager', () => {
     assert.equal(certificates.counts().waiting, 0)
   })
 
+  test('the first handshake after a change of DNS gets a certificate, and DNS is asked once a second', async () => {
+    let [attempts, leadsHere] = [0, false]
+    const { certificates, certificateFor, timers } = world({
+      waitsForDns: reason => reason === 'elsewhere',
+      async obtain(host) {
+        attempts++
+        if (!leadsHere) throw new Fault('certificate/refused', 'elsewhere')
+        return certificateFor(host)
+      },
+    })
+    assert.equal(await certificates.find('a.example'), undefined)
+    leadsHere = true
+    const found = [certificates.find('a.example'), certificates.find('a.example')]
+    assert.equal(attempts, 1)
+    const [endRest] = timers
+    endRest!()
+    for (const certificate of await Promise.all(found)) assert.notEqual(certificate, undefined)
+    assert.equal(attempts, 2)
+  })
+
   test('a wildcard serves all names below it, also after the edge has left DNS', async () => {
     const { certificates, served, ordered } = world()
     served.add('*.example')

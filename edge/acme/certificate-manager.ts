@@ -51,6 +51,8 @@ export interface CertificateManagerOptions {
   ) => Promise<StoredCertificate | undefined>
   /** Whether something has changed since the last failed order of `host`, so that the next one need not wait. */
   readonly isCauseGone: (host: string) => Promise<boolean>
+  /** Whether an attempt ended without an order because DNS leads elsewhere. */
+  readonly waitsForDns?: (reason: string) => boolean
   /** The renewal window that the authority proposes; undefined if it has none or does not answer. */
   readonly proposalFor: (certificate: StoredCertificate) => Promise<RenewalProposal | undefined>
   readonly challenge: NonNullable<Certificates['challenge']>
@@ -85,6 +87,8 @@ interface ManagedHost {
   retryAt: number
   /** `isCauseGone` is asked from this time on. It is infinite unless the last attempt was a failed order. */
   causeCheckAt: number
+  /** A handshake may repeat the attempt at this time. It is undefined unless the host waits for DNS. */
+  dnsCheckAt?: number | undefined
   /** A client or another edge last asked for a missing certificate at this time. */
   wantedAt: number
   running: Promise<void> | undefined
@@ -95,6 +99,7 @@ const waitersMax = 256
 const hostsMax = 100_000
 const hourMs = 3_600_000
 const causeCheckMs = 15_000
+const dnsCheckMs = 1000
 /** A first certificate that failed is tried again without a further handshake for this long. */
 const wantedMs = 24 * hourMs
 
@@ -257,7 +262,12 @@ export class CertificateManager implements Certificates {
     const managed = this.#hostFor(host)
     if (managed === undefined) return undefined
     managed.wantedAt = this.#options.now()
-    if (managed.running === undefined && this.#canOrder(managed)) this.#start(host, managed)
+    if (managed.running !== undefined) return managed
+    // The client may be the first one after a change of the name servers. Such attempts leave room for renewals.
+    if (managed.dnsCheckAt !== undefined && this.#running < runningMax / 2) {
+      managed.retryAt = 0
+      this.#start(host, managed)
+    } else if (this.#canOrder(managed)) this.#start(host, managed)
     return managed
   }
 
@@ -324,7 +334,11 @@ export class CertificateManager implements Certificates {
 
   /** Never rejects. */
   async #obtain(host: string, managed: ManagedHost): Promise<void> {
-    const { obtain, isCauseGone, store, now, random, meter, onFailed } = this.#options
+    const { obtain, isCauseGone, waitsForDns, store, now, after, random, meter, onFailed } = this.#options
+    const restMs = (managed.dnsCheckAt ?? 0) - now()
+    if (managed.dnsCheckAt !== undefined && restMs > 0)
+      await new Promise<void>(resolve => after(restMs, resolve))
+    managed.dnsCheckAt = undefined
     let hasBegun = false
     let limitFault: Fault | undefined
     const begin = (): void => {
@@ -357,6 +371,7 @@ export class CertificateManager implements Certificates {
       managed.retryAt =
         now() + backoffMs(hasBegun ? ++managed.failedOrders : managed.failures, hasBegun, random)
       if (hasBegun) managed.causeCheckAt = now() + causeCheckMs
+      else if (waitsForDns?.(error.message)) managed.dnsCheckAt = now() + dnsCheckMs
       meter.count(isFault(error) ? 'certificates.failed' : 'certificates.bug')
       if (!isRepeated) onFailed(host, error)
     }

@@ -1,5 +1,6 @@
 // Adds the TXT records of pending DNS-01 challenges (RFC 8555 §8.4) to a zone.
 
+import { hash } from 'node:crypto'
 import { types } from '../wire/codes.ts'
 import { type Name, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
@@ -9,6 +10,19 @@ import type { Zone, ZoneNode } from './zone.ts'
 
 export const challengeLabel = '_acme-challenge'
 const prefix = String.fromCharCode(challengeLabel.length) + challengeLabel
+
+/** Returns where an authority looks for the challenge of a host or wildcard. */
+export function challengeName(host: string): string {
+  return `${challengeLabel}.${host.replace(/^\*\./, '')}`
+}
+
+/** Returns the name below the suffix to which another DNS provider can point `challengeName(host)` by a CNAME. */
+export function challengeAlias(host: string, suffix: string): string {
+  return `${challengeLabel}.acme-${hash('sha256', challengeName(host)).slice(0, 32)}.ns.${suffix}`
+}
+
+/** Whether `challengeAlias` uses this label below `ns`. */
+export const isAliasLabel = (label: string): boolean => /^acme-[0-9a-f]{32}$/.test(label)
 
 /**
  * A signed zone is returned as it is, because its proofs would deny the records. The zone's own TXT records at such a

@@ -4,7 +4,7 @@
 //   <label>.inxt             A, AAAA, HTTPS of live edges; TXT with the content
 //   _dnslink.<label>.inxt    TXT with the content, where DNSLink looks first
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
-//   _acme-challenge.…        TXT while a wildcard certificate is ordered (acme-challenges.ts)
+//   _acme-challenge.…        TXT while a certificate is ordered by DNS-01 (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
 //   …<label>.inxt            services below a site (dns-sd-records.ts)
 //   ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
@@ -17,7 +17,7 @@ import { memoize } from '../../base/memoize.ts'
 import { classes, types } from '../wire/codes.ts'
 import { childOf, foldCase, labelsOf, type Name, parseName, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
-import { withChallenges } from './acme-challenges.ts'
+import { isAliasLabel, withChallenges } from './acme-challenges.ts'
 import type { EdgeAddress, Server, Servers } from './edge-name-servers.ts'
 import type { Names, Site } from './registered-names.ts'
 import type { Rrset } from './rrset.ts'
@@ -105,6 +105,8 @@ export function createSuffixZone(options: {
         return link ?? (site && names.service?.(label, childOf(label, apex), name))
       }
       if (labels.length > 2) return undefined
+      // A resolver may deny all names below a missing one (RFC 8020).
+      if (label === 'ns' && isAliasLabel(first)) return emptyNode
       if (label === 'ns') return serverNode(servers(), first, ttls.serversS)
       return isLdh(first) && names.isRoot?.(first) ? addressesNode(first) : undefined
     },

@@ -43,6 +43,7 @@ import {
 } from '../dns/session.ts'
 import { prepareSigning, printSigningSteps, type SignOptions, servedKeys, signingJson } from '../dns/sign.ts'
 import { sessionOptions } from '../publication-options.ts'
+import { certificateNotes, certificatesAt, certificatesOf, printAliases } from './print-certificates.ts'
 import { printServers } from './print-servers.ts'
 
 export interface ImportOptions extends SignOptions {
@@ -135,9 +136,18 @@ export async function domainImport(
   const confirmation = { host: confirmationHost(session.domain), text: claim.token }
   // A repeated import shows the records that the move still needs.
   const signing = prepared?.signing ?? (parent.isDelegated ? undefined : zone.log.settings.signing)
+  const certificates = parent.isDelegated ? [] : await certificatesOf(session)
   if (options.json) {
     const keys = signing && signingJson(session, signing)
-    return printJson({ ...resultJson(session, result), changed, warnings, servers, confirmation, ...keys })
+    return printJson({
+      ...resultJson(session, result),
+      changed,
+      warnings,
+      servers,
+      confirmation,
+      certificates,
+      ...keys,
+    })
   }
   terminal.line()
   printOutcome(session, result)
@@ -149,6 +159,7 @@ export async function domainImport(
     )
     terminal.line(`  ${confirmation.host}. IN TXT "${confirmation.text}"`)
   }
+  printAliases(session, certificates)
   terminal.line(`\n  Then run \`inxt domain check ${session.domain}\` until it finds no problem.`)
   printServers(terminal, claim, servers)
   terminal.line()
@@ -368,8 +379,11 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
     ...(bound.notes ?? []).map(({ text }) => text),
     ...(await mistakesIn(session, sets)),
   ]
+  const certificates = parent.isServed && !parent.isDelegated ? await certificatesAt(session, hosts) : []
+  notes.push(...certificateNotes(session, certificates))
   if (problems.length > 0) process.exitCode = 1
-  if (options.json) return printJson({ domain: session.domain, compared: report.compared, problems, notes })
+  if (options.json)
+    return printJson({ domain: session.domain, compared: report.compared, problems, notes, certificates })
   terminal.line()
   for (const text of notes) terminal.line(`  ${terminal.paint('yellow', 'note')}    ${text}`)
   for (const text of problems) terminal.line(`  ${terminal.paint('red', 'problem')} ${text}`)

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { earlyCertificates } from './early-certificates.ts'
+
+function wanted(...lines: string[]) {
+  const sets = lines.map(line => {
+    const [name, type, data] = line.split(' ') as [string, string, string]
+    return { name, type, entries: [{ ttlS: 60, data }] }
+  })
+  return earlyCertificates('example.com', sets, 'cdn.example.org')
+}
+
+for (const [lines, hosts] of [
+  [['@ NS ns.example.'], ['example.com', 'www.example.com']],
+  [['@ A 192.0.2.1', 'www CNAME example.com.'], []],
+  [
+    ['@ SITE a', 'www CNAME example.com.'],
+    ['example.com', 'www.example.com'],
+  ],
+  [['@ A 192.0.2.1', '* A 192.0.2.1', '*.blog SITE a'], ['*.blog.example.com']],
+] as const)
+  test(`a zone with ${lines.join(', ')} needs ${hosts.length} certificates`, () => {
+    assert.deepEqual(
+      wanted(...lines).map(({ host }) => host),
+      hosts,
+    )
+  })
+
+test('a host shares its record with the wildcard below it, and with no other host', () => {
+  const [blog, below, apex] = wanted('blog SITE a', '*.blog SITE a').map(({ record }) => record)
+  assert.match(
+    blog!,
+    /^_acme-challenge\.blog\.example\.com\. IN CNAME _acme-challenge\.acme-\w{32}\.ns\.cdn\.example\.org\.$/,
+  )
+  assert.equal(below, blog)
+  assert.notEqual(apex!.split(' ').at(-1), blog!.split(' ').at(-1))
+})
