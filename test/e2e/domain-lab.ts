@@ -10,10 +10,12 @@ import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { projectRoot, type Ran, until } from './devnet.ts'
-import { startNamespaceDevnet } from './namespace-devnet.ts'
+import { type DevnetExtras, startNamespaceDevnet } from './namespace-devnet.ts'
 
 export const providerAddress = '50.1.1.1'
 export const resolverAddress = '10.0.0.1'
+/** Edges ask servers at private addresses, such as each other, only if they know a root server with one. */
+export const privateRoot = '10.0.0.9'
 const [parentAddress] = labAddresses
 const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 /** The records are cached this long, so that the steps of a move need not wait for hours. */
@@ -40,17 +42,21 @@ export class DomainLab {
     stack: AsyncDisposableStack,
     records: string,
     more: readonly string[],
+    beforeEdges?: (namespace: Namespace) => Promise<DevnetExtras>,
   ): Promise<DomainLab> {
-    const addresses = [...rootAddresses, parentAddress, providerAddress, resolverAddress, ...more]
+    const roots = [...rootAddresses, privateRoot]
+    const addresses = [...roots, parentAddress, providerAddress, resolverAddress, ...more]
     const namespace = await openNamespace(addresses, resolverAddress, stack)
     const lab = new DomainLab(namespace)
-    const root = `${soa(1)}@ NS a.\na. A ${rootAddresses[0]}\ncom NS ns.nic.com.\n${parentServer}`
-    await startNsd(namespace, 'root', rootAddresses, new Map([['.', await namespace.file('root', root)]]))
+    const suffix = 'inxt NS first.ns.inxt.\nfirst.ns.inxt. A 127.0.1.1\n'
+    const root = `${soa(1)}@ NS a.\na. A ${rootAddresses[0]}\ncom NS ns.nic.com.\n${parentServer}${suffix}`
+    await startNsd(namespace, 'root', roots, new Map([['.', await namespace.file('root', root)]]))
     await namespace.file('clock', '0')
     await lab.setProvider(records)
     await lab.setParent(oldDelegation)
     await answers(namespace, 'com', parentAddress, 'com')
-    lab.network = await startNamespaceDevnet(namespace, join(namespace.folder, '.inxt'), 2)
+    const extras = await beforeEdges?.(namespace)
+    lab.network = await startNamespaceDevnet(namespace, join(namespace.folder, '.inxt'), 2, extras)
     return lab
   }
 

@@ -1,14 +1,25 @@
 // Follows the guide "Move a domain" with a signed zone of 200 records, while a validating Unbound is asked for every
-// record each second. test/domain-tools.ts tests further tools.
+// record each second and a reader uses HTTPS. test/domain-tools.ts tests further tools.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
+import type { CheckedCertificate } from '../../client/domains/early-certificates.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { toolsMissing } from '../tools.ts'
 import { projectRoot, until } from './devnet.ts'
-import { DomainLab, delegationIn, oldDelegation, recordIn, resolverAddress, ttlS } from './domain-lab.ts'
+import {
+  DomainLab,
+  delegationIn,
+  oldDelegation,
+  providerAddress,
+  recordIn,
+  resolverAddress,
+  ttlS,
+} from './domain-lab.ts'
+import { authorityAddress, HttpsReader, startHttps, webHost } from './https-lab.ts'
 
 const laterResolver = '10.0.0.2'
 const twoMonthsMs = 61 * 86_400_000
@@ -30,7 +41,7 @@ const lines = [
   ...named,
   ...Array.from({ length: 200 - named.length }, (_, i) => `h${i}.lan A 198.51.100.${i}`),
 ]
-const records = `${lines.join('\n')}\n`
+const records = `${lines.join('\n')}\nshop A ${providerAddress}\n`
 const questions = [
   ...new Set(lines.map(line => line.replace('*', 'any').replace(/^(\S+) (\S+).*/, '$1.example.com $2'))),
   'missing.example.com A',
@@ -94,7 +105,9 @@ function normalized(answer: string): string {
     .join('\n')
 }
 
-describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
+const skip = labMissing() || toolsMissing('curl', 'pebble', 'openssl')
+
+describe('moving a signed domain to the edges', { skip }, () => {
   const stack = new AsyncDisposableStack()
   let lab: DomainLab
   let watcher: Watcher
@@ -104,10 +117,25 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
   /** Returns the line of the guide that begins with these words. */
   const step = (words: string): string => new RegExp(`^ *(inxt ${words}.*)`, 'm').exec(guide)![1]!
 
+  /** Tests the name servers in the output of a command, and the DS record for them, as a registry does. */
+  async function passesRegistry(output: string): Promise<void> {
+    const servers = [...delegationIn(output).matchAll(/^(\S+)\. A (\S+)$/gm)]
+    const hosts = servers.map(([, host, address]) => `--ns ${host}/${address}`).join(' ')
+    const dsWords = recordIn(output, 'DS').trim().split(' ').slice(3).join()
+    // The other tests concern the addresses of the lab.
+    const tests =
+      'basic02 connectivity01 connectivity02 consistency05 delegation04 dnssec02 dnssec08 dnssec09'
+    const chosen = tests.replace(/(\D+?)\d+ ?/g, (name, group) => `--test ${group}/${name}`)
+    const report = await lab.type(
+      `zonemaster-cli --no-ipv6 --no-progress --level WARNING ${chosen} ${hosts} --ds ${dsWords} example.com`,
+    )
+    assert.match(report, /^Looks OK/m)
+  }
+
   before(async () => {
     const page = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
     guide = page.slice(page.indexOf('\n## Move a domain\n'))
-    lab = await DomainLab.open(stack, records, [laterResolver])
+    lab = await DomainLab.open(stack, records, [laterResolver, authorityAddress], startHttps)
     await lab.setParent(`${oldDelegation}${await lab.dsOf('example.com')}`)
     await lab.namespace.file('questions', `${questions.join('\n')}\n`)
     await lab.startResolver(resolverAddress)
@@ -118,10 +146,16 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
   after(() => stack.disposeAsync())
 
   test('the steps of the guide give no wrong answer', async () => {
+    const reader = new HttpsReader(lab)
+    stack.defer(() => reader.stop())
     await lab.type('mkdir mysite && echo home >mysite/index.html && inxt publish mysite mysite --yes')
     await lab.type('cp example.com.zone.signed export.txt')
     await lab.type(`${step('domain claim')} --yes`)
-    const imported = await lab.type(step('domain import'))
+    const imported = await lab.type(`${step('domain import')} --site shop`)
+    await lab.atEdges('example.com DNSKEY', /IN\sDNSKEY\s257/)
+    await passesRegistry(imported)
+    await lab.atEdges('example.com MX', /REFUSED/)
+    assert.match(imported, /take the key instead.*\s+example\.com\. IN DNSKEY 257 /)
     const confirmed = `${records}${recordIn(imported, 'TXT')}`
     await lab.setProvider(confirmed)
     await lab.type('inxt domain check example.com || true')
@@ -130,7 +164,21 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
     assert.equal(early.code, 1, early.stdout)
     assert.match(early.stdout, /does not publish the key of the edges/)
 
-    await lab.setProvider(`${confirmed}${recordIn(imported, 'DNSKEY')}`)
+    assert.match(early.stdout, /shop\.example\.com has no certificate/)
+    const orders = async () => (await lab.namespace.logOf('pebble')).match(/Added order/g)?.length ?? 0
+    assert.equal(await orders(), 0)
+
+    // The suffix of a devnet is not in the public DNS, so only the JSON has the record.
+    const certificate = async (): Promise<CheckedCertificate> =>
+      JSON.parse((await lab.try(`${step('domain check')} --json`)).stdout).certificates[0]
+    const { host, record } = await certificate()
+    assert.equal(host, webHost)
+    await lab.setProvider(`${confirmed}${recordIn(imported, 'DNSKEY')}${record}\n`)
+    await until(
+      'the certificate',
+      60_000,
+      async () => (await certificate()).missingAt.length === 0 || undefined,
+    )
     const [oldDs, newDs] = [await lab.dsOf('example.com'), recordIn(imported, 'DS')]
     await lab.setParent(`${oldDelegation}${oldDs}${newDs}`)
     const checked = await lab.type(step('domain check'))
@@ -145,6 +193,11 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
     ds = newDs
     await lab.type(step('dns sign'))
     await watcher.passed()
+    await reader.stop()
+    assert.deepEqual(reader.failures, [])
+    assert.ok(reader.servers.has(providerAddress))
+    assert.ok(lab.network.edges.some(({ address }) => reader.servers.has(address)))
+    assert.equal(await orders(), 1)
   })
 
   test('a second machine changes records, but cannot break the domain', async () => {

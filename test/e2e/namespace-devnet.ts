@@ -10,15 +10,23 @@ import { projectRoot, until } from './devnet.ts'
 
 const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 
+/** Each entry has the form `name=value`. */
+export interface DevnetExtras {
+  readonly variables?: readonly string[]
+  readonly settings?: readonly string[]
+}
+
 /** Resolves when the devnet is up. */
 export async function startNamespaceDevnet(
   namespace: Namespace,
   folder: string,
   edgeCount: number,
+  { variables = [], settings = [] }: DevnetExtras = {},
 ): Promise<Network> {
   const ports = ['--dns-port', '53', '--http-port', '80', '--https-port', '443']
   const words = ['devnet', '--no-examples', '--data', folder, '--edges', `${edgeCount}`, ...ports]
-  const devnet = await namespace.start('devnet', process.execPath, [inxtPath, ...words])
+  for (const setting of settings) words.push('--set', setting)
+  const devnet = await namespace.start('devnet', 'env', [...variables, process.execPath, inxtPath, ...words])
   // A busy machine may kill the devnet before it has ended its chain.
   devnet.once('exit', () => void endOrphan(folder))
   await until('the devnet', 180_000, async () => /Ctrl-C/.test(await namespace.logOf('devnet')) || undefined)

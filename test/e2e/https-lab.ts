@@ -1,0 +1,74 @@
+// HTTPS for the move of a domain: an ACME server that edges take for a public one, the old web server, and a reader.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { delay } from '../../base/io/clock.ts'
+import type { Namespace } from '../conformance/namespace.ts'
+import { until } from './devnet.ts'
+import { type DomainLab, privateRoot, providerAddress, resolverAddress } from './domain-lab.ts'
+import type { DevnetExtras } from './namespace-devnet.ts'
+
+export const authorityAddress = '50.1.1.2'
+export const webHost = 'shop.example.com'
+
+/** Starts Pebble and the old web server, and returns what edges need to use Pebble. */
+export async function startHttps(namespace: Namespace): Promise<DevnetExtras> {
+  const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own.key -out own.pem'
+  const names = `-subj /CN=lab -addext subjectAltName=IP:${authorityAddress},DNS:${webHost}`
+  assert.equal((await namespace.run('openssl', `req -x509 -days 2 ${key} ${names}`.split(' '))).code, 0)
+  const web = `s_server -quiet -www -accept ${providerAddress}:443 -cert own.pem -key own.key`
+  await namespace.start('old-web', 'openssl', web.split(' '))
+  const pebble = {
+    listenAddress: `${authorityAddress}:14000`,
+    managementListenAddress: `${authorityAddress}:15000`,
+    certificate: 'own.pem',
+    privateKey: 'own.key',
+    httpPort: 80,
+    tlsPort: 443,
+  }
+  const file = await namespace.file('pebble.json', JSON.stringify({ pebble }))
+  const words = ['PEBBLE_VA_NOSLEEP=1', 'pebble', '-config', file, '-dnsserver', `${resolverAddress}:53`]
+  await namespace.start('pebble', 'env', words)
+  const root = `https://${authorityAddress}:15000/roots/0`
+  const trust = `curl -sS --cacert own.pem ${root} >roots.pem && cat own.pem >>roots.pem`
+  await until(
+    'the authority',
+    60_000,
+    async () => (await namespace.run('sh', ['-c', trust])).code === 0 || undefined,
+  )
+  return {
+    variables: [`NODE_EXTRA_CA_CERTS=${join(namespace.folder, 'own.pem')}`],
+    settings: [
+      `certificates.authority=https://${authorityAddress}:14000/dir`,
+      `domains.roots=${privateRoot}`,
+    ],
+  }
+}
+
+/** Requests the page twice a second, as the resolver directs it, and verifies each certificate. */
+export class HttpsReader {
+  readonly failures: string[] = []
+  /** The servers at these addresses have sent the page. */
+  readonly servers = new Set<string>()
+  readonly #stop = new AbortController()
+  readonly #running: Promise<void>
+
+  constructor(lab: DomainLab) {
+    this.#running = this.#read(lab.namespace, this.#stop.signal)
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  async #read(namespace: Namespace, signal: AbortSignal): Promise<void> {
+    const words = `-fsS --noproxy * --max-time 30 --cacert roots.pem -o /dev/null -w %{remote_ip} https://${webHost}/`
+    while (!signal.aborted) {
+      const { code, stdout, stderr } = await namespace.run('curl', words.split(' '))
+      if (code === 0) this.servers.add(stdout)
+      else this.failures.push(`${stdout}: ${stderr}`)
+      await delay(500, signal)
+    }
+  }
+}
