@@ -5,8 +5,8 @@ import type { Entry } from '../../resolver/changes/change.ts'
 import { dataOfEntry, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
-import { caaObstacle, usualAuthority } from './caa.ts'
 import { hostOf } from './guard-domain.ts'
 
 const aliasesMax = 8

@@ -38,7 +38,7 @@ function world(t: TestContext) {
     const { origin, pathname } = new URL(url)
     if (pathname === '/order') ordered.push(`${origin}/dir`)
     const { status, headers } = pathname === '/order' ? state.reply : { status: 200, headers: {} }
-    const body = JSON.stringify({ newOrder: `${origin}/order` })
+    const body = JSON.stringify({ newOrder: `${origin}/order`, meta: { caaIdentities: [new URL(url).host] } })
     return { status, body, headers: { ...headers, 'replay-nonce': 'n', location: `${origin}/account` } }
   }
   const openLookup = () => {
@@ -154,6 +154,17 @@ test('an alias for the challenge allows an order, if it is that of the host and 
   Object.assign(state, { providerRecords: aliasTo(host), suffixServer: provider })
   assert.match(await fail(), /DNS does not lead to the edges/)
   state.suffixServer = edge
+  await fail()
+  assert.deepEqual(ordered, [first])
+})
+
+test('no first order is made while CAA records name none of the authorities', async t => {
+  const { state, ordered, start } = world(t)
+  const { fail } = await start()
+  state.parentRecords = 'test CAA 0 issue "other.test"'
+  assert.match(await fail(), /CAA records of www\.shop\.test allow no certificates from ca\.test/)
+  assert.deepEqual(ordered, [])
+  state.parentRecords += '\ntest CAA 0 issue "ca.test; accounturi=https://ca.test/account"'
   await fail()
   assert.deepEqual(ordered, [first])
 })

@@ -12,6 +12,7 @@
 
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
+import { printableText } from '../../base/text/printable-text.ts'
 import { PauseFault, pauseMsMax, type Session } from '../../edge/acme/acme-session.ts'
 import type { EarlierOrder } from '../../edge/acme/certificate-manager.ts'
 import {
@@ -121,7 +122,9 @@ export class AcmeOrders {
     const earlier = this.#placedOf(this.#entries.get(host))
     const inspecting = dns?.inspect(host)
     if (earlier === undefined) {
-      const obstacle = replaces === undefined && (await dns?.obstacleTo(host, inspecting!, authorities))
+      const namesOf = (authority: string) => this.#caaNamesOf(authority)
+      const obstacle =
+        replaces === undefined && (await dns?.obstacleTo(host, inspecting!, authorities, namesOf))
       if (obstacle) throw new Fault('certificate/refused', obstacle)
       begin()
       const { tries = 0, pauses = [] } = this.#entries.get(host) ?? {}
@@ -208,6 +211,15 @@ export class AcmeOrders {
     const { sessions } = this.#options
     const answers = await Promise.all(authorities.map(url => sessions.get(url)!.get(url).catch(withoutFault)))
     return authorities.filter((_, index) => answers[index] !== undefined)
+  }
+
+  /** Returns the names by which CAA records refer to an authority (RFC 8555 §7.1.1), or none if they are unknown. */
+  async #caaNamesOf(authority: string): Promise<string[]> {
+    const directory = await this.#options.sessions.get(authority)!.get(authority).catch(withoutFault)
+    const names = (directory?.json['meta'] as { caaIdentities?: unknown } | null | undefined)?.caaIdentities
+    return Array.isArray(names)
+      ? names.flatMap(name => (typeof name === 'string' ? printableText(name).toLowerCase() : []))
+      : []
   }
 
   #placedOf(entry: JournalEntry | undefined): PlacedOrder | undefined {

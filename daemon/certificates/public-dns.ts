@@ -13,8 +13,10 @@ import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
 import type { DelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, nameText, parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
+import { caaObstacle } from '../../resolver/zone/caa.ts'
 
 /** A member is undefined if no server gave a usable answer. */
 export interface HostInDns {
@@ -23,6 +25,8 @@ export interface HostInDns {
   readonly hasAlias?: boolean | undefined
   /** This is a hash of the records that govern the host (RFC 8659 §3). */
   readonly caa: string | undefined
+  /** These are their data, as a zone file writes them. */
+  readonly caaRecords?: readonly string[] | undefined
 }
 
 export interface PublicDnsOptions {
@@ -57,7 +61,10 @@ export class PublicDns {
       const leadsHere = found && [found.server, ...addressesIn(found)].some(isEdge)
       const mayHaveAlias = found !== undefined && (isWildcard || !leadsHere)
       const hasAlias = mayHaveAlias && (await this.#hasAlias(host, resolve, lookup).catch(withoutFault))
-      return { leadsHere, hasAlias, caa: found && (await findCaa(resolve, base)) }
+      const caa = found && (await findCaa(resolve, base))
+      const octets = caa?.map(({ data }) => dataOctets(data)).sort(Buffer.compare)
+      const caaRecords = caa?.map(({ data }) => dataText(data, types.CAA))
+      return { leadsHere, hasAlias, caa: octets && hash('sha256', Buffer.concat(octets)), caaRecords }
     })
   }
 
@@ -72,18 +79,23 @@ export class PublicDns {
     return found !== undefined && isEdge(found.server)
   }
 
-  /** Returns why none of the authorities can validate `host`, if that is certain. */
+  /** Returns why none of the authorities can issue for `host`, if that is certain. `namesOf` gives their CAA names. */
   async obstacleTo(
     host: string,
     inspecting: Promise<HostInDns>,
     authorities: readonly string[],
+    namesOf: (authority: string) => Promise<readonly string[]>,
   ): Promise<string | undefined> {
     if (this.#options.isAuthorityPrivate) return undefined
-    const { leadsHere, hasAlias } = await inspecting
-    if (leadsHere !== false || hasAlias) return undefined
+    const { leadsHere, hasAlias, caaRecords = [] } = await inspecting
+    const obstacle =
+      leadsHere === false && !hasAlias
+        ? `${notLeadingHere} for ${host} yet`
+        : await refusalByCaa(host, caaRecords, () => Promise.all(authorities.map(namesOf)))
+    if (obstacle === undefined) return undefined
     const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
     if (arePublic.includes(false)) return undefined
-    return `${notLeadingHere} for ${host} yet, so no certificate is ordered`
+    return `${obstacle}, so no certificate is ordered`
   }
 
   async #isPublic(url: string): Promise<boolean> {
@@ -102,6 +114,21 @@ export class PublicDns {
   }
 }
 
+async function refusalByCaa(
+  host: string,
+  records: readonly string[],
+  namesOfAuthorities: () => Promise<(readonly string[])[]>,
+): Promise<string | undefined> {
+  if (records.length === 0) return undefined
+  const names = await namesOfAuthorities()
+  if (names.some(own => own.length === 0)) return undefined
+  // A parameter may name the account of this edge, so the authority judges these.
+  const issuers = records.map(record => record.replace(/;.*/, '"'))
+  const tag = host.startsWith('*.') ? 'issuewild' : 'issue'
+  const obstacles = names.flat().map(name => caaObstacle(issuers, tag, name))
+  return obstacles.includes(undefined) ? undefined : `the CAA records of ${host} ${obstacles[0]}`
+}
+
 /** `reason` may come from the edge that orders. */
 export const waitsForDns = (reason: string): boolean => reason.includes(notLeadingHere)
 
@@ -115,10 +142,9 @@ function addressesIn({ records }: Resolved): string[] {
   return records.map(({ data }) => addressText(dataOctets(data)))
 }
 
-async function findCaa(resolve: Resolve, name: string): Promise<string | undefined> {
+async function findCaa(resolve: Resolve, name: string): Promise<Resolved['records'] | undefined> {
   const found = await resolve(name, types.CAA)
   if (found === undefined) return undefined
   if (found.records.length === 0 && name.includes('.')) return findCaa(resolve, parentHost(name))
-  const octets = found.records.map(({ data }) => dataOctets(data)).sort(Buffer.compare)
-  return hash('sha256', Buffer.concat(octets))
+  return found.records
 }
