@@ -8,8 +8,8 @@ const urls = {
   expected: 'up to 16 http or https URLs, separated by commas, or empty',
 } as const
 
-// Shipyard ended its public services on 2026-09-30 (ipshipyard.com/blog/2026-the-end-of-ipfs-at-shipyard). Its router is
-// reported as closed. Its gateway may be, too, and so comes last.
+// Shipyard ended its public services on 2026-09-30 (ipshipyard.com/blog/2026-the-end-of-ipfs-at-shipyard). Its router
+// is reported as closed. Its gateway may be, too, and so comes last.
 export const ipfsSettings = {
   'ipfs.gateways': {
     ...urls,

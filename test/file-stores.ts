@@ -1,6 +1,6 @@
-// `npm run file-stores`: clients of S3, WebDAV and CalDAV get the same through an edge as through nginx. It runs as root,
-// in a network namespace. It needs Debian's nginx, rclone, vdirsyncer and xandikos, and `minio` in PATH (conda-forge's
-// minio-server).
+// `npm run file-stores`: clients of S3, WebDAV and CalDAV get the same through an edge as through nginx. It runs as
+// root, in a network namespace. It needs Debian's nginx, rclone, vdirsyncer and xandikos, and `minio` in PATH
+// (conda-forge's minio-server).
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -85,7 +85,7 @@ describe('file stores behind a proxy, with real clients', () => {
   })
   after(() => stack.disposeAsync())
 
-  /** Reads a file as a client that accepts gzip. Returns the response's head, and the status of two saves with its tag. */
+  /** Reads a file as a client that accepts gzip. Returns its tag, and the statuses of two saves with that tag. */
   async function saveTwice(url: string, mediaType: string, file: string) {
     const head = await type(`curl -sSf --compressed -D - -o /dev/null ${url}`)
     const tag = /^etag: (.*?)\r/im.exec(head)![1]

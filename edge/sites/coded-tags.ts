@@ -1,7 +1,7 @@
 // The entity tags of responses that the edge compresses, and their way back in conditional requests (RFC 9110 §13.1).
 //
-// Compressed bytes need a tag of their own (§8.8.3.3), so "v1" becomes "v1-inxt-gzip". A weak tag would not do: it never
-// satisfies If-Match, and could not be told from a weak tag of the origin.
+// Compressed bytes need a tag of their own (§8.8.3.3), so "v1" becomes "v1-inxt-gzip". A weak tag would not do: it
+// never satisfies If-Match, and could not be told from a weak tag of the origin.
 
 import {
   type Field,
