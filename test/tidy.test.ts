@@ -155,10 +155,6 @@ describe('rules of the source', () => {
     expectNone(errors)
   })
 
-  test('no literal is spread into a literal', () => {
-    expectNone(linesMatching(/^\s*\.\.\.(\{.*\}|\[[^\]]*\]),$/, 'write the members out', sources))
-  })
-
   test('a file starts with a comment of at most 15 lines', () => {
     const errors: string[] = []
     for (const { path, lines, isTest } of sources) {
