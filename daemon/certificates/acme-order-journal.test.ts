@@ -10,7 +10,7 @@ import { ServerTimes } from '../../resolver/delegation/server-response-times.ts'
 import { createInternet, message, zone } from '../../resolver/delegation/testing-internet.ts'
 import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
-import { PublicDns } from './public-dns.ts'
+import { PublicDns, waitsForDns } from './public-dns.ts'
 
 const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 const [root, provider, edge] = ['198.51.100.1', '198.51.100.2', '203.0.113.7']
@@ -165,6 +165,27 @@ test('no first order is made while CAA records name none of the authorities', as
   assert.match(await fail(), /CAA records of www\.shop\.test allow no certificates from ca\.test/)
   assert.deepEqual(ordered, [])
   state.parentRecords += '\ntest CAA 0 issue "ca.test; accounturi=https://ca.test/account"'
+  await fail()
+  assert.deepEqual(ordered, [first])
+})
+
+test('no first order is made by a method that CAA records forbid', async t => {
+  const { state, ordered, start } = world(t)
+  const { fail } = await start()
+  const allow = (methods: string) =>
+    `test CAA 0 issue "ca.test; accounturi=https://ca.test/1; validationmethods=${methods}"`
+  state.parentRecords = allow('dns-01')
+  assert.match(await fail(), /by tls-alpn-01 or http-01/)
+  Object.assign(state, {
+    nameServer: provider,
+    providerRecords: aliasTo(host),
+    parentRecords: allow('http-01'),
+  })
+  const reason = await fail()
+  assert.match(reason, /by dns-01/)
+  assert.ok(waitsForDns(reason), 'the delegation ends this wait')
+  assert.deepEqual(ordered, [])
+  state.nameServer = edge
   await fail()
   assert.deepEqual(ordered, [first])
 })

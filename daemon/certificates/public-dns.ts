@@ -88,11 +88,14 @@ export class PublicDns {
   ): Promise<string | undefined> {
     if (this.#options.isAuthorityPrivate) return undefined
     const { leadsHere, hasAlias, caaRecords = [] } = await inspecting
-    const obstacle =
-      leadsHere === false && !hasAlias
-        ? `${notLeadingHere} for ${host} yet`
-        : await refusalByCaa(host, caaRecords, () => Promise.all(authorities.map(namesOf)))
-    if (obstacle === undefined) return undefined
+    const isElsewhere = leadsHere === false
+    const names = () => Promise.all(authorities.map(namesOf))
+    const refusal =
+      isElsewhere && !hasAlias ? undefined : await refusalByCaa(host, caaRecords, hasAlias, names)
+    // The records and the method change with the name servers, so such a refusal is a wait for DNS too.
+    const waiting = isElsewhere && (!hasAlias || refusal) && `${notLeadingHere} for ${host} yet`
+    const obstacle = [waiting, refusal].filter(Boolean).join(', and ')
+    if (obstacle === '') return undefined
     const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
     if (arePublic.includes(false)) return undefined
     return `${obstacle}, so no certificate is ordered`
@@ -117,15 +120,18 @@ export class PublicDns {
 async function refusalByCaa(
   host: string,
   records: readonly string[],
+  hasAlias: boolean | undefined,
   namesOfAuthorities: () => Promise<(readonly string[])[]>,
 ): Promise<string | undefined> {
   if (records.length === 0) return undefined
   const names = await namesOfAuthorities()
   if (names.some(own => own.length === 0)) return undefined
-  // A parameter may name the account of this edge, so the authority judges these.
-  const issuers = records.map(record => record.replace(/;.*/, '"'))
+  // The account may be that of this edge, so the authority judges it.
+  const issuers = records.map(record => record.replace(/;\s*accounturi\s*=[^;"]*/gi, ''))
   const tag = host.startsWith('*.') ? 'issuewild' : 'issue'
-  const obstacles = names.flat().map(name => caaObstacle(issuers, tag, name))
+  const obstacles = names
+    .flat()
+    .map(name => caaObstacle(issuers, tag, name, hasAlias ? ['dns-01'] : undefined))
   return obstacles.includes(undefined) ? undefined : `the CAA records of ${host} ${obstacles[0]}`
 }
 

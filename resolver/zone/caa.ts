@@ -5,7 +5,7 @@ export const usualAuthority = 'letsencrypt.org'
 
 export type IssueTag = 'issue' | 'issuewild'
 
-const methods = { issue: ['tls-alpn-01', 'http-01'], issuewild: ['dns-01'] }
+const usualMethods = { issue: ['tls-alpn-01', 'http-01'], issuewild: ['dns-01'] }
 const knownTags = ['issue', 'issuewild', 'iodef', 'issuemail', 'issuevmc', 'contactemail', 'contactphone']
 
 /**
@@ -16,6 +16,7 @@ export function caaObstacle(
   records: readonly string[],
   wanted: IssueTag,
   authority: string | undefined,
+  methods: readonly string[] = usualMethods[wanted],
 ): string | undefined {
   const properties = records.flatMap(record => {
     const [, flags, tag, value] = /^(\d+) (\w+) "?(.*?)"?$/.exec(record.toLowerCase()) ?? []
@@ -34,8 +35,8 @@ export function caaObstacle(
   const from = authority === undefined ? '' : ` from ${authority}`
   const limits = own.map(([, ...parameters]) => {
     const allowed = parameters.find(one => one.startsWith('validationmethods='))?.split(/[=,]/)
-    if (allowed !== undefined && !methods[wanted].some(method => allowed.includes(method)))
-      return ` by ${methods[wanted].join(' or ')}, which edges use`
+    if (allowed !== undefined && !methods.some(method => allowed.includes(method)))
+      return ` by ${methods.join(' or ')}, which edges use`
     const isBound = parameters.some(one => one.startsWith('accounturi='))
     return isBound ? ' except to the account in accounturi, while each edge has its own' : undefined
   })
