@@ -55,6 +55,8 @@ const aliasTtlS = 60
 const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+informational/m
 /** These exports put the SOA at the root, and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
+/** Some of them end a record with this word, which is no part of it. */
+const strayWord = /\tArray(?=\r?$)/gm
 const aliasType = /(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))/.source
 /** After the target, cli53 writes its zone and whether Route 53 follows its health. */
 const aliasData = /([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*/.source
@@ -87,7 +89,7 @@ export function readExport(
     const decoded = decodeZoneText(source.text)
     const zoneFile = convertedExport(decoded, source.file)
     if (zoneFile !== undefined) converted.add(source.file)
-    const own = (zoneFile ?? decoded.replace(rootSoa, '$1$3$2')).split('\n')
+    const own = (zoneFile ?? withoutOldFlaws(decoded)).split('\n')
     lines.set(source.file, own.map(standardLine))
     return { file: source.file, text: lines.get(source.file)!.join('\n') }
   }
@@ -129,6 +131,10 @@ export function readExport(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
   return { ...imported.result(), warnings: [...notes.map(textOf), ...imported.warnings] }
+}
+
+function withoutOldFlaws(text: string): string {
+  return rootSoa.test(text) ? text.replace(rootSoa, '$1$3$2').replace(strayWord, '') : text
 }
 
 /** Rewrites what a zone file cannot say. A comment tells `Import` what it was. */
