@@ -52,7 +52,8 @@ export function addDomains(program: Command): void {
     .command('domain')
     .description('serve sites and records under a DNS domain of your own')
   const claims = () => import('../commands/domain/domain.ts')
-  const moves = () => import('../commands/domain/import.ts')
+  const imports = () => import('../commands/domain/import.ts')
+  const checks = () => import('../commands/domain/check.ts')
 
   example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
     .description('claim a domain for a site, and print the name servers to enter at the registrar')
@@ -93,12 +94,12 @@ export function addDomains(program: Command): void {
     .option('--unsigned', 'do not let the edges sign the zone', false)
     .option(...dropMxOption)
     .option('--dry-run', 'show all differences, and change nothing', false)
-    .action(async (domain, file, options) => (await moves()).domainImport(domain, file, options))
+    .action(async (domain, file, options) => (await imports()).domainImport(domain, file, options))
 
   example(asOwner(domain.command('check')), 'inxt domain check example.com')
     .description('compare the answers of the present name servers with those of the edges, and check DNSSEC')
     .option(...fromOption)
-    .action(async (domain, options) => (await moves()).domainCheck(domain, options))
+    .action(async (domain, options) => (await checks()).domainCheck(domain, options))
 
   example(spending(domain.command('release')), 'inxt domain release example.com')
     .description('withdraw the claim')

@@ -31,12 +31,18 @@ async function serve(t: TestContext, text: string, chain = '@ NSEC @ SOA') {
   return socket.address()
 }
 
-async function problemsOf(t: TestContext, isDelegated: boolean, other: string, edges: string) {
+async function problemsOf(
+  t: TestContext,
+  isDelegated: boolean,
+  other: string,
+  edges: string,
+  zone = 'lb ALIAS lb.example.net.\n',
+) {
   const otherServers = isDelegated ? [] : ['127.0.0.1']
   const { problems } = await checkMove({
     domain: 'example.com',
     parent: { isClear: true, hosts: [], ds: [], isDelegated, isServed: true, otherServers },
-    sets: readExport({ file: 'export', text: 'lb ALIAS lb.example.net.\n' }, apex).sets,
+    sets: readExport({ file: 'export', text: zone }, apex).sets,
     ownKeys: [],
     oldServers: [await serve(t, other)],
     newServers: [await serve(t, edges)],
@@ -61,6 +67,14 @@ test('an alias may have other addresses at the edges, but it must have one', asy
   assert.deepEqual(await problemsOf(t, false, 'lb A 192.0.2.7\n', ''), [
     'lb.example.com A is 192.0.2.7 now, and missing at the edges',
   ])
+})
+
+test("leaving Cloudflare's proxy is no problem, unless a host or a mail server is lost", async t => {
+  const proxy = 'a A 104.21.0.1\nb A 172.67.0.1\n@ MX 10 _dc-mx.0123456789ab\n'
+  const own = 'a A 198.51.100.1\nb CNAME a\n@ MX 10 a\n'
+  assert.deepEqual(await problemsOf(t, false, proxy, own, own), [])
+  const wrong = await problemsOf(t, false, `${proxy}@ MX 20 mx.example.net.`, 'b CNAME a\n@ MX 10 a\n', own)
+  assert.match(wrong.join('\n'), /^a\.example\.com A .* missing at the edges\nexample\.com MX [^\n]*$/)
 })
 
 test('a zone that is not listed is searched along the hosts that its records name', async t => {

@@ -20,9 +20,10 @@ import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
-import { isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import type { Parent } from './ask-parent.ts'
+import { isChallengeAlias } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
+import { isProxyAddress } from './provider-records.ts'
 import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
 
 export interface Move {
@@ -166,6 +167,7 @@ async function compare(
   // The edges make the link to the content, and the confirmation belongs to the other provider only.
   const asked = [...sets, ...setsOfRecords(scan.records, apex)]
     .filter(set => set.type !== 'SOA' && !isMadeByEdges(set) && !/^_(dnslink|inxt$)/.test(set.name))
+    .filter(set => !proxyBypass.test(` ${set.name}.`))
     .filter(set => !isChallengeAlias(set))
     .flatMap(({ name, type }) => (parseType(type) ? [type] : ['A', 'AAAA']).map(type => ({ name, type })))
   const isLeaving = move.parent.isDelegated && move.parent.otherServers.length === 0
@@ -196,6 +198,12 @@ async function compare(
       const difference = `${what} is ${shown(before)} ${there}, and ${shown(after)} at the edges`
       if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== 'no answer' && !isLost)
         notes.add(isLeaving ? difference : `${what} changes as set up, from ${shown(before)}`)
+      else if (isAddress && !isLeaving && (await leavesProxy(old, edge, apex, question.name)))
+        notes.add(
+          `${hostOf(question.name, domain)} is behind Cloudflare's proxy now, and the edges name its server`,
+        )
+      else if (['MX', 'SRV'].includes(question.type) && isSameButBypass(before, after))
+        notes.add(`${difference}, because Cloudflare leads past its proxy`)
       else problems.add(difference)
     }
   })
@@ -211,9 +219,33 @@ async function compare(
   return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
 }
 
-/** Only the other provider needs it. */
-const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
-  type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
+/** Cloudflare puts such a host into MX and SRV records whose own host it proxies. */
+const proxyBypass = / (_dc-mx\.|_dc-srv\.|dc-)[0-9a-f]{12}\./
+
+/** Whether the old servers answer for a name with Cloudflare's proxy, and the edge with something else. */
+async function leavesProxy(
+  old: readonly ListenAddress[],
+  edge: ListenAddress,
+  apex: Name,
+  name: string,
+): Promise<boolean> {
+  const before = await answerOf(old, apex, { name, type: 'A' })
+  if (before.length === 0 || !before.every(isProxyAddress)) return false
+  const after = await Promise.all(['A', 'AAAA'].map(type => answerOf([edge], apex, { name, type })))
+  return after.flat().length > 0 && !after.flat().includes('no answer')
+}
+
+/** Whether two sets of MX or SRV records differ only by the hosts that Cloudflare generates. */
+function isSameButBypass(before: readonly string[], after: readonly string[]): boolean {
+  const numbers = (texts: readonly string[]): string =>
+    texts
+      .map(text => text.replace(/\S+$/, ''))
+      .sort()
+      .join()
+  return (
+    numbers(before) === numbers(after) && before.every(text => proxyBypass.test(text) || after.includes(text))
+  )
+}
 
 const shown = (texts: readonly string[]): string =>
   texts.length === 0 ? 'missing' : texts.join(', ').slice(0, 200)

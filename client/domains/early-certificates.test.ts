@@ -17,6 +17,11 @@ for (const [lines, hosts] of [
     ['@ SITE a', 'www CNAME example.com.'],
     ['example.com', 'www.example.com'],
   ],
+  [['@ A 192.0.2.1', '* TXT "x"'], ['www.example.com']],
+  [
+    ['@ A 192.0.2.1', 'www CNAME b.example.com.', 'b ALIAS a.example.com.', 'a SITE a'],
+    ['a.example.com', 'b.example.com', 'www.example.com'],
+  ],
   [['@ A 192.0.2.1', '* A 192.0.2.1', '*.blog SITE a'], ['*.blog.example.com']],
 ] as const)
   test(`a zone with ${lines.join(', ')} needs ${hosts.length} certificates`, () => {
@@ -34,4 +39,9 @@ test('a host shares its record with the wildcard below it, and with no other hos
   )
   assert.equal(below, blog)
   assert.notEqual(apex!.split(' ').at(-1), blog!.split(' ').at(-1))
+})
+
+test('the hosts beside a wildcard need only its record', () => {
+  const records = wanted('a SITE a', 'b SITE b', '* SITE a').map(({ record }) => record.split(' ')[0])
+  assert.deepEqual(new Set(records), new Set(['_acme-challenge.example.com.']))
 })

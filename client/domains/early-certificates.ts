@@ -1,8 +1,12 @@
 // Certificates for the hosts of a domain whose name servers are still elsewhere.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import type { RecordSet } from '../../resolver/changes/record-sets.ts'
-import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
+import { wildcardFor } from '../../edge/acme/wildcard-names.ts'
+import { targetOf } from '../../resolver/changes/name-index.ts'
+import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
+import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { challengeAlias, challengeName, isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import { hasCertificate } from '../checks/visit-host.ts'
 import { hostOf } from './guard-domain.ts'
 import { inParallel } from './scan-zone.ts'
@@ -19,7 +23,33 @@ export interface CheckedCertificate extends EarlyCertificate {
   readonly missingAt: readonly string[]
 }
 
-const addressTypes = ['A', 'AAAA', 'CNAME', 'ALIAS', 'NS']
+/** Let's Encrypt issues this many new certificates a week for one registered domain. */
+const weeklyMax = 50
+
+/** Whether a set is the `record` of an early certificate. Only the present provider needs it. */
+export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
+  type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
+
+/** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
+function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
+  const apex = parseName(domain)
+  const byKey = new Map(sets.map(set => [setKey(set), set.entries]))
+  const entriesOf = (name: string, type: string) => byKey.get(setKey({ name, type })) ?? []
+  const names = [
+    ...sets.flatMap(({ name, type }) => (type === 'SITE' ? name : [])),
+    ...['@', 'www'].filter(name => showsClaimedSite({ apex, settings: {}, entriesOf }, name)),
+  ]
+  const isOnlyAlias = ({ name, type }: RecordSet): boolean =>
+    (type === 'CNAME' || type === 'ALIAS') && addressKinds.flatMap(kind => entriesOf(name, kind)).length === 1
+  const aliases = Map.groupBy(sets.filter(isOnlyAlias), ({ entries }) => targetOf(entries[0]!, apex))
+  const found = new Set(names)
+  for (const name of found) for (const alias of aliases.get(name) ?? []) found.add(alias.name)
+  return new Set([...found].map(name => hostOf(name, domain)))
+}
+
+/** Edges use the certificate of a wildcard for the hosts beside it. */
+const certificateOf = (host: string, hosts: ReadonlySet<string>): string =>
+  hosts.has(wildcardFor(host)) ? wildcardFor(host) : host
 
 /** Returns an entry for each host that will show a site. */
 export function earlyCertificates(
@@ -27,18 +57,21 @@ export function earlyCertificates(
   sets: readonly RecordSet[],
   suffix: string,
 ): EarlyCertificate[] {
-  const addressesAt = (name: string): RecordSet[] =>
-    sets.filter(
-      set => set.name === name && addressTypes.includes(set.type) && (name !== '@' || set.type !== 'NS'),
-    )
-  const names = new Set(sets.flatMap(({ name, type }) => (type === 'SITE' ? name : [])))
-  if (addressesAt('@').length === 0) names.add('@')
-  const www = addressesAt('www')
-  const isAlias = www[0]?.type === 'CNAME' && ['@', `${domain}.`].includes(www[0].entries[0]!.data)
-  if (isAlias ? names.has('@') : www.length === 0 && !sets.some(({ name }) => name === '*')) names.add('www')
-  return [...names]
-    .map(name => hostOf(name, domain))
-    .map(host => ({ host, record: `${challengeName(host)}. IN CNAME ${challengeAlias(host, suffix)}.` }))
+  const hosts = siteHosts(domain, sets)
+  return [...hosts].map(host => {
+    const ordered = certificateOf(host, hosts)
+    return { host, record: `${challengeName(ordered)}. IN CNAME ${challengeAlias(ordered, suffix)}.` }
+  })
+}
+
+export function certificateWarnings(domain: string, sets: readonly RecordSet[]): string[] {
+  const hosts = siteHosts(domain, sets)
+  const { size } = new Set([...hosts].map(host => certificateOf(host, hosts)))
+  if (size <= weeklyMax) return []
+  return [
+    `the hosts need ${size} certificates, and Let's Encrypt issues ${weeklyMax} a week for a domain: get them ` +
+      'before the name servers change, or give * a SITE record, whose certificate covers all hosts beside it',
+  ]
 }
 
 /** Makes a handshake for each host at each edge. That also makes the edges order what they lack. */

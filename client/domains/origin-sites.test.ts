@@ -9,7 +9,15 @@ import { readExport } from './read-export.ts'
 function plan(lines: readonly string[], more: Partial<ProxiedZone> = {}) {
   const text = lines.map(line => line.replace(/!$/, ' ; cf_tags=cf-proxied:true')).join('\n')
   const { sets, proxied } = readExport({ file: 'export', text }, parseName('example.com'))
-  const result = planOriginSites({ domain: 'example.com', sets, proxied, scheme: 'https', ...more })
+  const result = planOriginSites({
+    domain: 'example.com',
+    token: 'token',
+    sets,
+    proxied,
+    scheme: 'https',
+    isEdge: server => ['203.0.113.1', 'shop.cdn.test'].includes(server),
+    ...more,
+  })
   const origins = result.sites.flatMap(({ names, origins }) => names.map(name => [name, origins.join()]))
   return { ...result, origins: Object.fromEntries(origins) }
 }
@@ -69,4 +77,18 @@ test('mail servers and hosts without a server get no origin, and are named', () 
   assert.deepEqual(sites, [])
   assert.match(warnings[0]!, /^example\.com gets no origin.*receives mail/)
   assert.equal(warnings.filter(text => text.endsWith('leads to no server')).length, 5)
+})
+
+test('hosts of other services, and hosts that lead to the edges, keep their records', () => {
+  const { origins, warnings } = plan([
+    '_game._tcp SRV 0 0 25565 game',
+    '_matrix._tcp SRV 0 0 443 chat',
+    'game A 198.51.100.1!',
+    'chat A 198.51.100.1!',
+    'edge A 203.0.113.1',
+    'beside CNAME edge!',
+    'shop CNAME shop.cdn.test.!',
+  ])
+  assert.deepEqual(Object.keys(origins), ['chat'])
+  assert.match(warnings.join('\n'), /^game.*SRV record.*\nbeside.*edges already\nshop.*edges already$/)
 })

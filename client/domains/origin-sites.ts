@@ -4,11 +4,6 @@ import { createHash } from 'node:crypto'
 import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, type Name, parseName } from '../../resolver/wire/name.ts'
 import { proxySiteFiles } from '../proxy/proxy-site.ts'
-import { publishRuleFiles } from '../proxy/publish-rule-files.ts'
-import { cidOf } from '../publish/point-name.ts'
-import type { SessionOptions } from '../publish/publication-session.ts'
-import { readRights } from '../rights.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
 import { hostOf } from './guard-domain.ts'
 import { namesWithoutServer } from './provider-records.ts'
 
@@ -29,6 +24,8 @@ export interface OriginPlan {
 
 export interface ProxiedZone {
   readonly domain: string
+  /** This is the token of the claim, so that each claimant has sites of its own. */
+  readonly token: string
   readonly sets: readonly RecordSet[]
   /** These names get an origin. */
   readonly proxied: readonly string[]
@@ -37,23 +34,29 @@ export interface ProxiedZone {
   readonly scheme: 'http' | 'https'
   /** The certificates to trust instead of the public authorities, as PEM. */
   readonly ca?: string | undefined
+  /** Whether an address or a host is one of the network. Edges would forward requests to it in a circle. */
+  readonly isEdge: (server: string) => boolean
 }
 
 const aliasesMax = 8
 /** An origin has seven fallbacks at most. */
 const serversMax = 8
+const webPorts = ['80', '443']
 
 /** The same zone and options give the same labels. Fault input/invalid. */
 export function planOriginSites(zone: ProxiedZone): OriginPlan {
-  const { domain, sets, proxied, shown = [], scheme, ca } = zone
+  const { domain, token, sets, proxied, shown = [], scheme, ca, isEdge } = zone
   const hosts = new Hosts(domain, sets)
   const replaced = new Set([...proxied, ...shown])
   const serverless = namesWithoutServer(domain, sets)
-  const mail = new Set(
-    sets.flatMap(({ type, entries }) =>
-      type === 'MX' ? entries.flatMap(({ data }) => hosts.chain(hosts.inside(data.split(' ')[1]!))) : [],
-    ),
-  )
+  const targetsOf = (wanted: string, isMeant: (words: string[]) => boolean): Set<string> => {
+    const records = sets.flatMap(({ type, entries }) => (type === wanted ? entries : []))
+    const targets = records.map(({ data }) => data.split(' ')).filter(isMeant)
+    return new Set(targets.flatMap(words => hosts.chain(hosts.inside(words.at(-1)!))))
+  }
+  // Cloudflare answers MX and SRV records with a generated host that leads past its proxy.
+  const mail = targetsOf('MX', () => true)
+  const services = targetsOf('SRV', ([, , port]) => !webPorts.includes(port!))
   const warnings: string[] = []
   const served = proxied.flatMap(name => {
     const chain = hosts.chain(name)
@@ -61,14 +64,16 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
     // A name that keeps its address may be one of dynamic DNS, which the origin should follow.
     const isNamed = !replaced.has(last) && !last.startsWith('*') && hosts.addresses(last).length > 0
     const servers = isNamed ? [hostOf(last, domain)] : hosts.servers(last)
-    const lacksServer = servers.length === 0 || chain.some(one => serverless.has(one))
-    if (!lacksServer && !mail.has(name) && servers.length <= serversMax)
-      return { name, origins: servers.map(server => `${scheme}://${server}`).sort() }
-    const why = lacksServer
-      ? 'it leads to no server'
-      : mail.has(name)
-        ? 'it receives mail, which edges do not pass on'
-        : `it has more than ${serversMax} servers`
+    const obstacles = [
+      (servers.length === 0 || chain.some(one => serverless.has(one))) && 'it leads to no server',
+      mail.has(name) && 'it receives mail, which edges do not pass on',
+      services.has(name) && 'an SRV record names it for a port that edges do not pass on',
+      hosts.servers(last).some(server => isEdge(server.replace(/[[\]]/g, ''))) &&
+        'it leads to the edges already',
+      servers.length > serversMax && `it has more than ${serversMax} servers`,
+    ]
+    const why = obstacles.find(Boolean)
+    if (!why) return { name, origins: servers.map(server => `${scheme}://${server}`).sort() }
     warnings.push(`${hostOf(name, domain)} gets no origin and keeps its records, because ${why}`)
     return []
   })
@@ -80,38 +85,12 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
       ...(scheme === 'https' && { tlsName: 'visitor', ca }),
     })
     const hash = createHash('sha256')
-      .update([domain, ...origins, ca ?? ''].join(' '))
+      .update([token, ...origins, ca ?? ''].join(' '))
       .digest('hex')
     const label = `${domain.slice(0, 40)}-${hash.slice(0, 8)}`.replace(/[^a-z0-9]+/g, '-')
     return { label, origins, names: group.map(({ name }) => name), files }
   })
   return { sites, warnings }
-}
-
-/**
- * Publishes the sites that have no version yet, so that another run continues and keeps the owner's changes.
- * `requireOwn` throws for a site that the domain cannot show. Returns warnings. Faults: those of `publishFolder`.
- */
-export async function publishOriginSites(
-  sites: readonly OriginSite[],
-  chain: OpenChain,
-  options: SessionOptions,
-  requireOwn: (label: string) => Promise<void>,
-): Promise<string[]> {
-  const warnings: string[] = []
-  const missing: OriginSite[] = []
-  for (const site of sites) {
-    const { isFree, record } = await readRights(chain, site.label)
-    if (!isFree) await requireOwn(site.label)
-    if (isFree || cidOf(record.contenthash) === undefined) missing.push(site)
-  }
-  for (const { label, files } of missing) {
-    const source = { message: 'Forward requests to the origin' }
-    const { refusedBy } = await publishRuleFiles(files, { ...options, name: label, source })
-    if (refusedBy.length > 0) warnings.push(`These edges refuse the site ${label}: ${refusedBy.join(', ')}`)
-    await requireOwn(label)
-  }
-  return warnings
 }
 
 class Hosts {

@@ -1,6 +1,7 @@
 // Finds the records that stand for a service of a DNS provider, which ends when the name servers change.
 
 import { Fault } from '../../base/fault.ts'
+import { isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { hostOf } from './guard-domain.ts'
 
@@ -17,10 +18,17 @@ export interface ProviderRecord {
 interface Service {
   readonly loss: Loss
   /** It matches `NAME TYPE DATA`. */
-  readonly pattern: RegExp
+  readonly pattern: Pick<RegExp, 'test'>
   /** It follows the host and the record. */
   readonly what: string
 }
+
+/** Visitors of proxied hosts get addresses from these of Cloudflare's published networks. */
+const proxyNetworks = ['104.16.0.0/13', '104.24.0.0/14', '172.64.0.0/13', '188.114.96.0/20'].map(
+  text => parseIpNetwork(text)!,
+)
+
+export const isProxyAddress = (address: string): boolean => isInNetworks(address, proxyNetworks)
 
 const mailAdvice = 'give the domain another mail service first'
 const webAdvice = 'publish a site with _redirects, and show it with a SITE record'
@@ -55,6 +63,11 @@ const services: readonly Service[] = [
     loss: 'placeholder',
     pattern: /^\S+ (AAAA 100::|A 192\.0\.2\.[01])$/,
     what: 'is no public address, but a placeholder, as for a Worker or redirect of Cloudflare: publish a site',
+  },
+  {
+    loss: 'doubt',
+    pattern: { test: record => isProxyAddress(/^\S+ A (\S+)$/.exec(record)?.[1] ?? '') },
+    what: "is an address of Cloudflare's proxy: if the zone is at Cloudflare, import its export, which has the server",
   },
   {
     loss: 'doubt',

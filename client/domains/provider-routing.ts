@@ -18,6 +18,19 @@ export interface RoutingNotes {
 
 /** `inxt dns export` writes weights of four digits. */
 const weightMax = 9999
+const addCheck = 'add one with `inxt dns add --check`'
+
+const unusedBackups = (key: string): string =>
+  `${key} has no health check now, so its backup servers are never used: ${addCheck}`
+
+/** Names the sets whose backups wait for a failure that nobody looks for. */
+export function backupWarnings(sets: readonly RecordSet[]): string[] {
+  return sets.flatMap(set => {
+    const usual = set.entries.filter(({ isBackup }) => !isBackup)
+    const isUnwatched = usual.length > 0 && usual.every(({ check }) => check === undefined)
+    return isUnwatched && usual.length < set.entries.length ? unusedBackups(setKey(set)) : []
+  })
+}
 
 export const wordIn = (comment: string, name: string): string | undefined =>
   new RegExp(`\\s${name}=(?:"([^"]*)"|([^\\s"]+))`).exec(comment)?.slice(1).join('')
@@ -57,9 +70,8 @@ function entriesOf(key: string, records: readonly RoutedRecord[], notes: Routing
   const isChecked = records.some(
     ({ comment }) => comment.includes('healthCheckId=') || (policy && wordIn(comment, 'evaluate') === 'true'),
   )
-  const addCheck = 'add one with `inxt dns add --check`'
   if (isAddress && policy === 'FAILOVER') {
-    notes.warnings.add(`${key} has no health check now, so its backup servers are never used: ${addCheck}`)
+    notes.warnings.add(unusedBackups(key))
     const isBackup = ({ comment }: RoutedRecord): boolean => wordIn(comment, 'failover') === 'SECONDARY'
     const primary = new Set(records.filter(record => !isBackup(record)).map(({ entry }) => entry.data))
     return records.map(({ entry }) => (primary.has(entry.data) ? entry : { ...entry, isBackup: true }))

@@ -156,6 +156,7 @@ test('records that work only at the old provider are named, and its mail is refu
     ['@ CNAME shop.pages.dev.', 'host', /Pages/],
     ['a AAAA 0100:0::', 'placeholder', /placeholder/],
     ['a A 192.0.2.1', 'placeholder', /placeholder/],
+    ['a A 104.21.3.4', 'doubt', /address of Cloudflare's proxy/],
     ['a A 213.186.33.5', 'doubt', /OVH/],
     ['@ TXT "1|www.example.com"', 'doubt', /OVH/],
     ['www CNAME webredir.vip.gandi.net.', 'doubt', /Gandi/],

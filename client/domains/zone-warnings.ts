@@ -50,6 +50,13 @@ function* targetWarnings(domain: string, sets: readonly RecordSet[]): Generator<
   const apex = parseName(domain)
   const byName = Map.groupBy(sets, ({ name }) => absoluteName(name, apex))
   for (const { name, type, entries } of sets) {
+    for (const { data } of type === 'SRV' ? entries : []) {
+      const [, , port, host] = data.split(' ')
+      if (port === '80' || port === '443') continue
+      const what = `${hostOf(name, domain)} SRV names ${host!.slice(0, -1)}`
+      if (followAliases(byName, apex, foldCase(parseName(host!)))?.types.includes('SITE'))
+        yield `${what}, which shows a site, and edges do not serve port ${port}`
+    }
     if (type !== 'MX' && type !== 'CNAME' && type !== 'ALIAS') continue
     for (const target of entries.map(entry => targetOf(type, entry))) {
       const end = followAliases(byName, apex, target)

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { entryLine } from '../../resolver/changes/record-sets.ts'
+import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
+import { type ImportChoices, planImport } from './plan-import.ts'
+import { placeOriginSite, requireShowable, type SiteOwners } from './publish-origin-sites.ts'
+import { readExport } from './read-export.ts'
+import { reviewZone } from './review-zone.ts'
+
+const published = '0xe301017012200000000000000000000000000000000000000000000000000000000000000000'
+const read = (text: string) =>
+  readExport(
+    { file: 'export', text: text.replaceAll('!', ' ; cf_tags=cf-proxied:true') },
+    parseName('example.com'),
+  )
+
+/** The domain belongs to `0xteam`, and `0xme` imports. `names` has the owner of each registered label. */
+const ownersOf = (names: Record<string, string>): SiteOwners => ({
+  read: async label => ({
+    isFree: !(label in names),
+    record: { owner: names[label] ?? '', contenthash: published },
+  }),
+  mayShow: async label => names[label] === '0xteam',
+  importer: async () => '0xme',
+})
+
+/** A line that ends in "!" is proxied. */
+async function plan(text: string, names: Record<string, string> = {}, more: Partial<ImportChoices> = {}) {
+  const result = await planImport(read(text), {
+    domain: 'example.com',
+    token: 'token',
+    label: 'home',
+    sites: [],
+    proxied: 'origin',
+    ca: undefined,
+    isEdge: () => false,
+    place: site => placeOriginSite(site, ownersOf(names)),
+    ...more,
+  })
+  const sets = (await edited(await logWith(), result.edit)).recordSets().filter(({ type }) => type !== 'SOA')
+  return { ...result, lines: sets.flatMap(set => set.entries.map(entry => entryLine(set, entry))).sort() }
+}
+
+test('a repeated import keeps the sites that exist, and says which are new', async () => {
+  const text = 'a A 198.51.100.1!\nb A 198.51.100.2!\nc CNAME a!'
+  const first = await plan(text)
+  const [one, two] = first.origins.map(({ label }) => label)
+  assert.deepEqual(first.lines, [`a 300 SITE ${one}`, `b 300 SITE ${two}`, `c 300 SITE ${one}`])
+  const again = await plan(text, { [one!]: '0xteam' })
+  assert.deepEqual(again.lines, first.lines)
+  assert.match(again.changed.join('\n'), /^a, c: the site .* is kept\nthe new site .* forwards b to/m)
+})
+
+test('a stranger who has the label of a site neither gets its hosts nor stops the import', async () => {
+  const text = 'a A 198.51.100.1!'
+  const { label } = (await plan(text)).origins[0]!
+  assert.deepEqual((await plan(text, { [label]: '0xother' })).lines, [`a 300 SITE ${label}-2`])
+  assert.notEqual((await plan(text, {}, { token: 'other' })).origins[0]!.label, label)
+})
+
+test('sites that a member has registered are not paid for again, and must go to the team', async () => {
+  const text = 'a A 198.51.100.1!'
+  const { label } = (await plan(text)).origins[0]!
+  const { origins } = await plan(text, { [label]: '0xme' })
+  assert.deepEqual([origins[0]!.label, origins[0]!.isPublished], [label, true])
+  await assert.rejects(requireShowable(origins, '0xteam', ownersOf({ [label]: '0xme' })), {
+    message: new RegExp(`these sites do not: ${label}$`),
+  })
+  await requireShowable(origins, '0xteam', ownersOf({ [label]: '0xteam' }))
+})
+
+test('the alias for an early certificate is left out, and those of other services stay', async () => {
+  const own = `_acme-challenge CNAME ${challengeAlias('example.com', 'cdn.example.org')}.`
+  const { lines, changed } = await plan(`${own}\n_acme-challenge.a 60 CNAME a.acme.example.net.`)
+  assert.deepEqual(lines, ['_acme-challenge.a 60 CNAME a.acme.example.net.'])
+  assert.match(changed.join(), /_acme-challenge CNAME is left out/)
+})
+
+test('the review names backups without a check, services at a site, and too many certificates', async () => {
+  const warnings = async (text: string) => (await reviewZone('example.com', read(text).sets)).warnings.join()
+  const backup = 'a A 198.51.100.2 ; inxt backup\na A 198.51.100.1'
+  assert.match(await warnings(backup), /^a A has no health check/)
+  assert.equal(await warnings(`${backup} ; inxt check=tcp:80`), '')
+  const service = (port: number) => `_game._tcp SRV 0 0 ${port} a\na CNAME b\n; inxt: b 60 SITE home`
+  assert.match(await warnings(service(25565)), /names a\.example\.com, which shows a site.*25565/)
+  assert.equal(await warnings(service(443)), '')
+  const hosts = Array.from({ length: 60 }, (_, i) => `; inxt: h${i} 60 SITE home\n`).join('')
+  assert.match(await warnings(`${hosts}@ A 198.51.100.1`), /need 61 certificates/)
+  assert.equal(await warnings(`${hosts}@ A 198.51.100.1\n; inxt: * 60 SITE home`), '')
+})

@@ -1,0 +1,135 @@
+// Decides what an import makes of the records of another provider, and lists what differs from them.
+
+import { Fault } from '../../base/fault.ts'
+import { beginZone } from '../../resolver/changes/begin-zone.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
+import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { isChallengeAlias } from './early-certificates.ts'
+import { setRecords } from './edit-records.ts'
+import { hostOf } from './guard-domain.ts'
+import { type OriginSite, planOriginSites } from './origin-sites.ts'
+import { namesWithoutServer } from './provider-records.ts'
+import type { PlacedSite } from './publish-origin-sites.ts'
+import type { ImportedZone } from './read-export.ts'
+
+export interface ImportChoices {
+  readonly domain: string
+  /** The claim has this token, and names this site. */
+  readonly token: string
+  readonly label: string | undefined
+  /** These names of the zone show the site of the claim. */
+  readonly sites: readonly string[]
+  /** This is what the hosts behind Cloudflare's proxy show. */
+  readonly proxied: 'site' | 'direct' | 'origin' | 'origin-http' | undefined
+  /** The certificates that origins are checked with instead of the public authorities, as PEM. */
+  readonly ca: string | undefined
+  /** Whether an address or a host is one of the network. */
+  readonly isEdge: (server: string) => boolean
+  readonly place: (site: OriginSite) => Promise<PlacedSite>
+}
+
+export interface ImportPlan {
+  /** Makes the imported records the zone. */
+  readonly edit: (draft: Draft) => void
+  /** These sites must exist before the edit. */
+  readonly origins: readonly PlacedSite[]
+  readonly changed: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+const siteTtlS = 300
+
+/** Faults: input/invalid, and those of `place`. */
+export async function planImport(imported: ImportedZone, choices: ImportChoices): Promise<ImportPlan> {
+  const { domain, label, token } = choices
+  const { proxied } = imported
+  if (choices.proxied === undefined) requireNoProxy(domain, proxied)
+  const shown = new Set([...choices.sites, ...(choices.proxied === 'site' ? proxied : [])])
+  if (shown.size > 0 && label === undefined)
+    throw new Fault('input/invalid', `the site of ${domain} is not registered`)
+  // An export has the addresses of the edges' name servers, which must go on following the parent.
+  const sets = imported.sets.filter(set => !set.name.split('.').includes(token) && !isChallengeAlias(set))
+  const { origins, warnings } = await planOrigins({ sets, proxied }, shown, choices)
+  const sites = new Map([
+    ...[...shown].map(name => [name, label!] as const),
+    ...origins.flatMap(site => site.names.map(name => [name, site.label] as const)),
+  ])
+  const serverless = namesWithoutServer(domain, sets)
+  const direct = proxied.filter(name => !sites.has(name) && !serverless.has(name))
+  const kept = ['@', 'www'].filter(name => !sites.has(name) && targetsOf(sets, name) !== '')
+  const changed = [
+    ...imported.changed,
+    ...imported.sets
+      .filter(isChallengeAlias)
+      .map(({ name }) => `${name} CNAME is left out: only the present provider needs it`),
+    ...[...shown].map(name =>
+      [`${name} shows the site ${label}`, targetsOf(sets, name)].filter(Boolean).join(', not '),
+    ),
+    ...origins.map(forwardingText),
+    ...(choices.proxied === 'direct' ? direct : []).map(
+      name => `${name} was proxied, and now names its server directly`,
+    ),
+  ]
+  if (kept.length > 0 && label !== undefined) {
+    const command = `inxt dns set ${domain} ${kept[0]} SITE ${label}`
+    changed.push(`nothing at ${kept.join(' and ')}: to show the site, run \`${command}\``)
+  }
+  const edit = (draft: Draft): void => {
+    draft.replaceAll([...sets, { name: '@', type: 'SOA', entries: draft.entriesOf('@', 'SOA') }])
+    beginZone(draft, imported.serial)
+    for (const [name, data] of sites)
+      setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data }] })
+    if (draft.log.settings.published) draft.extras.published = null
+  }
+  return { edit, origins, changed, warnings: [...imported.warnings, ...warnings] }
+}
+
+function requireNoProxy(domain: string, proxied: readonly string[]): void {
+  if (proxied.length === 0) return
+  const hosts = proxied.map(name => hostOf(name, domain)).join(', ')
+  throw new Fault('input/invalid', `Cloudflare's proxy hides the servers of ${hosts}`, {
+    meaning: 'The export contains their addresses, which would become public.',
+    hint:
+      'Use --proxied origin to put these servers behind the edges, ' +
+      '--proxied site to show your site at these hosts, or --proxied direct to publish the addresses.',
+  })
+}
+
+function targetsOf(sets: readonly RecordSet[], name: string): string {
+  const own = sets.filter(set => set.name === name && addressKinds.includes(set.type))
+  return own.flatMap(({ entries }) => entries.map(({ data }) => data)).join(', ')
+}
+
+function forwardingText({ label, names, origins, isPublished }: PlacedSite): string {
+  return isPublished
+    ? `${names.join(', ')}: the site ${label}, which an earlier import made for ${origins.join(' and ')}, is kept`
+    : `the new site ${label} forwards ${names.join(', ')} to ${origins.join(' and ')}`
+}
+
+async function planOrigins(
+  { sets, proxied }: Pick<ImportedZone, 'sets' | 'proxied'>,
+  shown: ReadonlySet<string>,
+  { domain, token, ca, isEdge, place, proxied: way }: ImportChoices,
+): Promise<Pick<ImportPlan, 'origins' | 'warnings'>> {
+  if (way !== 'origin' && way !== 'origin-http') return { origins: [], warnings: [] }
+  const { sites, warnings } = planOriginSites({
+    domain,
+    token,
+    sets,
+    proxied: proxied.filter(name => !shown.has(name)),
+    shown: [...shown],
+    scheme: way === 'origin' ? 'https' : 'http',
+    ca,
+    isEdge,
+  })
+  const origins: PlacedSite[] = []
+  for (const site of sites) origins.push(await place(site))
+  const unknown =
+    way === 'origin'
+      ? 'each origin needs a valid certificate for its hosts: use --ca for the origin certificates of Cloudflare, ' +
+        'or --proxied origin-http for servers without TLS'
+      : 'edges reach the origins without TLS, so others can read the requests on the way'
+  const open =
+    'the origins must accept connections from the edges, and their addresses are in the public files of the sites'
+  return { origins, warnings: sites.length > 0 ? [...warnings, unknown, open] : warnings }
+}

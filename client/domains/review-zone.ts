@@ -1,0 +1,25 @@
+// What `inxt domain import` and `inxt domain check` both report of the records of a domain.
+
+import type { RecordSet } from '../../resolver/changes/record-sets.ts'
+import { certificateWarnings } from './early-certificates.ts'
+import { type ProviderRecord, providerRecords } from './provider-records.ts'
+import { backupWarnings } from './provider-routing.ts'
+import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
+
+export interface ZoneReview {
+  /** These records stand for a service of the old provider. */
+  readonly bound: readonly ProviderRecord[]
+  readonly warnings: readonly string[]
+}
+
+export async function reviewZone(domain: string, sets: readonly RecordSet[]): Promise<ZoneReview> {
+  return {
+    bound: providerRecords(domain, sets),
+    warnings: [
+      ...zoneWarnings(domain, sets),
+      ...backupWarnings(sets),
+      ...certificateWarnings(domain, sets),
+      ...(await aliasWarnings(domain, sets)),
+    ],
+  }
+}
