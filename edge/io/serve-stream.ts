@@ -9,7 +9,7 @@ import { Fault } from '../../base/fault.ts'
 import { http } from '../../base/io/node-http.ts'
 import { noBody } from '../semantics/body.ts'
 import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { fieldsFromRaw } from '../semantics/message.ts'
+import { fieldsFromRaw, isNamed } from '../semantics/message.ts'
 
 /** The stream does not say who the client is, so the handler adds that. */
 export type StreamRequest = Omit<IngressRequest, 'client' | 'secure'>
@@ -21,7 +21,13 @@ const idleMs = 600_000
 const headBytesMax = 256 * 1024
 
 export class StreamServer {
-  readonly #server = http.createServer({ keepAliveTimeout: keepAliveMs, maxHeaderSize: headBytesMax })
+  readonly #server = http.createServer({
+    keepAliveTimeout: keepAliveMs,
+    maxHeaderSize: headBytesMax,
+    // Node.js would not read the body of an upgrade. Such a request is answered as a plain one (RFC 9110 §7.8).
+    shouldUpgradeCallback: ({ headers }) =>
+      headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0,
+  })
   readonly #handlers = new WeakMap<Duplex, StreamHandler>()
   readonly #onBug: (error: unknown) => void
 
@@ -39,7 +45,8 @@ export class StreamServer {
 
   async #respond(request: IncomingMessage, out: ServerResponse): Promise<void> {
     const body = request.iterator({ destroyOnReturn: false })
-    const response = await this.#answer(request, body, out)
+    const fields = fieldsFromRaw(request.rawHeaders).filter(([name]) => !isNamed(name, 'upgrade'))
+    const response = await this.#answer(request, { fields, body }, out)
     if (response === undefined) return
     try {
       out.writeHead(response.status, fieldsOf(response).flat())
@@ -56,7 +63,11 @@ export class StreamServer {
   }
 
   async #upgrade(request: IncomingMessage, stream: Duplex, head: Buffer): Promise<void> {
-    const response = await this.#answer(request, noBody, stream)
+    const response = await this.#answer(
+      request,
+      { fields: fieldsFromRaw(request.rawHeaders), body: noBody },
+      stream,
+    )
     if (response === undefined) return
     const { status, tunnel, body } = response
     const fields = [...fieldsOf(response), ['Connection', tunnel === undefined ? 'close' : 'Upgrade']]
@@ -70,7 +81,7 @@ export class StreamServer {
   /** Returns undefined after a failure, which has closed the stream. */
   async #answer(
     request: IncomingMessage,
-    body: AsyncIterable<Uint8Array>,
+    { fields, body }: Pick<StreamRequest, 'fields' | 'body'>,
     out: ServerResponse | Duplex,
   ): Promise<IngressResponse | undefined> {
     const left = new AbortController()
@@ -82,7 +93,7 @@ export class StreamServer {
         method: request.method!,
         target: request.url!,
         version: '1.1',
-        fields: fieldsFromRaw(request.rawHeaders),
+        fields,
         body,
         receivedAt: Date.now(),
         signal: left.signal,

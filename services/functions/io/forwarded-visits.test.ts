@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { utf8 } from '../../../base/bytes.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { chunksOf } from '../../../edge/semantics/body.ts'
-import { bytesResponse, type Handler } from '../../../edge/semantics/message.ts'
+import { bytesResponse, type Handler, hasField } from '../../../edge/semantics/message.ts'
 import { type TestEdge, TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Peer } from '../../host.ts'
 import { createOtherEdges } from './forward-to-edge.ts'
@@ -63,6 +63,20 @@ test('the other edge sees the scheme, the body and the visitor, if the site admi
   assert.equal(await text((await first.request(posted))!.body), 'true 198.51.100.7 /login?next=1 password')
   assert.equal(await text((await first.request(visit('http')))!.body), 'false 198.51.100.7 /login?next=1 ')
   assert.match(await text((await second.request(visit('https')))!.body), /^true 127\.0\.0\./)
+})
+
+test('a request that offers an upgrade keeps its body', async () => {
+  await using edges = new TestEdges()
+  const [from, to] = [await edges.add(), await edges.add()]
+  serve(to, [from], async ({ fields, body }) =>
+    bytesResponse(200, [], utf8(`${hasField(fields, 'upgrade')} ${await text(body)}`)),
+  )
+  using others = forwarder(from, to)
+  for (const length of [[], [['Content-Length', '5']]] as const) {
+    const posted = visit('https', { method: 'POST', upgrade: 'tcp', body: chunksOf(utf8('order')) })
+    const answer = await others.request({ ...posted, fields: [...posted.fields, ...length] })
+    assert.equal(await text(answer!.body), 'false order')
+  }
 })
 
 test('streams, WebSockets and the end of a visit pass through', async () => {
