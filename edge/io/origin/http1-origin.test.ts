@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { duplexPair } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { delay } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
 import type { OriginRequest } from '../../proxy/origin-messages.ts'
 import { collect } from '../../semantics/body.ts'
@@ -50,11 +52,23 @@ async function* parts(...texts: string[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) yield Buffer.from(text)
 }
 
+/** The end of a body may follow its last byte much later: from another thread, or in a frame of its own. */
+async function* withoutEnd(text: string): AsyncGenerator<Uint8Array> {
+  yield* parts(text)
+  await new Promise(() => {})
+}
+const upload = (): Partial<OriginRequest> => ({
+  method: 'POST',
+  fields: [['Content-Length', '2']],
+  body: { [Symbol.asyncIterator]: () => withoutEnd('ab') },
+})
+
 const head = (...lines: string[]): string => `HTTP/1.1 ${lines.join('\r\n')}\r\n\r\n`
 const reuses: [what: string, connections: number, response: string, request?: Partial<OriginRequest>][] = [
   ['a length', 1, ok],
   ['chunks', 1, `${head('200 OK', 'Transfer-Encoding: chunked')}2\r\nok\r\n0\r\n\r\n`],
   ['an upload', 1, ok, { method: 'POST', body: { [Symbol.asyncIterator]: () => parts('a') } }],
+  ['the last byte of an upload', 1, ok, upload()],
   ['100 Continue', 1, head('100 Continue') + ok],
   ['204', 1, head('204 No Content')],
   ['a second response', 2, ok + ok.replace(/ok$/, 'no')],
@@ -148,6 +162,50 @@ test('a client that leaves ends the connection', async t => {
   const { sockets, request } = await open(t, () => left.abort(new Error('gone')))
   await assert.rejects(request({ signal: left.signal }), /gone/)
   await once(sockets[0]!, 'close')
+})
+
+test('a client that leaves ends the connection also before it is open', async t => {
+  const left = new AbortController()
+  const accepted: Socket[] = []
+  // It never answers the TLS handshake.
+  await using server = createServer(socket => {
+    accepted.push(socket.resume())
+    left.abort(new Error('gone'))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const { request } = await open(t, () => {}, { url, connectMs: 60_000 })
+  await assert.rejects(request({ signal: left.signal }), /gone/)
+  await once(accepted[0]!, 'close', { signal: AbortSignal.timeout(10_000) })
+})
+
+test('an origin may switch only to a protocol that was offered', async t => {
+  const answer = (socket: Socket, text: string) =>
+    socket.write(head('101 OK', `Upgrade: ${decodeURIComponent(text.split(' ')[1]!.slice(1))}`))
+  const { request } = await open(t, answer)
+  for (const [upgrade, chosen, expected, more] of [
+    ['websocket', 'WebSocket', 101],
+    ['a, SPDY/3.1', 'SPDY', 101],
+    ['tcp', 'tcp', 101, upload()],
+    ['not-h2c', 'h2c', 'malformed'],
+    ['websocket', 'websocket, h2c', 'malformed'],
+    ['websocket', '', 'malformed'],
+  ] as const) {
+    const outcome = await request({ ...more, upgrade, path: `/${encodeURIComponent(chosen)}` })
+    assert.equal('failure' in outcome ? outcome.failure : outcome.status, expected, chosen)
+  }
+})
+
+test('tiny chunks make the origin wait long before their content would', async t => {
+  const [near, far] = duplexPair()
+  const { request } = await open(t, () => {}, { connect: async () => near })
+  far.once('data', () => far.write(head('200 OK', 'Transfer-Encoding: chunked')))
+  const outcome = await request()
+  assert.ok(!('failure' in outcome))
+  far.write(`${'0'.repeat(200)}1\r\na\r\n`.repeat(2000))
+  await eventually('the origin waits', () => near.isPaused())
+  far.write('0\r\n\r\n')
+  assert.equal((await collect(outcome.body, 1 << 24)).length, 2000)
 })
 
 test('closing can let requests finish', async t => {

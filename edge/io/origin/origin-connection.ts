@@ -27,6 +27,8 @@ export class OriginConnection implements Line {
   /** Streams of the encrypted channel lack the methods of sockets. */
   #socket: (Duplex & Partial<Pick<Socket, 'ref' | 'unref'>>) | undefined
   #exchange: OriginExchange | undefined
+  /** Ends the attempt to connect. A request that is over has no slot, so nothing else would limit such attempts. */
+  #opening: AbortController | undefined = new AbortController()
   /** It came from the pool, and has received nothing since. */
   #mayBeStale = false
   #isClosed = false
@@ -39,7 +41,9 @@ export class OriginConnection implements Line {
     this.serverName = serverName
     this.#pool = pool
     this.#exchange = first
-    connector.open('http/1.1', serverName, first.isUpgrade ? undefined : this.#received).then(
+    first.waitFor(this)
+    const received = first.isUpgrade ? undefined : this.#received
+    connector.open('http/1.1', serverName, received, this.#opening!.signal).then(
       socket => this.#opened(socket),
       (error: Error) => this.#fail(failureOf(error, false)),
     )
@@ -83,6 +87,7 @@ export class OriginConnection implements Line {
 
   #opened(socket: Duplex): void {
     const exchange = this.#exchange
+    this.#opening = undefined
     socket.on('error', ignore)
     if (exchange === undefined) {
       socket.destroy()
@@ -92,9 +97,7 @@ export class OriginConnection implements Line {
     if (exchange.isUpgrade) socket.on('data', this.#received)
     socket.on('end', this.#ended).on('error', this.#broke).on('close', this.#broke).resume()
     if (!socket.readable || !socket.writable) this.#broke()
-    else if (!exchange.isOver) this.send(exchange)
-    else if (exchange.isUpgrade) this.close()
-    else this.release(undefined)
+    else this.send(exchange)
   }
 
   readonly #received = (bytes: Buffer): void => {
@@ -121,6 +124,7 @@ export class OriginConnection implements Line {
     this.#isClosed = true
     this.#exchange = undefined
     clearTimeout(this.#timer)
+    this.#opening?.abort('closed')
     this.#socket?.destroy()
     this.#pool.removed(this, this.#mayBeStale && exchange !== undefined && failure.failure === 'broken')
     exchange?.fail(failure)

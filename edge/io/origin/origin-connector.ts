@@ -52,8 +52,13 @@ export class Connector {
     return isIP(this.#hostname) === 0 ? this.#hostname : ''
   }
 
-  /** With `received`, that function gets all bytes, and the socket is no readable stream. */
-  async open(protocol: 'http/1.1' | 'h2', name: string, received?: (bytes: Buffer) => void): Promise<Duplex> {
+  /** With `received`, that function gets all bytes, and the socket is no readable stream. `signal` ends an attempt. */
+  async open(
+    protocol: 'http/1.1' | 'h2',
+    name: string,
+    received?: (bytes: Buffer) => void,
+    signal?: AbortSignal,
+  ): Promise<Duplex> {
     const { connectMs, guard, socketPath, connect } = this.#options
     const host = this.#hostname
     // For an IP address, the look-up function is not called.
@@ -71,7 +76,9 @@ export class Connector {
     }
     const socket = this.#isSecure ? this.#connectTls(to, protocol, name) : connectPlain(to)
     socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
-    const timer = setTimeout(() => socket.destroy(new Error('no connection in time')), connectMs)
+    const giveUp = (): void => void socket.destroy(new Error('no connection in time'))
+    const timer = setTimeout(giveUp, connectMs)
+    signal?.addEventListener('abort', giveUp)
     return new Promise<Socket>((resolve, reject) => {
       socket.once(this.#isSecure ? 'secureConnect' : 'connect', () => resolve(socket)).on('error', reject)
     }).finally(() => clearTimeout(timer))

@@ -14,7 +14,7 @@ import { type ResponseEvents, ResponseParser } from '../../http1/response-parser
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
-import { type Field, hasField } from '../../semantics/message.ts'
+import { type Field, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import { failureOf } from './origin-connector.ts'
 import { drained, tunnelOver } from './websocket-tunnel.ts'
@@ -39,6 +39,8 @@ export interface Line {
 
 /** The origin has to wait when nobody has read this many of its bytes. */
 const unreadBytesMax = 256 * 1024
+/** Each piece counts this much more: it is an object, and keeps the size line of its chunk in memory. */
+const pieceBytes = 256
 const never = Number.POSITIVE_INFINITY
 const noBytes = new Uint8Array(0)
 const hasEnded = Promise.resolve()
@@ -77,6 +79,11 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     this.#timeouts = timeouts
     this.#parser = new ResponseParser(request.method, this)
     cancellation.watch(this)
+  }
+
+  /** The line is still being opened. It is closed if the exchange ends first. */
+  waitFor(line: Line): void {
+    this.#line = line
   }
 
   start(line: Line, socket: Duplex): void {
@@ -129,14 +136,13 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
   }
 
   data(bytes: Buffer): void {
-    this.#unreadBytes += bytes.length
-    if (this.#body !== undefined) this.#body.push(bytes)
+    if (this.#body !== undefined) this.#enqueue(this.#body, bytes)
     else if (this.#first === undefined) this.#first = [bytes]
     else this.#first.push(bytes)
   }
 
   consumed(bytes: number): void {
-    this.#unreadBytes -= bytes
+    this.#unreadBytes -= bytes + pieceBytes
     if (!this.#isPaused || this.isOver || this.#unreadBytes > unreadBytesMax / 2) return
     this.#isPaused = false
     this.#expectMore()
@@ -158,6 +164,11 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     if (this.isOver) return
     if (this.#body !== undefined) this.#line!.expectWithin(this.#isPaused ? never : idleMs)
     else this.#line!.expectWithin(this.#upload === 'waiting' ? never : headMs)
+  }
+
+  #enqueue(queue: BodyQueue, bytes: Buffer): void {
+    this.#unreadBytes += bytes.length + pieceBytes
+    queue.push(bytes)
   }
 
   #regulate(): void {
@@ -190,7 +201,9 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
       socket.write(chunk)
       if (size === 'chunked') socket.write('\r\n', 'latin1')
       socket.uncork()
-      if (!socket.writableNeedDrain) continue
+      // The response may be quicker than the end of the body, which can come from another thread or in its own frame.
+      if (sentBytes === size) enter('sent')
+      if (sentBytes === size || !socket.writableNeedDrain) continue
       enter('sending')
       await drained(socket)
       if (this.isOver) return
@@ -216,7 +229,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
       this.#onEnd = resolve
     })
     this.#body = queue
-    if (bytes !== undefined) queue.push(bytes)
+    if (bytes !== undefined) this.#enqueue(queue, bytes)
     this.#resolve({
       status,
       fields,
@@ -228,7 +241,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
   }
 
   #switch({ status, fields }: ResponseHead): void {
-    if (!this.isUpgrade || !hasField(fields, 'upgrade') || this.#upload !== 'sent') {
+    if (!isOffered(fieldValue(fields, 'upgrade'), this.#request.upgrade) || this.#upload !== 'sent') {
       this.fail({ failure: 'malformed', what: 'it switched to a protocol that was not requested' })
       return
     }
@@ -257,6 +270,14 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     this.#cancellation.unwatch(this)
     this.#onEnd?.()
   }
+}
+
+/** RFC 9110 §7.8. An origin that reads the offer loosely could otherwise switch to HTTP/2, past the site's rules. */
+function isOffered(chosen: string | undefined, offered: string | undefined): boolean {
+  if (chosen === undefined || offered === undefined) return false
+  const namesIn = (list: string) => list.split(',').map(one => one.split('/')[0]!.trim().toLowerCase())
+  const names = namesIn(offered)
+  return namesIn(chosen).every(name => names.includes(name))
 }
 
 /** The system call alone is cheaper than a write to the stream. The stream sends what is left, and reports errors. */
