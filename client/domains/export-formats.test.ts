@@ -17,7 +17,7 @@ test('an older export of Cloudflare has its SOA at the root', () => {
     `${zone}. 300 IN NS REPLACE&ME$WITH^YOUR@NAMESERVER.\r\nwww.${zone}. 300 IN CNAME host.example.net\r\n`
   const { lines, serial } = read(text('example.com'))
   assert.deepEqual([lines, serial], [['www 300 CNAME host.example.net.'], 7])
-  const stray = 'example.com. 60 IN TXT "v=spf1 -all"\tArray\r\nexample.com. 60 IN A 198.51.100.1\tArray'
+  const stray = 'example.com. 60 IN TXT "v=spf1 -all"\tArray  \r\nexample.com. 60 IN A 198.51.100.1\tArray'
   assert.deepEqual(read(text('example.com') + stray).lines.slice(0, 2), [
     '@ 60 A 198.51.100.1',
     '@ 60 TXT "v=spf1 -all"',

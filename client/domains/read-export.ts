@@ -56,7 +56,7 @@ const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+
 /** These exports put the SOA at the root, and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
 /** Some of them end a record with this word, which is no part of it. */
-const strayWord = /\tArray(?=\r?$)/gm
+const strayWord = /\tArray(?=[ \t]*\r?$)/gm
 const aliasType = /(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))/.source
 /** After the target, cli53 writes its zone and whether Route 53 follows its health. */
 const aliasData = /([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*/.source
@@ -104,7 +104,8 @@ export function readExport(
   // The lines of a converted file are not those that its owner sees.
   const textOf = (one: MasterFile['errors'][number]): string => {
     if (!converted.has(one.file)) return diagnosticText(one)
-    const record = lines.get(one.file)![one.line - 1]?.split(' ; ')[0]?.slice(0, 100)
+    const octets = lines.get(one.file)![one.line - 1]?.split(' ; ')[0]
+    const record = octets && Buffer.from(octets, 'latin1').toString().slice(0, 100)
     return `${one.file}: ${record === undefined ? '' : `${record}: `}${one.message}`
   }
   if (master.errors.length > 0) {
