@@ -48,6 +48,7 @@ test('a repeated import keeps the sites that exist, and says which are new', asy
   const first = await plan(text)
   const [one, two] = first.origins.map(({ label }) => label)
   assert.deepEqual(first.lines, [`a 300 SITE ${one}`, `b 300 SITE ${two}`, `c 300 SITE ${one}`])
+  assert.match(first.warnings[0]!, /redirects.*Access logins/)
   const again = await plan(text, { [one!]: '0xteam' })
   assert.deepEqual(again.lines, first.lines)
   assert.match(again.changed.join('\n'), /^a, c: the site .* is kept\nthe new site .* forwards b to/m)

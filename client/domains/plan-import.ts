@@ -38,6 +38,9 @@ export interface ImportPlan {
 }
 
 const siteTtlS = 300
+const lostRules =
+  "no export has Cloudflare's redirects, Workers, cache rules, firewall and Access logins: " +
+  'they end for the proxied hosts when the name servers change'
 
 /** Faults: input/invalid, and those of `place`. */
 export async function planImport(imported: ImportedZone, choices: ImportChoices): Promise<ImportPlan> {
@@ -81,7 +84,12 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
       setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data }] })
     if (draft.log.settings.published) draft.extras.published = null
   }
-  return { edit, origins, changed, warnings: [...imported.warnings, ...warnings] }
+  return {
+    edit,
+    origins,
+    changed,
+    warnings: [...imported.warnings, ...(proxied.length > 0 ? [lostRules] : []), ...warnings],
+  }
 }
 
 function requireNoProxy(domain: string, proxied: readonly string[]): void {
