@@ -393,6 +393,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     ...parts,
     zones,
     withRefusalHook: domains.withRefusalHook,
+    isElsewhere: domains.isElsewhere,
     logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
     keysOf: log => parts.domainZones.secrets.zoneKeys(log),
   })

@@ -20,7 +20,7 @@ import { answeringFrom, ratesOf } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 import { openTransports } from './transports.ts'
 
-export interface DnsSources extends Pick<ClaimedDomainsOptions, 'logOf' | 'keysOf'> {
+export interface DnsSources extends Pick<ClaimedDomainsOptions, 'logOf' | 'keysOf' | 'isElsewhere'> {
   readonly network: Network
   readonly clients: EdgeSelector
   readonly names: Names
@@ -33,7 +33,7 @@ export interface DnsSources extends Pick<ClaimedDomainsOptions, 'logOf' | 'keysO
 
 /** Answers for all names that this edge serves. Opens no port. */
 export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsSources): Promise<Respond> {
-  const { network, clients, names, zones, withRefusalHook, admittedTo, logOf, keysOf } = sources
+  const { network, clients, names, zones, withRefusalHook, admittedTo, logOf, keysOf, isElsewhere } = sources
   const { settings, meter, log } = edgeContext
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
   const addresses = memoize(network.liveEdges, live => {
@@ -87,6 +87,7 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
     ttls,
     logOf,
     keysOf,
+    isElsewhere,
     respondWith: claimed => createResponder({ ...common, suffixes: [], zones: claimed }),
   })
 }

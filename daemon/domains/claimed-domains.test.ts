@@ -10,7 +10,7 @@ import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { withClaimedDomains } from './claimed-domains.ts'
+import { leadsToEdges, withClaimedDomains } from './claimed-domains.ts'
 
 const claim = (name: string, owner: string): ClaimEntry => {
   return { domain: `0x${name}`, name, owner, site: '0xsite', token: owner.repeat(32) }
@@ -18,6 +18,7 @@ const claim = (name: string, owner: string): ClaimEntry => {
 const long = (length: number): string => `${'x.'.repeat(100)}${'y'.repeat(length - 200)}`
 const claims = [
   claim('one.example', 'a'),
+  claim('released.example', 'a'),
   claim('two.example', 'a'),
   claim('two.example', 'b'),
   ...[216, 217, 253].map(length => claim(long(length), 'a')),
@@ -36,7 +37,14 @@ const respondWith = (zones: () => readonly Zone[]) =>
 const registry = { claims: () => claims, edges: () => edges }
 const respond = withClaimedDomains(
   respondWith(() => []),
-  { registry, ttls: defaultTtls, respondWith, logOf: () => undefined, keysOf: () => undefined },
+  {
+    registry,
+    ttls: defaultTtls,
+    respondWith,
+    logOf: () => undefined,
+    keysOf: () => undefined,
+    isElsewhere: domain => domain !== 'released.example',
+  },
 )
 
 function ask(name: string, type: number) {
@@ -79,6 +87,8 @@ test('everything else stays refused', () => {
     [`ns1.${'b'.repeat(32)}.one.example`, types.A],
     [`ns1.${'a'.repeat(32)}.two.example`, types.A],
     ['two.example', types.NS],
+    ['released.example', types.NS],
+    [`ns1.${'a'.repeat(32)}.released.example`, types.A],
     ['three.example', types.SOA],
   ] as const)
     assert.equal(ask(name, type).flags & 0xf, rcodes.REFUSED, name)
@@ -87,4 +97,16 @@ test('everything else stays refused', () => {
 test('a claimed domain without room for the names of its servers is refused', () => {
   const answers = [216, 217, 253].map(length => ask(long(length), types.SOA).flags & 0xf)
   assert.deepEqual(answers, [rcodes.NOERROR, rcodes.REFUSED, rcodes.REFUSED])
+})
+
+test('a parent leads to the edges by an address or a token, also for the names below a domain', () => {
+  const leads = (kind: 'delegated' | 'unclear', host: string, ...addresses: string[]): boolean => {
+    const hosts = [{ name: parseName(host), addresses }]
+    return leadsToEdges({ kind, hosts, ttlS: 60, ds: [], why: 'refused' }, address => address === '192.0.2.1')
+  }
+  assert.ok(leads('delegated', 'ns.example', '198.51.100.1', '192.0.2.1'))
+  assert.ok(leads('delegated', `${'c'.repeat(32)}.ns.example`))
+  assert.ok(leads('unclear', 'ns.example', '192.0.2.1'))
+  assert.ok(!leads('delegated', 'ns.example', '198.51.100.1'))
+  assert.ok(!leads('unclear', 'ns.example'))
 })

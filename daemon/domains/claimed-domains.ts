@@ -3,7 +3,8 @@
 //
 // Some registries accept name servers only if these already answer with authority: DENIC for .de, and nic.ru wants the
 // NS set to equal the request. The set is the one that the commands print. Nothing else is answered, because a claim
-// alone proves nothing, and a domain with several claimants stays refused.
+// alone proves nothing, and a domain with several claimants stays refused. So does one for which resolvers ask the
+// edges already: a stranger could claim a released domain, and lead them to a server of their own by the NS set.
 
 import { LRUCache } from 'lru-cache'
 import { withoutFault } from '../../base/fault.ts'
@@ -14,13 +15,14 @@ import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { keyRecords } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { refusedQuestion } from '../../resolver/delegation/report-refused-names.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import { signOnline } from '../../resolver/dnssec/online-signed-zone.ts'
 import { createOnlineSigner, defaultOnlineOptions } from '../../resolver/dnssec/online-signer.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
+import { labelsOf, parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
 import { rrsetsOf } from '../../resolver/zone/rrset.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
@@ -30,6 +32,8 @@ export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
+  /** Whether a look-up has found that the parent sends no resolver to the edges for a domain. */
+  readonly isElsewhere: (domain: string) => boolean
   readonly logOf: (claim: ClaimEntry) => ChangeLog | undefined
   /** Returns the zone-signing keys, if this edge has them. */
   readonly keysOf: (log: ChangeLog) => readonly SigningKey[] | undefined
@@ -51,6 +55,7 @@ const zonesMax = 100
 const keyRetryMs = 5000
 const ttlS = 3600
 const apexTypes: ReadonlySet<number> = new Set([types.SOA, types.NS, types.DNSKEY])
+const tokenPattern = /^[0-9a-f]{32}$/
 const hostPattern = /^ns\d\.[0-9a-z]{32}\.(.+)$/
 
 export function withAddresses<Edge extends { address: string; ipv6: string }>(edge: Edge) {
@@ -67,12 +72,20 @@ export function serversOfClaim(
   return nameServersOf(claim, able)
 }
 
+/** Whether resolvers ask edges for a domain, or for a zone above it. A host without glue is known by its token. */
+export function leadsToEdges(finding: LookupResult, isEdge: (address: string) => boolean): boolean {
+  const hosts = finding.kind === 'undelegated' ? [] : (finding.hosts ?? [])
+  return hosts.some(({ name, addresses }) =>
+    addresses.length > 0 ? addresses.some(isEdge) : labelsOf(name).some(label => tokenPattern.test(label)),
+  )
+}
+
 export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOptions): Respond {
-  const { registry, logOf } = options
+  const { registry, logOf, isElsewhere } = options
   const cache = new LRUCache<string, ClaimedZone>({ max: zonesMax })
   const zoneAt = (domain: string): ClaimedZone | undefined => {
     const claims = domain.length > domainCharsMax ? [] : claimsTo(registry.claims(), domain)
-    if (claims.length !== 1) return undefined
+    if (claims.length !== 1 || !isElsewhere(domain)) return undefined
     const claim = claims[0]!
     const sources = [claim, registry.edges(), logOf(claim)?.digest]
     const kept = cache.get(domain)

@@ -36,7 +36,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { ChangeLogs, type ChangeLogsOptions, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
-import { serversOfClaim } from './claimed-domains.ts'
+import { leadsToEdges, serversOfClaim } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
@@ -49,6 +49,8 @@ export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'cou
   lookUp(domain: string): Promise<LookupResult>
   /** Wraps `respond` to observe refused queries. */
   withRefusalHook(respond: Respond): Respond
+  /** Whether a look-up has found that the parent sends no resolver to the edges for a claimed domain. */
+  isElsewhere(domain: string): boolean
   statusOf(domain: string): ClaimStatus<ClaimEntry> | undefined
   /** A domain that is claimed but not served counts if it was served in this run, or is among the `watched`. */
   wrongDelegations(watched: ReadonlySet<string>): Generator<void, { domain: string; what: string }[]>
@@ -95,14 +97,22 @@ export async function openDomains(
     },
   })
   const resolver = new RecordResolver(lookup)
-  const find = async (domain: string): Promise<LookupResult> =>
-    withTextConfirmation(domain, await lookup.find(domain), {
+  const isEdge = (address: string): boolean =>
+    registry.edges().some(edge => edge.address === address || edge.ipv6 === address)
+  /** The parents of these domains name the edges. An unclear look-up changes nothing. */
+  const atEdges = new Set<string>()
+  const find = async (domain: string): Promise<LookupResult> => {
+    const finding = await lookup.find(domain)
+    if (leadsToEdges(finding, isEdge)) atEdges.add(domain)
+    else if (finding.kind !== 'unclear') atEdges.delete(domain)
+    return withTextConfirmation(domain, finding, {
       resolver,
       claims: claimsTo(registry.claims(), domain),
       isServed: served.confirmedOf(domain) !== undefined,
-      isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
+      isEdge,
       serversOf: claim => serversOfClaim(claim, registry.edges(), logs.find({ domain, owner: claim.owner })),
     })
+  }
   const liveNow = (): Set<string> =>
     new Set(network.liveEdges().flatMap(({ address, ipv6 }) => [address, ipv6]))
   const problemIn = (claimStatus: ClaimStatus<ClaimEntry>, live: Set<string>): Problem | undefined => {
@@ -142,6 +152,7 @@ export async function openDomains(
   })
   const readClaims = (remembered: readonly SavedDelegation[] = []): void => {
     if (settings['domains.countMax'] > 0) running.claims(registry.claims(), remembered)
+    for (const domain of atEdges) if (monitor.status(domain) === undefined) atEdges.delete(domain)
     served.relabel()
   }
   const restored = new Set(state.restored.map(logKey))
@@ -162,6 +173,7 @@ export async function openDomains(
       running.queried(domain)
       return lookup.find(domain)
     },
+    isElsewhere: domain => monitor.status(domain)?.resultKind !== undefined && !atEdges.has(domain),
     statusOf: domain => monitor.status(domain),
     *wrongDelegations(watched) {
       // An edge that is away is a problem of its own.

@@ -49,7 +49,8 @@ export type LookupResult =
       readonly ds: readonly Uint8Array[] | undefined
     }
   | { readonly kind: 'undelegated' }
-  | { readonly kind: 'unclear'; readonly why: string }
+  /** `hosts` are the servers of the zone that gave no usable answer. */
+  | { readonly kind: 'unclear'; readonly why: string; readonly hosts?: readonly Host[] }
 
 export interface IteratorOptions {
   readonly cache: DelegationCache
@@ -103,7 +104,7 @@ export function* lookUpDelegation(domain: Name, options: IteratorOptions): Query
   // Questions for NS also reveal a parent that has the same server as the zone above it.
   const first = yield* iteration.followReferrals(name, types.NS, true, types.NS)
   const firstText = delegationText(first.reply, name)
-  if (firstText === undefined) return unclear(first)
+  if (firstText === undefined) return { ...unclear(first), hosts: first.zone.hosts }
   let second: ServerReply | undefined
   if (first.zone.hosts.length > 1) {
     const hosts = first.zone.hosts.filter(host => host.name !== first.host)

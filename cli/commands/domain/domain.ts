@@ -41,7 +41,7 @@ import {
   silentServers,
 } from './domain-lookup.ts'
 import { keepZoneOf, requireMailMoved } from './keep-records.ts'
-import { hostRecords, printHostRecords, printServers, printSilent } from './print-servers.ts'
+import { hostRecords, printContested, printHostRecords, printServers, printSilent } from './print-servers.ts'
 
 interface SpendOptions extends AccountOptions {
   yes: boolean
@@ -121,6 +121,8 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
     terminal.line(`\n  If ${domain} has mail or other records, copy them first: inxt domain import ${domain}`)
     printServers(terminal, claim, servers)
     printSilent(terminal, silent)
+    if ((await listClaims(chain, domain)).some(other => other.claim.owner !== claim.owner))
+      printContested(terminal, claim)
   } else printHostRecords(terminal, records)
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(spent)}\n`)
   await watch()

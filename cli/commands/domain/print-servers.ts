@@ -28,6 +28,13 @@ export function printSilent(terminal: Terminal, addresses: readonly string[]): v
   )
 }
 
+export function printContested(terminal: Terminal, { name, token }: ClaimEntry): void {
+  terminal.line(
+    `  ${terminal.paint('yellow', 'warning')} Somebody else claims ${name} too. If its registry tests name servers ` +
+      `first, give the domain to another DNS provider meanwhile, with ${confirmationHost(name)} TXT "${token}".`,
+  )
+}
+
 interface HostRecord {
   readonly name: string
   readonly type: string
