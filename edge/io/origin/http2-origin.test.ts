@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, constants, createSecureServer, createServer, type ServerHttp2Stream } from 'node:http2'
+import { createServer as createHttpsServer } from 'node:https'
 import { test } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import { listen, startEdge } from '../testing-proxy.ts'
@@ -58,6 +59,24 @@ test('an origin at an address has a name for its certificate, and may demand one
         Object.keys(wrong)[0],
       )
   assert.match((await (await edge(right, 'nonsense')).send('/')).text, /client certificate is not a key/)
+})
+
+test('a request in a protocol that the origin lacks does not shut out other visitors', async t => {
+  const { pem, certificate } = pemFor('origin.example')
+  const tls = { key: pem, cert: pem }
+  const grpc = { method: 'POST', headers: { 'content-type': 'application/grpc' }, body: 'a' }
+  const upgrade = { headers: { connection: 'upgrade', upgrade: 'websocket' } }
+  for (const [server, http2, odd] of [
+    [createHttpsServer(tls, (_, to) => to.end()), false, grpc],
+    [createSecureServer(tls, (_, to) => to.end()), true, upgrade],
+  ] as const) {
+    const { send } = await startEdge(t, {
+      origin: `https://127.0.0.1:${await listen(t, server)}`,
+      settings: { tlsName: 'origin.example', ca: certificate, http2 },
+      pull: { backoffMs: 60_000, backoffMaxMs: 60_000 },
+    })
+    assert.deepEqual([(await send('/', odd)).status, (await send('/')).status], [502, 200], `${http2}`)
+  }
 })
 
 test('gRPC streams in both directions, with trailers, errors and cancellation', async t => {

@@ -11,7 +11,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
-import { type Connector, failureOf } from './origin-connector.ts'
+import { type Connector, failureOf, ProtocolMissing } from './origin-connector.ts'
 import type { Timeouts } from './origin-exchange.ts'
 
 interface Connection {
@@ -101,7 +101,7 @@ export class Http2Origin {
     const socket = await this.#connector.open('h2', this.#connector.serverName(this.#url.host))
     if (!('alpnProtocol' in socket) || socket.alpnProtocol === 'h2') return socket
     socket.destroy()
-    throw new Error('it does not offer HTTP/2')
+    throw new ProtocolMissing('it does not offer HTTP/2')
   }
 
   /** Its running requests finish. */

@@ -123,9 +123,16 @@ function readInto(received: (bytes: Buffer) => void): OnReadOpts {
   }
 }
 
+/** The origin accepts connections, but not for this version of HTTP. */
+export class ProtocolMissing extends Error {}
+
 export function failureOf(error: Error & { code?: string }, connected: boolean): OriginFailure {
   // The error for several addresses has no message.
   const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
+  // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.
+  if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
+  if (error.code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')
+    return { failure: 'malformed', what: 'it does not offer the version of HTTP that this request needs' }
   return { failure: connected ? 'broken' : 'down', what }
 }
