@@ -1,7 +1,7 @@
 // Certificates for the hosts of a domain whose name servers are still elsewhere.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { wildcardFor } from '../../edge/acme/wildcard-names.ts'
+import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import { targetOf } from '../../resolver/changes/name-index.ts'
 import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
 import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'

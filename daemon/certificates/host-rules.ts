@@ -2,7 +2,7 @@
 //
 // Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
 
-import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import { parentHost } from '../../base/text/wildcard-names.ts'
 import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import { labelBelow } from '../dns/edge-authorization.ts'

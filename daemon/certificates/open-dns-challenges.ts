@@ -2,7 +2,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import { parentHost } from '../../base/text/wildcard-names.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'

@@ -13,9 +13,9 @@ import { assert, Fault, isFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Random } from '../../base/random.ts'
+import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import type { Certificates } from '../tls/certificate-source.ts'
 import { backoffMs, checkDelayMs, type RenewalProposal, renewAt, type Validity } from './renewal.ts'
-import { wildcardFor } from './wildcard-names.ts'
 
 /** A certificate and its properties. */
 export interface StoredCertificate extends Certificate, Validity {
