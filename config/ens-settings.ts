@@ -5,7 +5,8 @@ import { beaconBlock, beaconNodes, endpoints, type SettingDefinition } from './s
 export const ensSettings = {
   'ens.rpc': {
     ...endpoints,
-    default: 'https://ethereum-rpc.publicnode.com,https://eth.drpc.org,https://1rpc.io/eth',
+    // All are on github.com/DefiLlama/chainlist of 2026-08-22. 1RPC has a new host (commit 06758547 there).
+    default: 'https://ethereum-rpc.publicnode.com,https://eth.drpc.org,https://public.1rpc.io/eth',
     pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$/,
     expected: 'an http or https URL, several joined by commas',
     description:

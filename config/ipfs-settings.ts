@@ -8,12 +8,12 @@ const urls = {
   expected: 'up to 16 http or https URLs, separated by commas, or empty',
 } as const
 
-// Shipyard ended its public services on 2026-09-30 (ipshipyard.com/blog/2026-the-end-of-ipfs-at-shipyard). Its router
-// is reported as closed. Its gateway may be, too, and so comes last.
+// The gateways are on the list of github.com/ipfs/public-gateway-checker of 2026-08-21. Those of Shipyard and its
+// router lost their operator on 2026-09-30 (ipshipyard.com/blog/2026-the-end-of-ipfs-at-shipyard).
 export const ipfsSettings = {
   'ipfs.gateways': {
     ...urls,
-    default: 'https://ipfs.filebase.io,https://4everland.io,https://trustless-gateway.link',
+    default: 'https://ipfs.filebase.io,https://ipfs.orbitor.dev,https://4everland.io',
     description: 'Trustless gateways from which blocks and IPNS records are fetched, in this order.',
     advice: 'Put an IPFS node of your own first. Gateways need not be honest: everything is verified.',
   },

@@ -19,6 +19,7 @@ const optimism: KnownChain = { blockMs: 2_000, hasFinality: true, hasLayer1Fee: 
 const arbitrum: KnownChain = { blockMs: 250, hasFinality: true, hasLayer1Fee: false, isRollup: true }
 const unknown: KnownChain = { ...ethereum, hasFinality: false }
 
+// The endpoints of the rollups are those of their operators, as in the chain definitions of viem of 2026-08-22.
 const chains: ReadonlyMap<number, KnownChain> = new Map([
   [1, { ...ethereum, name: 'mainnet', publicRpc: 'https://ethereum-rpc.publicnode.com' }],
   [11_155_111, { ...ethereum, name: 'sepolia', publicRpc: 'https://ethereum-sepolia-rpc.publicnode.com' }],
