@@ -166,7 +166,7 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
         ? [`||${domain}^`, `@@||${domain}^`]
         : [`@@||${domain}^`, `||${domain}^`]
       const changed = (rules: readonly string[]): string[] => [
-        ...rules.filter(rule => rule !== wanted && rule !== opposite),
+        ...rules.filter(rule => ![wanted, opposite, `${wanted}$badfilter`].includes(rule)),
         wanted,
       ]
       const own = client === '' ? undefined : requireClient(resolver, client)
@@ -188,7 +188,9 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
           .filter(one => (resolver.decide(name, one)?.isBlocked ?? false) !== isBlocked)
         return { rule: wanted, client: own, exceptFor }
       }
-      const other = await resolver.policy.lists.lineOf(decision!.source, decision!.line)
+      const other = decision
+        ? await resolver.policy.lists.lineOf(decision.source, decision.line)
+        : 'with $badfilter'
       throw new Fault('input/invalid', `The rule ${wanted} is saved, but your rule ${other} overrides it.`, {
         hint: 'Remove that rule.',
       })

@@ -2,7 +2,7 @@
 
 import { matchesParts } from '../../base/text/wildcard.ts'
 import { isWithin, labelsOf, type Name, parentOf } from '../wire/name.ts'
-import { leadsElsewhere, type Rewrite } from './rewrite-rules.ts'
+import { combineRewrites, leadsElsewhere, type Rewrite } from './rewrite-rules.ts'
 
 /** Each name is in lower case, and maps to the line of its rule. */
 export interface BlockedNames {
@@ -15,24 +15,39 @@ export interface BlockedNames {
   readonly blockedAlways: Map<Name, number>
   /** A pattern is a rule such as `ad*.example`. */
   readonly patterns: Pattern[]
-  readonly expressions: { readonly line: number; readonly isAllowed: boolean }[]
+  readonly expressions: Expression[]
   /** It has the regular expressions of `expressions`, in their order. */
   readonly matcher: Matcher | undefined
   readonly allowed: Map<Name, number>
   readonly allowedBelow: Map<Name, number>
   /** The addresses come from hosts files, and have 4 or 16 octets. */
   readonly hosts: Map<Name, Uint8Array[]>
-  readonly rewrites: Map<Name, RewriteRule>
-  readonly rewritesBelow: Map<Name, RewriteRule>
-  /** The rules that `$badfilter` switches off in all lists, each as its `ruleKey`. */
+  readonly rewrites: Map<Name, RewriteRule[]>
+  readonly rewritesBelow: Map<Name, RewriteRule[]>
+  /** The rules that `$badfilter` switches off, each as its `ruleKey`. */
   readonly cancelled: Set<string>
 }
 
-export type RewriteRule = Rewrite & { readonly line: number }
-export type RuleTable = 'blocked' | 'blockedBelow' | 'blockedAlways' | 'allowed' | 'allowedBelow'
+export interface RewriteRule {
+  readonly rewrite: Rewrite
+  readonly line: number
+}
 
-export function ruleKey(rule: Pattern | readonly [table: RuleTable, name: Name]): string {
-  return JSON.stringify('parts' in rule ? [rule.parts, rule.isBelow, rule.isAllowed, rule.exceptions] : rule)
+export interface Expression {
+  readonly text: string
+  readonly isAllowed: boolean
+  readonly line: number
+}
+
+type RuleTable = 'blocked' | 'blockedBelow' | 'blockedAlways' | 'allowed' | 'allowedBelow'
+type AnyRule =
+  | Pattern
+  | Expression
+  | readonly [table: RuleTable, name: Name]
+  | readonly [table: 'rewrites' | 'rewritesBelow', name: Name, rewrite: Rewrite]
+
+export function ruleKey(rule: AnyRule): string {
+  return JSON.stringify('line' in rule ? { ...rule, line: 0 } : rule)
 }
 
 export interface Pattern {
@@ -41,6 +56,9 @@ export interface Pattern {
   /** The names below match too. */
   readonly isBelow: boolean
   readonly isAllowed: boolean
+  readonly isImportant: boolean
+  /** With `isAllowed`, the rule only removes this rewrite, or all. */
+  readonly rewrite: Rewrite | 'all' | undefined
   /** The rule does not apply within these domains (`$denyallow`). */
   readonly exceptions: readonly Name[]
   readonly line: number
@@ -111,83 +129,96 @@ export function blocksAnything({ own, lists }: Filter): boolean {
 
 /** `name` is in lower case. */
 export function decide(filter: Filter, name: Name): Decision | undefined {
-  return ownDecision(filter, name) ?? decisionOf(filter, filter.lists, name)
+  return ownDecision(filter, name) ?? decisionOf(filter.lists, filter.own, name)
 }
 
-export function ownDecision(filter: Filter, name: Name): Decision | undefined {
-  for (const rules of filter.own) {
-    const decision = decisionOf(filter, [rules], name)
+export function ownDecision({ own }: Filter, name: Name): Decision | undefined {
+  for (const [i, rules] of own.entries()) {
+    const decision = decisionOf([rules], own.slice(0, i), name)
     if (decision !== undefined) return decision
   }
   return undefined
 }
 
-/** A rewrite wins against all other rules. An exception wins against a block, unless that is important. */
-function decisionOf(filter: Filter, lists: readonly BlockedNames[], name: Name): Decision | undefined {
-  for (const rules of lists) {
-    const rewrite = rewriteOf(rules, name)
-    if (rewrite !== undefined)
-      return { isBlocked: !leadsElsewhere(rewrite), source: rules.source, line: rewrite.line, rewrite }
+type IsOff = (rule: AnyRule) => boolean
+
+/**
+ * The order is that of AdGuard: rewrites, important exceptions, important blocks, exceptions, blocks. Only this layer
+ * and those `above` can switch a rule off, so that no downloaded list undoes a rule of the user.
+ */
+function decisionOf(
+  layer: readonly BlockedNames[],
+  above: readonly BlockedNames[],
+  name: Name,
+): Decision | undefined {
+  const isOff: IsOff = rule => {
+    const cancels = ({ cancelled }: BlockedNames) => cancelled.size > 0 && cancelled.has(ruleKey(rule))
+    return layer.some(cancels) || above.some(cancels)
   }
-  let block: Decision | undefined
-  let exception: Decision | undefined
-  for (const rules of lists) {
+  let [best, bestRank]: [Decision | undefined, number] = [undefined, 0]
+  const rewrites: (RewriteRule & { source: string })[] = []
+  for (const rules of layer) {
     const { source } = rules
-    const always = lineIn(filter, rules, 'blockedAlways', name)
-    if (always !== undefined) return { isBlocked: true, source, line: always }
-    const matching = matchingRules(filter, rules, name)
-    const allowing =
-      lineIn(filter, rules, 'allowed', name) ??
-      lineIn(filter, rules, 'allowedBelow', name) ??
-      matching.find(rule => rule.isAllowed)?.line
-    if (allowing !== undefined) exception ??= { isBlocked: false, source, line: allowing }
-    const blocking =
-      lineIn(filter, rules, 'blocked', name) ??
-      lineIn(filter, rules, 'blockedBelow', name) ??
-      matching[0]?.line
-    if (blocking !== undefined) block ??= { isBlocked: true, source, line: blocking }
+    const take = (line: number | undefined, isAllowed: boolean, isImportant = false): void => {
+      const rank = 1 + Number(isAllowed) + 2 * Number(isImportant)
+      if (line !== undefined && rank > bestRank)
+        [best, bestRank] = [{ isBlocked: !isAllowed, source, line }, rank]
+    }
+    take(lineIn(rules, 'blockedAlways', name, isOff), false, true)
+    take(lineIn(rules, 'allowed', name, isOff) ?? lineIn(rules, 'allowedBelow', name, isOff), true)
+    take(lineIn(rules, 'blocked', name, isOff) ?? lineIn(rules, 'blockedBelow', name, isOff), false)
+    for (const rule of rewritesOf(rules, name, isOff)) rewrites.push({ ...rule, source })
+    for (const { line, isAllowed, isImportant, rewrite } of matchingPatterns(rules, name, isOff)) {
+      if (rewrite === undefined) take(line, isAllowed, isImportant)
+      else if (!isAllowed && rewrite !== 'all') rewrites.push({ rewrite, line, source })
+    }
+    for (const { line, isAllowed } of matchingExpressions(rules, name, isOff)) take(line, isAllowed)
   }
-  return exception ?? block
+  if (rewrites.length === 0) return best
+  const exceptions = [...above, ...layer].flatMap(rules => matchingPatterns(rules, name, isOff))
+  const removed = exceptions.flatMap(one => (one.isAllowed && one.rewrite ? JSON.stringify(one.rewrite) : []))
+  if (removed.includes('"all"')) return best
+  // A rule does not apply to its own target, as with a search engine's host for safe search.
+  const rule = combineRewrites(
+    rewrites.filter(({ rewrite }) => rewrite.alias !== name && !removed.includes(JSON.stringify(rewrite))),
+  )
+  return rule === undefined ? best : { ...rule, isBlocked: !leadsElsewhere(rule.rewrite) }
 }
 
-function lineIn(filter: Filter, rules: BlockedNames, table: RuleTable, name: Name): number | undefined {
+function lineIn(rules: BlockedNames, table: RuleTable, name: Name, isOff: IsOff): number | undefined {
   const names = rules[table]
   for (let at = name; at !== '' && names.size > 0; at = parentOf(at)) {
     const line = names.get(at)
-    if (line !== undefined && !isCancelled(filter, [table, at])) return line
+    if (line !== undefined && !isOff([table, at])) return line
     if (table === 'blocked' || table === 'allowed') break
   }
   return undefined
 }
 
-function isCancelled({ own, lists }: Filter, rule: Parameters<typeof ruleKey>[0]): boolean {
-  const cancels = ({ cancelled }: BlockedNames): boolean => cancelled.size > 0 && cancelled.has(ruleKey(rule))
-  return own.some(cancels) || lists.some(cancels)
+/** Returns the rules for the closest name first. */
+function rewritesOf(rules: BlockedNames, name: Name, isOff: IsOff): RewriteRule[] {
+  if (rules.rewrites.size + rules.rewritesBelow.size === 0) return []
+  const rulesAt = (table: 'rewrites' | 'rewritesBelow', at: Name): RewriteRule[] =>
+    rules[table].get(at)?.filter(({ rewrite }) => !isOff([table, at, rewrite])) ?? []
+  const found = rulesAt('rewrites', name)
+  for (let at = name; at !== ''; at = parentOf(at)) found.push(...rulesAt('rewritesBelow', at))
+  return found
 }
 
-/** A rule does not apply to its own target, as with a search engine's host for safe search. */
-function rewriteOf({ rewrites, rewritesBelow }: BlockedNames, name: Name): RewriteRule | undefined {
-  let found = rewrites.size > 0 ? rewrites.get(name) : undefined
-  for (let at = name; found === undefined && at !== '' && rewritesBelow.size > 0; at = parentOf(at))
-    found = rewritesBelow.get(at)
-  return found?.alias === name ? undefined : found
-}
-
-function matchingRules(
-  filter: Filter,
-  { patterns, expressions, matcher }: BlockedNames,
-  name: Name,
-): BlockedNames['expressions'] {
-  if (patterns.length + expressions.length === 0) return []
+function matchingPatterns({ patterns }: BlockedNames, name: Name, isOff: IsOff): Pattern[] {
+  if (patterns.length === 0) return []
   const labels = labelsOf(name)
   const whole = labels.join('.')
   const texts = labels.map((_, i) => labels.slice(i).join('.'))
-  const matching = patterns
+  return patterns
     .filter(({ parts, isBelow }) =>
       isBelow ? texts.some(text => matchesParts(parts, text)) : matchesParts(parts, whole),
     )
-    .filter(one => !one.exceptions.some(domain => isWithin(name, domain)) && !isCancelled(filter, one))
-  return expressions.length === 0
-    ? matching
-    : [...matching, ...matcher!.match(whole).map(i => expressions[i]!)]
+    .filter(one => !one.exceptions.some(domain => isWithin(name, domain)) && !isOff(one))
+}
+
+function matchingExpressions({ expressions, matcher }: BlockedNames, name: Name, isOff: IsOff): Expression[] {
+  if (expressions.length === 0) return []
+  const matching = matcher!.match(labelsOf(name).join('.')).map(i => expressions[i]!)
+  return matching.filter(one => !isOff(one))
 }

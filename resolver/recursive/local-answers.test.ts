@@ -283,6 +283,52 @@ describe('options of AdGuard rules', () => {
     )
   })
 
+  test('$badfilter reaches expressions and rewrites, but no list reaches a rule of the user', () => {
+    const rules = [
+      '/^ads[0-9]\\./$badfilter',
+      '||a.example^$dnsrewrite=192.0.2.1,badfilter',
+      '||own.example^',
+    ]
+    const list = ['/^ads[0-9]\\./', '||a.example^$dnsrewrite=192.0.2.1', '||a.example^$dnsrewrite=192.0.2.2']
+    const { ask, ignored } = answerer(rules.join('\n'), [...list, '||own.example^$badfilter'].join('\n'))
+    assert.equal(ignored, 0)
+    assert.deepEqual(
+      ['ads1.example', 'a.example', 'own.example'].map(name => ask(name)),
+      [undefined, '0 192.0.2.2', '0 0.0.0.0'],
+    )
+  })
+
+  const orders: [lines: string[], expected: string | undefined][] = [
+    [['||a.example^$dnsrewrite=REFUSED', '||a.example^$dnsrewrite=b.test'], '5'],
+    [['||example^$dnsrewrite=NXDOMAIN', '||a.example^$dnsrewrite=192.0.2.1'], '3'],
+    [['||a.example^$dnsrewrite=b.test', '||a.example^$dnsrewrite=192.0.2.1'], '0 b.test.'],
+    [['|a.example^$dnsrewrite=2001:db8::1', '||a.example^$dnsrewrite=192.0.2.1'], '0 192.0.2.1'],
+    [['||a.*^$dnsrewrite=safe.test', '||a.example^$important'], '0 safe.test.'],
+    [['*$dnsrewrite=REFUSED,denyallow=example'], undefined],
+    [['||example^$dnsrewrite=192.0.2.1', '@@||a.example^$dnsrewrite'], undefined],
+    [['||example^$dnsrewrite=192.0.2.1', '@@||a.example^$dnsrewrite', '||a.example^'], '0 0.0.0.0'],
+    [['||example^$dnsrewrite=192.0.2.1', '@@||a.example^$dnsrewrite=192.0.2.2'], '0 192.0.2.1'],
+    [['||example^$dnsrewrite=192.0.2.1', '@@||a.example^$dnsrewrite=NOERROR;A;192.0.2.1'], undefined],
+    [['||a.example^$important', '@@||a.example^$important'], undefined],
+    [['*$important,denyallow=org', '@@||a.example^'], '0 0.0.0.0'],
+    [['||a.example^', '@@*$denyallow=org'], undefined],
+  ]
+  for (const [lines, expected] of orders)
+    test(`${lines.join(' and ')}, in any order`, () => {
+      for (const list of [lines, lines.toReversed()]) {
+        const { ask, ignored } = answerer('', list.join('\n'))
+        assert.deepEqual([ask('a.example'), ignored], [expected, 0])
+      }
+    })
+
+  test('a rule with an exception that cannot match is ignored', () => {
+    const { ask, ignored } = answerer(
+      '',
+      '*$denyallow=*.example\n*$denyallow=~example\n||a.example^$dnsrewrite',
+    )
+    assert.deepEqual([ask('a.example'), ignored], [undefined, 3])
+  })
+
   test('$denyallow limits its own rule only', () => {
     const { ask } = answerer('', '*$denyallow=com|net\n||a.com^$denyallow=ok.a.com\n||ads.net^')
     const blocked = ['x.org', 'x.com', 'a.com', 'b.a.com', 'x.ok.a.com', 'ads.net'].filter(name => ask(name))

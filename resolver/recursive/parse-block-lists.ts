@@ -6,7 +6,7 @@
 //   ad*.example                 names of this form; with || also those below
 //   |ads.example^               this name
 //   @@||ok.example^             an exception
-//   ||ads.example^$badfilter    no rule ||ads.example^ counts, in any list
+//   ||ads.example^$badfilter    no rule ||ads.example^ counts, in this list or another
 //   *$denyallow=com|net         all names outside these domains
 //   ||a.example^$dnsrewrite=…   another answer (`rewrite-rules.ts`)
 //   /^ads?[0-9]*\./             names that match; Pi-hole writes it without the slashes
@@ -14,11 +14,10 @@
 //   local-zone: "ads.example." always_nxdomain
 //   ads.example CNAME .         this name
 
-import { equalBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { foldCase, type Name, parseName } from '../wire/name.ts'
+import { foldCase, labelsOf, type Name, parseName } from '../wire/name.ts'
 import { type BlockedNames, nameCountOf, ruleKey } from './blocked-names.ts'
 import { leadsElsewhere, parseRewrite, type Rewrite } from './rewrite-rules.ts'
 
@@ -55,12 +54,12 @@ interface Rule {
   readonly names: readonly string[]
   readonly isBelow?: boolean
   readonly isAllowed?: boolean
-  /** Exceptions do not apply. */
+  /** Only an important exception wins against an important block. */
   readonly isImportant?: boolean
   /** The line switches this rule off. */
   readonly isCancelled?: boolean
   readonly exceptions?: readonly Name[] | undefined
-  readonly rewrite?: Rewrite | undefined
+  readonly rewrite?: Rewrite | 'all' | undefined
 }
 
 /** Reads a hosts file: its addresses are answered, and 0.0.0.0 blocks a name. */
@@ -90,13 +89,23 @@ export function readBlockList(
   const isForBrowsers = text.includes('$third-party') || text.includes('$script')
   return readLines(text, rules, namesMax, (line, number) => {
     const rule = ruleIn(line)
-    if (rule?.rewrite && (isAllowList || (!hasAddresses && leadsElsewhere(rule.rewrite)))) return undefined
-    if (rule !== undefined) return applyRule(isAllowList ? { ...rule, isAllowed: true } : rule, number, rules)
-    const expression = expressionIn(line.replace(/^@@/, ''), isForBrowsers)
-    if (expression !== undefined) {
-      if (expression.length > listLimits.expressionCharactersMax || !rules.matcher?.add(expression))
-        return undefined
-      rules.expressions.push({ line: number, isAllowed: isAllowList || line.startsWith('@@') })
+    const rewrite = rule?.isAllowed || rule?.isCancelled ? undefined : rule?.rewrite
+    if (typeof rewrite === 'object' && (isAllowList || (!hasAddresses && leadsElsewhere(rewrite))))
+      return undefined
+    if (rule !== undefined)
+      return applyRule(isAllowList && !rule.isCancelled ? { ...rule, isAllowed: true } : rule, number, rules)
+    const isCancelled = line.endsWith('/$badfilter')
+    const text = expressionIn(line.replace(/^@@|(?<=\/)\$badfilter$/g, ''), isForBrowsers)
+    if (text !== undefined) {
+      if (text.length > listLimits.expressionCharactersMax) return undefined
+      const expression = {
+        text,
+        isAllowed: (isAllowList && !isCancelled) || line.startsWith('@@'),
+        line: number,
+      }
+      if (isCancelled) rules.cancelled.add(ruleKey(expression))
+      else if (rules.matcher?.add(text)) rules.expressions.push(expression)
+      else return undefined
       return 1
     }
     const [address = '', ...names] = line.split(/\s+/)
@@ -177,12 +186,20 @@ function nameIn(text: string): Name | undefined {
 
 /** The valid names of a line count, whatever else it contains. */
 function applyRule({ names, ...rule }: Rule, line: number, rules: BlockedNames): LineResult {
-  const isPattern = (name: string): boolean => rule.exceptions !== undefined || name.lastIndexOf('*') > 0
-  if (rules.patterns.length >= listLimits.patternsMax && names.some(isPattern))
+  if (rules.patterns.length >= listLimits.patternsMax && names.some(name => isPattern(name, rule)))
     return { overLimit: `the list has more than ${listLimits.patternsMax} rules with an asterisk` }
   let count = 0
   for (const text of names) if (applyTo(text, rule, line, rules)) count++
   return count === 0 && names.length > 0 ? undefined : count
+}
+
+/** Rules with a rare option have no table of their own, and count as patterns. */
+function isPattern(
+  text: string,
+  { exceptions, isAllowed, isImportant, rewrite }: Omit<Rule, 'names'>,
+): boolean {
+  if (exceptions !== undefined || (isAllowed && (isImportant || rewrite !== undefined))) return true
+  return text.includes('*', text.startsWith('*.') ? 1 : 0)
 }
 
 function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: BlockedNames): boolean {
@@ -191,33 +208,29 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: B
   const plain = isWild ? text.replace(/^\*?\./, '') : text
   const isBelow = isWild || rule.isBelow === true
   if (!namePattern.test(plain)) return false
-  if (plain.includes('*') || exceptions.length > 0) {
-    if (rewrite !== undefined) return false
-    const parts = plain.toLowerCase().replace(/\.$/, '').split('*')
-    const pattern = { parts, isBelow, isAllowed, exceptions, line }
+  const hasAsterisk = plain.includes('*')
+  const name = hasAsterisk ? undefined : nameIn(plain)
+  if (!hasAsterisk && (name === undefined || name === '' || parseIpv4(plain) !== undefined)) return false
+  if (name === undefined || isPattern(text, rule)) {
+    const parts = name ? [labelsOf(name).join('.')] : plain.toLowerCase().replace(/\.$/, '').split('*')
+    const pattern = { parts, isBelow, isAllowed, isImportant, rewrite, exceptions, line }
     if (isCancelled) rules.cancelled.add(ruleKey(pattern))
     else rules.patterns.push(pattern)
     return true
   }
-  const name = nameIn(plain)
-  if (name === undefined || name === '' || parseIpv4(plain) !== undefined) return false
-  if (rewrite !== undefined)
-    return addRewrite(isBelow ? rules.rewritesBelow : rules.rewrites, name, rewrite, line)
+  if (typeof rewrite === 'object') {
+    const table = isBelow ? 'rewritesBelow' : 'rewrites'
+    const before = rules[table].get(name) ?? []
+    if (isCancelled) rules.cancelled.add(ruleKey([table, name, rewrite]))
+    else if (before.length < listLimits.addressesPerNameMax)
+      rules[table].set(name, [...before, { rewrite, line }])
+    else return false
+    return true
+  }
   const blocking = isImportant ? 'blockedAlways' : isBelow ? 'blockedBelow' : 'blocked'
   const table = isAllowed ? (isBelow ? 'allowedBelow' : 'allowed') : blocking
   if (isCancelled) rules.cancelled.add(ruleKey([table, name]))
   else rules[table].set(name, line)
-  return true
-}
-
-/** The addresses of several rules add up. Any other rewrite replaces them. */
-function addRewrite(rewrites: BlockedNames['rewrites'], name: Name, rewrite: Rewrite, line: number): boolean {
-  const before = rewrites.get(name)
-  if (before === undefined || rewrite.addresses.length === 0) rewrites.set(name, { ...rewrite, line })
-  else if (before.addresses.length === 0 || before.addresses.length >= listLimits.addressesPerNameMax)
-    return false
-  else if (!before.addresses.some(bytes => equalBytes(bytes, rewrite.addresses[0]!)))
-    rewrites.set(name, { ...before, addresses: [...before.addresses, ...rewrite.addresses] })
   return true
 }
 
@@ -248,14 +261,14 @@ function ruleIn(line: string): Rule | undefined {
   if (words.length > 1 && blockingAddress.test(words[0]!))
     return { names: words.slice(1).filter(isNoHostName) }
   if (words.length === 1 && /^=?[\w*.\-\u0080-\uffff]+$/.test(line)) return { names: [line.replace('=', '')] }
-  if (/^(@@|\||:\/\/)|\$(badfilter|denyallow=|dnsrewrite=)/.test(line)) return adblockRule(line)
+  if (/^(@@|\||:\/\/)|[$,](badfilter|denyallow=|dnsrewrite=)/.test(line)) return adblockRule(line)
   return dnsmasqRule(line) ?? unboundRule(line) ?? policyRule(line)
 }
 
 /** `||name^`, perhaps with options. */
 const adblockPattern = /^(\|\||\|(?:https?:\/\/)?|:\/\/|)([^\s/^$|]+)\^?\|?(?:\$(\S+))?$/
 /** A resolver cannot tell which page asks, so `$third-party` would block the site of a service too. */
-const wideOptions = /^(important|all|doc|document|badfilter|denyallow=.+|dnsrewrite=.+)$/
+const wideOptions = /^(important|all|doc|document|badfilter|denyallow=.+|dnsrewrite(=.+)?)$/
 /** AdGuard's lists block pop-ups by leading to this page of theirs. */
 const blockPage = 'ad-block.dns.adguard.com'
 
@@ -267,11 +280,16 @@ function adblockRule(line: string): Rule | undefined {
   const valueIn = (key: string) => given.find(option => option.startsWith(`${key}=`))?.slice(key.length + 1)
   const [isImportant, isCancelled] = [given.includes('important'), given.includes('badfilter')]
   const rule = { names: [name], isBelow: start === '||', isAllowed, isImportant, isCancelled }
-  const exceptions = valueIn('denyallow')?.split('|').map(nameIn)
+  const domains = valueIn('denyallow')?.split('|')
+  // An exception that matches nothing would let the rule block more than its author wants.
+  const exceptions = domains?.map(text =>
+    namePattern.test(text) && !text.includes('*') ? nameIn(text) : undefined,
+  )
   if (exceptions !== undefined && !exceptions.every(one => one !== undefined)) return undefined
+  if (given.includes('dnsrewrite')) return isAllowed ? { ...rule, exceptions, rewrite: 'all' } : undefined
   const value = valueIn('dnsrewrite')
   if (value === undefined || value === blockPage) return { ...rule, exceptions }
-  const rewrite = isAllowed || isCancelled ? undefined : parseRewrite(value)
+  const rewrite = parseRewrite(value)
   return rewrite && { ...rule, exceptions, rewrite }
 }
 

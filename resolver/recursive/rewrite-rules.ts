@@ -3,6 +3,7 @@
 //   safe.example, NOERROR;CNAME;safe.example        an alias
 //   NXDOMAIN, REFUSED, NOERROR;;                    no records
 
+import { toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { rcodes } from '../wire/codes.ts'
@@ -28,6 +29,18 @@ export function parseRewrite(value: string): Rewrite | undefined {
   if (rcode !== rcodes.NOERROR || data === undefined) return undefined
   if (type === 'CNAME') return aliasIn(data)
   return type === (data.includes(':') ? 'AAAA' : 'A') ? addressIn(data) : undefined
+}
+
+/** Of all rules for a name, an error code comes first, then an alias. Otherwise the addresses add up. */
+export function combineRewrites<Rule extends { readonly rewrite: Rewrite }>(
+  rules: readonly Rule[],
+): Rule | undefined {
+  const alone =
+    rules.find(({ rewrite }) => rewrite.rcode !== rcodes.NOERROR) ??
+    rules.find(({ rewrite }) => rewrite.alias)
+  if (alone !== undefined || rules.length === 0) return alone
+  const distinct = new Map(rules.flatMap(({ rewrite }) => rewrite.addresses).map(one => [toHex(one), one]))
+  return { ...rules[0]!, rewrite: { rcode: rcodes.NOERROR, addresses: [...distinct.values()] } }
 }
 
 /** Whether the rewrite sends clients to a server. Otherwise it is a way to block. */

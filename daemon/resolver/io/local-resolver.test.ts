@@ -117,6 +117,13 @@ describe('the local resolver', { concurrency: true }, () => {
     }
   })
 
+  test('blocks a name whose rule was switched off', async t => {
+    const { call, lookUp } = await open(t, 'rules: ["||a.example^$badfilter", "||B.example^$badfilter"]\n')
+    await call('/rule', { name: 'a.example', isBlocked: true })
+    assert.equal(await lookUp('a.example'), '0.0.0.0')
+    assert.match((await call('/rule', { name: 'b.example', isBlocked: true })).what, /badfilter overrides/)
+  })
+
   test('names the rule, unblocks, pauses, and keeps the comments of the file', async t => {
     const { file, folder, call, lookUp } = await open(
       t,

@@ -184,7 +184,7 @@ const foreignOptions: readonly (readonly [option: RegExp, hint: string])[] = [
   [/[$,](client|ctag)=/, 'Put the rule without this option into the rules of an entry of "clients".'],
   [
     /[$,]dnsrewrite=/,
-    'Rewrite one domain to an address, an alias or a code such as NXDOMAIN. Other records go into "localRecords".',
+    'Rewrite a domain to an address, an alias or a code such as NXDOMAIN. Other records go into "localRecords".',
   ],
   [/[$,]denyallow=/, 'Name domains without asterisks, such as *$denyallow=example.org|example.net.'],
   [/[$,]dnstype=|;querytype=/, 'A rule applies to all record types. Remove the option or the rule.'],
