@@ -1,11 +1,15 @@
 // The time servers that systems use by default. A machine with a wrong clock finds no signature valid, and needs one of
 // these names to set the clock.
 
+import { rcodes, types } from '../wire/codes.ts'
 import { isWithin, type Name, parseName } from '../wire/name.ts'
+import { clockProblemOf } from './choose-route.ts'
+import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
 const domains = [
   'pool.ntp.org',
   'ntp.ubuntu.com',
+  'ntp-bootstrap.ubuntu.com',
   'time.apple.com',
   'time.windows.com',
   'time.android.com',
@@ -15,5 +19,26 @@ const domains = [
   ...['', 1, 2, 3, 4].map(number => `time${number}.google.com`),
 ].map(text => parseName(text))
 
-/** `name` is in lower case. */
-export const isTimeServer = (name: Name): boolean => domains.some(domain => isWithin(name, domain))
+/**
+ * Resolves as `recursor` does, but gives the addresses of a time server without validation if the dates of signatures
+ * are wrong. `name` is in lower case.
+ */
+export function resolveDespiteClock(
+  recursor: Pick<Recursor, 'resolve'>,
+  name: Name,
+  type: number,
+  wanted?: ResolveOptions,
+): Promise<Resolution> {
+  const resolving = recursor.resolve(name, type, wanted)
+  const isAddress = type === types.A || type === types.AAAA
+  if (!isAddress || !domains.some(domain => isWithin(name, domain))) return resolving
+  return resolving.then(async found => {
+    if (found.rcode !== rcodes.SERVFAIL || clockProblemOf(found) === undefined) return found
+    const unchecked = await recursor.resolve(name, type, { ...wanted, checksDisabled: true })
+    // A forged alias can lead to any name, and the client's cache would keep the unvalidated records of that name.
+    const answers = unchecked.answers
+      .filter(set => set.type === type)
+      .map(set => ({ ...set, name, ttlS: unchecked.ttlS, signatures: [] }))
+    return { ...unchecked, answers, authorities: [] }
+  })
+}

@@ -36,7 +36,7 @@ import {
 } from '../local-domains.ts'
 import type { Found, Upstream } from '../query-zone-servers.ts'
 import { Recursor, type Resolution, type ResolveOptions } from '../recursor.ts'
-import { isTimeServer } from '../time-servers.ts'
+import { resolveDespiteClock } from '../time-servers.ts'
 import type { TrustAnchor } from '../trust-chain.ts'
 import { ValidatedAnswers } from '../validated-answer-cache.ts'
 import { readAnchorState, writeAnchorState } from './anchor-files.ts'
@@ -164,22 +164,12 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     if (this.#isDirect(name, type) && !this.#asksBack(name, wanted?.client))
       return this.#direct.resolve(name, type, wanted)
     const { nat64 } = this.link
-    const resolving = this.#validated(name, type, wanted)
+    const resolving = resolveDespiteClock(this.#usual, name, type, wanted)
     if (nat64 === undefined || type !== types.AAAA || wanted?.checksDisabled === true) return resolving
     return resolving.then(async ipv6 => {
       if (ipv6.rcode !== rcodes.NOERROR || ipv6.answers.at(-1)?.type === types.AAAA) return ipv6
-      return synthesized(nat64, await this.#validated(name, types.A, wanted)) ?? ipv6
+      return synthesized(nat64, await resolveDespiteClock(this.#usual, name, types.A, wanted)) ?? ipv6
     })
-  }
-
-  #validated(name: Name, type: number, wanted?: ResolveOptions): Promise<Resolution> {
-    const resolving = this.#usual.resolve(name, type, wanted)
-    if (!isTimeServer(name)) return resolving
-    return resolving.then(found =>
-      found.rcode === rcodes.SERVFAIL && clockProblemOf(found) !== undefined
-        ? this.#usual.resolve(name, type, { ...wanted, checksDisabled: true })
-        : found,
-    )
   }
 
   refusal(name: Name, type: number): Resolution | undefined {

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { rcodes, types } from '../wire/codes.ts'
+import { nameText, parseName } from '../wire/name.ts'
+import { dataText } from '../wire/presentation.ts'
+import { createTestClock, testRecursor } from './testing-recursor.ts'
+import { createSignedWorld, rootServer, worldAt } from './testing-signed-internet.ts'
+import { resolveDespiteClock } from './time-servers.ts'
+
+const dayMs = 86_400_000
+const server = parseName('2.pool.ntp.org')
+
+/** The time server is an alias of `target`. */
+async function ask(clockErrorMs: number, target: string, type: number = types.A, name = server) {
+  const world = createSignedWorld()
+  const clock = createTestClock(worldAt + clockErrorMs)
+  const recursor = testRecursor([rootServer], world.answer, clock, { anchors: world.anchors })
+  const resolve: typeof recursor.resolve = (asked, ...rest) =>
+    recursor.resolve(asked === server ? parseName(target) : asked, ...rest)
+  const { rcode, security, answers, authorities } = await resolveDespiteClock({ resolve }, name, type)
+  assert.notEqual(security, 'secure')
+  const sets = [...answers, ...authorities]
+  return [rcode, ...sets.map(set => `${nameText(set.name)} ${dataText(set.data[0]!, set.type)}`)]
+}
+
+for (const days of [-400, 400]) {
+  test(`with a clock that is ${days} days off, a time server has addresses, and no other record passes`, async () => {
+    const [errorMs, target] = [days * dayMs, 'alias.signed.test']
+    assert.deepEqual(await ask(errorMs, target), [rcodes.NOERROR, '2.pool.ntp.org. 192.0.2.80'])
+    assert.deepEqual(await ask(errorMs, target, types.AAAA), [rcodes.NOERROR])
+    assert.deepEqual(await ask(errorMs, target, types.TXT), [rcodes.SERVFAIL])
+    assert.deepEqual(await ask(errorMs, target, types.A, parseName(target)), [rcodes.SERVFAIL])
+  })
+}
+
+test('with a right clock, a forged or expired answer for a time server fails', async () => {
+  for (const target of ['www.forged.test', 'www.expired.test'])
+    assert.deepEqual(await ask(0, target), [rcodes.SERVFAIL])
+})
