@@ -140,7 +140,7 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
     async queries({ query: { search, only, before } }) {
       const clients = resolver.settings.clients
         .filter(({ name }) => search !== '' && name.toLowerCase().includes(search.toLowerCase()))
-        .flatMap(({ addresses }) => addresses)
+        .flatMap(client => resolver.policy.addressesOf(client))
       const { queries = [], hasMore = false } =
         (await resolver.savedQueries?.search({ search, clients, only, before })) ?? {}
       return {

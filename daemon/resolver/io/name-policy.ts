@@ -76,11 +76,12 @@ export class NamePolicy implements Disposable {
 
   /**
    * Returns the entry that names the device or the address itself, or else the first one with its network. People may
-   * give the name of an entry in place of an address.
+   * give the name of an entry or a hardware address in place of an address.
    */
   clientAt(address: string): Client | undefined {
     if (this.#clients.length === 0) return undefined
-    if (!isClientAddress(address)) return this.#clientNamed(address)
+    if (!isClientAddress(address))
+      return this.#clientNamed(address) ?? this.#clientsByHardware.get(hardwareAddressIn(address))
     const device = this.neighbours && this.#clientsByHardware.get(this.neighbours.hardwareOf(address))
     if (device !== undefined) return device
     if (this.#clientsByAddress.has(address)) return this.#clientsByAddress.get(address)
@@ -89,6 +90,14 @@ export class NamePolicy implements Disposable {
     if (this.#clientsByAddress.size >= clientsKept) this.#clientsByAddress.clear()
     this.#clientsByAddress.set(address, client)
     return client
+  }
+
+  /** Returns the addresses of an entry, with the present ones of its devices. */
+  addressesOf({ addresses }: Client): string[] {
+    return addresses.flatMap(text => {
+      const hardware = hardwareAddressIn(text)
+      return hardware === undefined ? text : this.neighbours!.addressesOf(hardware)
+    })
   }
 
   filterOf(address: string): Filter {

@@ -19,7 +19,7 @@ export function hardwareAddressIn(text: string): string | undefined {
 
 export class Neighbours {
   #table = new Map<string, string>()
-  /** These addresses were looked for since the last `refresh`. Machines behind a router are never found. */
+  /** These addresses are being looked for, or were not found, as happens for every machine behind a router. */
   readonly #strangers = new Map<string, Promise<void> | undefined>()
   #reading: Promise<void> | undefined
 
@@ -27,10 +27,17 @@ export class Neighbours {
     return this.#table.get(withoutInterface(address))
   }
 
-  /** Fault tool/missing. */
+  /** Returns the IP addresses that the kernel knows for a device now. */
+  addressesOf(hardware: string): string[] {
+    return [...this.#table].flatMap(([address, other]) => (other === hardware ? address : []))
+  }
+
+  /** A device that was too slow for `discover` is found here. Fault tool/missing. */
   async refresh(): Promise<void> {
     this.#table = await readTable()
-    this.#strangers.clear()
+    const isFull = this.#strangers.size >= strangersMax
+    for (const [address, search] of this.#strangers)
+      if (search === undefined && (isFull || this.hardwareOf(address))) this.#strangers.delete(address)
   }
 
   /** Returns a promise while the kernel is asked for a new address, so that its first query gets the device's rules. */
@@ -38,7 +45,10 @@ export class Neighbours {
     if (this.#strangers.has(address)) return this.#strangers.get(address)
     if (this.hardwareOf(address) !== undefined || this.#strangers.size >= strangersMax) return undefined
     if (address.startsWith('127.') || address === '::1') return undefined
-    const found = this.#lookFor(address).finally(() => this.#strangers.set(address, undefined))
+    const found = this.#lookFor(address).finally(() => {
+      if (this.hardwareOf(address) === undefined) this.#strangers.set(address, undefined)
+      else this.#strangers.delete(address)
+    })
     this.#strangers.set(address, found)
     return found
   }
@@ -54,7 +64,7 @@ export class Neighbours {
     await this.#readAgain()
   }
 
-  /** One program runs at a time. After a failure the last table stays, and the next `refresh` reports the cause. */
+  /** One program runs at a time. After a failure the last table stays. */
   #readAgain(): Promise<void> {
     this.#reading ??= readTable()
       .catch(() => this.#table)

@@ -27,7 +27,10 @@ export function withoutInterface(text: string): string {
 
 export function isThisMachine(address: string): boolean {
   if (address.startsWith('127.') || address === '::1') return true
-  return Object.values(networkInterfaces()).some(entries => entries?.some(own => own.address === address))
+  // The same link-local address may belong to another machine at another interface.
+  return Object.entries(networkInterfaces()).some(([name, entries]) =>
+    entries?.some(own => own.address === address || `${own.address}%${name}` === address),
+  )
 }
 
 /** Throws Fault `input/invalid`. */
