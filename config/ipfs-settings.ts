@@ -54,4 +54,13 @@ export const ipfsSettings = {
     advice:
       'With https://cid.contact, IPFS nodes can find these sites without a setting. The list becomes public.',
   },
+  'ipfs.dnslink': {
+    default: 'auto',
+    unit: 'switch',
+    pattern: /^(auto|always)$/,
+    expected: 'auto or always',
+    description:
+      'Which sites get a DNSLink record. With auto: all if ipfs.indexers is set, or else those that follow a source.',
+    advice: 'Choose always if your IPFS nodes have an edge as their router. Set it alike on all edges.',
+  },
 } as const satisfies Record<string, SettingDefinition>

@@ -34,6 +34,8 @@ export const presets = {
     'origin.ports': '1-65535',
     'origin.privateNetworks': '127.0.0.0/8',
     'ipfs.intervalMs': 2000,
+    // Only the developer's own IPFS node can look up these names.
+    'ipfs.dnslink': 'always',
     'redis.port': 6379,
     'hosting.growMs': 2000,
     'hosting.shrinkMs': 5000,

@@ -239,7 +239,7 @@ async function openNaming(context: ServiceContext, core: Core) {
   let serviceRecords: Names['service']
   let carriers: Service['tunnels']
   let certificates: CertificatePart | undefined
-  const names = createNames(network, subdomains, {
+  const names = createNames(context, network, subdomains, {
     service: (label, site, name) => serviceRecords?.(label, site, name),
     challenges: parent => certificates?.dnsChallenges(parent) ?? [],
     // Browsers take a name without a dot for a search term.

@@ -12,6 +12,7 @@ import type { ZoneStatus } from '../resolver/owner-zones/zone-entry.ts'
 import { withOldNames } from './admin/renamed-metrics.ts'
 import { ExpiringNames, searchEveryMs } from './chain/expiring-names.ts'
 import type { ContentPart } from './content/content.ts'
+import { linksAllSites } from './dns/dnslink.ts'
 import type { EdgeContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
 
@@ -68,6 +69,7 @@ export function createStatus(
       names: follower.registry.nameCount(),
       sandbox: parts.sandbox(),
       missingAddOns: missing,
+      linksAllSites: linksAllSites(edgeContext.settings),
       expiringNames: expiring.status(Date.now()),
       refused: follower.registry.rejectedEvents(),
       ...overlay.status(),

@@ -142,6 +142,10 @@ const edgeStatus = v.object({
     'After its start, the edge tries the runtime of functions and the engine of stores in their sandboxes.',
   ),
   missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
+  linksAllSites: about(
+    v.optional(v.boolean()),
+    'Every site with content has a DNSLink record (`ipfs.dnslink`).',
+  ),
   expiringNames: about(
     v.optional(
       v.object({

@@ -68,8 +68,9 @@ export async function hasReadBlock(edge: NetworkEdge, blockNumber: number): Prom
   return (await callEdge(edge, edgeApi.status, { timeoutMs })).chain.height >= blockNumber
 }
 
+/** The host itself always names its content, while `_dnslink` may be absent. */
 export async function answersWithRoot(edge: NetworkEdge, host: string, root: string): Promise<boolean> {
-  const records = await recordsAt(edge, `_dnslink.${host}`, types.TXT)
+  const records = await recordsAt(edge, host, types.TXT)
   const texts = records.flatMap(data => (data.kind === 'text' ? data.strings : []))
   return texts.some(text => fromUtf8(text) === `dnslink=/ipfs/${root}`)
 }

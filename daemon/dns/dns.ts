@@ -16,6 +16,7 @@ import { type LiveEdge, siteAlpn, tlsPortOf } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { AdmittedTo } from '../selection/admitted-edges.ts'
 import type { EdgeSelector } from '../selection/select-edges.ts'
+import { hasDnslink, withLinksForOldCommands } from './dnslink.ts'
 import { answeringFrom, ratesOf } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 import { openTransports } from './transports.ts'
@@ -77,11 +78,14 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
     onBug: (error: unknown) => log.error({ err: error }, 'a DNS query failed because of a bug'),
   }
   edgeContext.onReload(() => Object.assign(common.limit, ratesOf(settings)))
-  const respond = createResponder({
+  const usual = createResponder({
     ...common,
     suffixes: signed === undefined ? [suffix] : [],
     zones: joined(zones, signed),
   })
+  const respond = withLinksForOldCommands(usual, names, linked =>
+    createResponder({ ...common, names: linked, suffixes: [suffix], zones }),
+  )
   return withClaimedDomains(withRefusalHook(respond), {
     registry: network.follower.registry,
     ttls,
@@ -124,6 +128,7 @@ function joined(others: () => readonly Zone[], own: Zone | undefined): () => rea
 }
 
 export function createNames(
+  { settings }: EdgeContext,
   network: Network,
   pages: CidSubdomains | undefined,
   { service, challenges, hasStartPage }: Required<Pick<Names, 'service' | 'challenges' | 'hasStartPage'>>,
@@ -135,7 +140,13 @@ export function createNames(
     ...(pages && { isRoot: pages.isRoot }),
     site(label) {
       const name = network.name(label)
-      return name && { contentCid: network.rootOf(name), sequence: name.sequence }
+      return (
+        name && {
+          contentCid: network.rootOf(name),
+          hasDnslink: hasDnslink(settings, name),
+          sequence: name.sequence,
+        }
+      )
     },
     serial: () => network.follower.registry.head()?.number ?? 0,
   }

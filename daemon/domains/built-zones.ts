@@ -19,6 +19,7 @@ import { classes, types } from '../../resolver/wire/codes.ts'
 import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
+import { hasDnslink } from '../dns/dnslink.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { End } from '../health/warnings.ts'
 import { type LiveEdge, siteAlpn, tlsPortOf } from '../live-edges.ts'
@@ -196,7 +197,8 @@ export class BuiltZones {
       const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
       const mayShow =
         name !== undefined && (label === site || isOwn || isOfSameTeam(network.team(), name.owner, claim))
-      return mayShow ? [[label, network.rootOf(name) ?? ''] as const] : []
+      if (!mayShow) return []
+      return [[label, (hasDnslink(context.settings, name) && network.rootOf(name)) || ''] as const]
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
     const live = network.liveEdges()

@@ -31,7 +31,7 @@ import {
 export interface Surroundings {
   /** The claim names this site. It is undefined if the site is not registered. */
   readonly site: string | undefined
-  /** These are the sites that the domain may show, each with the CID of its content or an empty text. */
+  /** These are the sites that the domain may show, each with the CID for its DNSLink record or an empty text. */
   readonly sites: Readonly<Record<string, string>>
   /** The parent names these servers. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]

@@ -154,6 +154,18 @@ describe('the zone of an owner', () => {
     test(what, () => assert.match(at(body, question), answer))
   }
 
+  test('no zone links to content that IPFS nodes cannot find', () => {
+    const unlinked = { ...names, site: () => ({ contentCid: 'bafy', hasDnslink: false, sequence: 1 }) }
+    const common = { site: 'mysite', names: unlinked }
+    for (const served of [
+      withSite(zone(''), { ...common, owners, contentTtlS: 5 }),
+      createDomainZone({ ...common, domain: 'shop.test', hosts, ttlS: 900, ttls: defaultTtls }),
+    ]) {
+      assert.match(asker(served)(link), /^NXDOMAIN/)
+      assert.match(asker(served)('shop.test A'), /198\.51\.100\.1$/)
+    }
+  })
+
   test('a signed zone is unchanged', () => {
     const signed = { ...zone(''), denial: {} as never }
     assert.equal(withSite(signed, { site: 'mysite', owners, names, contentTtlS: 5 }), signed)

@@ -3,7 +3,7 @@
 //
 //   example.com             SOA and NS as at the parent; A, AAAA, HTTPS of live edges; TXT with the content
 //   www.example.com         the same addresses and TXT
-//   _dnslink.<either>       TXT with the content, where DNSLink looks first
+//   _dnslink.<either>       TXT with the content, for DNSLink, if IPFS nodes can find it
 //   <below the domain>      name servers with glue at the parent: the same A and AAAA
 //
 // The records of a site come from its nodes in the suffix zone (suffix-zone.ts). There is no CAA record, so any
@@ -154,7 +154,8 @@ export function withSite(zone: Zone, { site, owners, names, contentTtlS }: Shown
     ...zone,
     node(name, apex) {
       const node = zone.node(name, apex)
-      const contentCid = links.has(name) ? names.site(site)?.contentCid : undefined
+      const linked = links.has(name) ? names.site(site) : undefined
+      const contentCid = linked?.hasDnslink === false ? undefined : linked?.contentCid
       if (contentCid !== undefined) return linkedNode(node ?? emptyNode, linkSet(contentCid, contentTtlS))
       if (!ends.has(name)) return node ?? (within.has(name) ? emptyNode : undefined)
       return siteNode(node ?? emptyNode, site)

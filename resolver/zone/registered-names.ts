@@ -7,6 +7,8 @@ import type { ZoneNode } from './zone.ts'
 export interface Site {
   /** The CID is undefined until the owner sets one. */
   readonly contentCid: string | undefined
+  /** If it is false, the site has no name `_dnslink`. */
+  readonly hasDnslink?: boolean
   /** The sequence grows with every change. */
   readonly sequence: number
 }

@@ -2,7 +2,7 @@
 //
 //   inxt                     SOA, NS; A, AAAA, HTTPS of live edges, for the start page
 //   <label>.inxt             A, AAAA, HTTPS of live edges; TXT with the content
-//   _dnslink.<label>.inxt    TXT with the content, where DNSLink looks first
+//   _dnslink.<label>.inxt    TXT with the content, for DNSLink, if IPFS nodes can find it
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
 //   _acme-challenge.…        TXT while a certificate is ordered by DNS-01 (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
@@ -205,7 +205,7 @@ function addressesNode(site: string): ZoneNode {
 }
 
 function linkNode(site: Site | undefined, ttlS: number): ZoneNode | undefined {
-  if (site?.contentCid === undefined) return undefined
+  if (site?.contentCid === undefined || site.hasDnslink === false) return undefined
   const { contentCid } = site
   return { empty: false, rrset: type => (type === types.TXT ? linkSet(contentCid, ttlS) : undefined) }
 }

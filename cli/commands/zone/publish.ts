@@ -25,7 +25,7 @@ import {
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { copiesNeeded } from '../../../client/publish/store-copies.ts'
 import { registeredEdges } from '../../../client/publish/zone-edges.ts'
-import { liveEdges } from '../../../client/status.ts'
+import { edgeReports, liveEdges } from '../../../client/status.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
@@ -116,7 +116,7 @@ async function keepOnce(file: string, nameArgument: string, options: KeepOptions
   })
 }
 
-/** The names of the site, and its current content on chain. */
+/** The names of the site, and its current content on chain if IPFS nodes can find it. */
 async function siteOptions(
   file: string,
   session: PublishSession,
@@ -125,7 +125,10 @@ async function siteOptions(
   const { reader, addresses } = session.chain
   const site = siteNames(file, session, options)
   const { contenthash } = await readName(reader, addresses, session.name)
-  const content = cidOf(contenthash)
+  const reports = await edgeReports({ edges: session.live })
+  // Edges of release 0.3.0 do not say so, and link all sites.
+  const isLinked = reports.some(({ status }) => status !== undefined && status.linksAllSites !== false)
+  const content = isLinked ? cidOf(contenthash) : undefined
   return { site, ...(content !== undefined && { content }) }
 }
 

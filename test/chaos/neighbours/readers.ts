@@ -162,7 +162,7 @@ interface Query {
 
 const questions = [
   { name: siteHost, type: types.A, hasAnswer: true },
-  { name: `_dnslink.${siteHost}`, type: types.TXT, hasAnswer: true },
+  { name: siteHost, type: types.TXT, hasAnswer: true },
   { name: 'inxt', type: types.SOA, hasAnswer: true },
   { name: siteHost, type: types.MX, hasAnswer: false },
 ]
