@@ -183,6 +183,23 @@ export const resolverApi = defineRoutes({
     query: v.object({ name: v.optional(v.string(), '.') }),
     response: v.object({ removed: v.number() }),
   },
+  check: {
+    method: 'POST',
+    path: '/check',
+    summary: 'Tests the services of others that the resolver uses.',
+    caller: 'anybody',
+    bytesMax: 0,
+    response: v.object({
+      checks: v.array(
+        v.object({
+          name: v.string(),
+          state: v.picklist(['ok', 'warning', 'failed']),
+          what: v.string(),
+          hint: v.string(),
+        }),
+      ),
+    }),
+  },
   logIn: {
     method: 'POST',
     path: '/login',

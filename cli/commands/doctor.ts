@@ -1,8 +1,8 @@
-// `inxt doctor`: checks a network, the edge of this machine, or a site, and says what to do about each problem.
+// `inxt doctor`: checks a network, the edge of this machine, a site or a resolver, and says what to do about problems.
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { CheckResult } from '../../client/check-result.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
 import { checkSite } from '../../client/checks/check-site.ts'
@@ -18,16 +18,23 @@ import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settin
 import { createTerminal, printJson } from '../terminal.ts'
 import { endpointsFrom, openForChecks, tryChain, viewpointOf } from '../viewpoint.ts'
 import { MachineCheck } from './edge/check-machine.ts'
+import { checkEdgeServices } from './edge/check-services.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
   json: boolean
   network?: string
   roots?: string
+  /** It is true without the address of the page. */
+  resolver?: string | true
 }
 
 /** Checks a site. Without a name it checks the network, and on a server also its edge. */
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
+  if (options.resolver !== undefined) {
+    if (site !== undefined) throw new Fault('input/invalid', 'name either a site or --resolver')
+    return (await import('./resolver/control.ts')).resolverDoctor(options.resolver, options.json)
+  }
   const checks = await checksFor(site, options)
   const verdict = verdictOf(checks)
   if (hasFailed(verdict)) markFailed()
@@ -51,8 +58,13 @@ const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
 
 async function checkServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack()
-  const { machine, hasStarted, ...opened } = await openServer(options, stack)
-  const [own, network] = await Promise.all([machine.run(), hasStarted ? checkNetwork(opened) : undefined])
+  const { machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
+  const [ofMachine, services, network] = await Promise.all([
+    machine.run(),
+    checkServices(),
+    hasStarted ? checkNetwork(opened) : undefined,
+  ])
+  const own = [...ofMachine, ...services]
   const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
@@ -103,5 +115,6 @@ async function openServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>, s
     peerKey: identity && `0x${toHex(identity.publicKey)}`,
     others: network.edges.filter(edge => edge.address !== address),
   })
-  return { machine, hasStarted: identity !== undefined, network, chain, viewpoint }
+  const checkServices = () => checkEdgeServices(settings, data, isFault(chain) ? undefined : chain.addresses)
+  return { machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
 }

@@ -137,6 +137,10 @@ export function addDoctor(program: Command): void {
     .argument('[site]', 'name of a site (default: a sample of the sites, and the edge of this machine)')
     .option('--network <name>', 'network to check')
     .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
+    .option(
+      '--resolver [address:port]',
+      'check the running resolver with this page instead (default: 127.0.0.1:5380)',
+    )
     .action(async (site, options) => (await import('../commands/doctor.ts')).doctor(site, options))
 }
 

@@ -2,6 +2,7 @@
 //
 // They are read before the store opens, which would otherwise release these sites after each restart.
 
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { openStateFile } from '../../base/io/state-file.ts'
@@ -19,6 +20,16 @@ const savedFile = v.object({
   sites: v.array(v.tuple([v.string(), v.string(), v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,119}$/))])),
 })
 
+const fileName = 'followed-roots.json'
+
+/** Returns the sources of which the edge in `folder` has a version, and none if it has no valid file. */
+export async function readFollowedSources(folder: string): Promise<string[]> {
+  const json = await readFile(join(folder, fileName), 'utf8')
+    .then(JSON.parse)
+    .catch(() => undefined)
+  return v.is(savedFile, json) ? json.sites.map(([, source]) => source) : []
+}
+
 export async function openFollowedRoots(
   { folder, log, stack }: EdgeContext,
   registry: Pick<Registry, 'lookup'>,
@@ -26,7 +37,7 @@ export async function openFollowedRoots(
   const entries = new Map<string, readonly [label: string, source: string, root: string]>()
   const parse = (json: unknown) => (v.is(savedFile, json) ? json.sites : undefined)
   const text = (): string => JSON.stringify({ version: 1, sites: [...entries.values()] })
-  const file = await openStateFile(join(folder, 'followed-roots.json'), { parse, text }, log)
+  const file = await openStateFile(join(folder, fileName), { parse, text }, log)
   stack.defer(() => file.close())
   for (const [label, source, root] of file.restored) {
     // No term has ended at time 0, so a wrong clock drops nothing.

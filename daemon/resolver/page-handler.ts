@@ -125,6 +125,7 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
       return explain(resolver, hostIn(query.name), type, (isAdmitted && query.client) || client, isAdmitted)
     },
     flush: ({ query }) => ({ removed: resolver.flush(hostIn(query.name)) }),
+    check: async () => ({ checks: await resolver.check() }),
     logIn: ({ query }) => ({ logIn: resolver.recursor.logIn(query.minutes) }),
     pause: ({ query }) => ({ pausedUntil: resolver.pause(query.minutes) }),
     async history({ query: { days }, isAdmitted }) {

@@ -17,6 +17,7 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { toHex } from '../../base/bytes.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { resolverApi } from '../../base/resolver-api.ts'
+import type { CheckResult } from '../../client/check-result.ts'
 import { startSource, type TestSource } from '../../content/ipfs/io/testing-sources.ts'
 import { deployEns, relayEndpoint, type TestEns } from '../../registry-contract/ens/io/testing-ens.ts'
 import { startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
@@ -25,7 +26,7 @@ import { type Pebble, startPebble } from '../conformance/pebble.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
-import { projectRoot, ran, until } from './devnet.ts'
+import { inxt, projectRoot, ran, until } from './devnet.ts'
 import { dig, digShort } from './tools.ts'
 
 const skip =
@@ -247,6 +248,14 @@ describe('sites of ENS and IPFS', { skip }, () => {
     assert.match((await dig(reader, 53, 'nobody.eth')).stdout, /status: NXDOMAIN/)
     const root = CID.parse(roots.first).toV1()
     assert.deepEqual(await digShort(reader, 53, '_dnslink.site.eth', 'TXT'), [`"dnslink=/ipfs/${root}"`])
+  })
+
+  test('`inxt doctor` tests the sources of the resolver', async () => {
+    const { stdout } = await inxt(['doctor', '--resolver', reader, '--json'])
+    const { checks } = JSON.parse(stdout) as { checks: CheckResult[] }
+    const whatOf = (setting: string): string => checks.find(({ name }) => name === setting)!.what
+    assert.match(whatOf('ens.rpc'), /^[1-9] of \d work/)
+    assert.match(whatOf('ipfs.gateways'), new RegExp(`^1 of 2 work; ${new URL(liar.url).host}`))
   })
 
   test('open through the gateway, each at an origin of its own', async () => {

@@ -6,7 +6,9 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { type ResolverStatus, resolverApi } from '../../../base/resolver-api.ts'
 import { parseType } from '../../../resolver/wire/codes.ts'
+import { markFailed } from '../../command-caller.ts'
 import { choosePassphrase } from '../../passphrase-prompt.ts'
+import { printChecks } from '../../print-checks.ts'
 import { createTerminal, durationText, printJson } from '../../terminal.ts'
 import { listText } from './list-text.ts'
 
@@ -28,10 +30,20 @@ async function ask<T>({ page }: ControlOptions, call: (resolver: EdgeEndpoint) =
   } catch (error) {
     if (!isFault(error, 'net/unreachable')) throw error
     throw new Fault('net/unreachable', `No resolver answers at ${page}.`, {
-      hint: 'Start one with `inxt resolver`, or name the address of its page with --page.',
+      hint: 'Start one with `inxt resolver`, or name the address of its page with --page (doctor: --resolver).',
       cause: error,
     })
   }
+}
+
+/** `inxt doctor --resolver`. The resolver makes the checks itself, because only it has its settings. */
+export async function resolverDoctor(page: string | true, json: boolean): Promise<void> {
+  const { checks } = await ask({ page: page === true ? '127.0.0.1' : page, json }, resolver =>
+    callEdge(resolver, resolverApi.check, { timeoutMs: 30_000 }),
+  )
+  if (checks.some(({ state }) => state === 'failed')) markFailed()
+  if (json) printJson({ checks })
+  else printChecks(createTerminal(), checks)
 }
 
 export async function resolverStatus(options: ControlOptions): Promise<void> {

@@ -50,6 +50,7 @@ export async function resolverNetwork(
   return {
     addresses,
     endpoints,
+    beacons: beacon?.beacon,
     hasLatest: beacon === undefined,
     headers:
       beacon === undefined

@@ -15,7 +15,7 @@ import { walk } from '../../dag/walk-blocks.ts'
 import { type ContentPath, formatContentPath, ipnsKeyOf, parseContentPath } from '../content-path.ts'
 import { BlockSources } from './block-sources.ts'
 import { IpnsRecords } from './ipns-records.ts'
-import { SourceRequests } from './source-requests.ts'
+import { SourceRequests, urlsOf } from './source-requests.ts'
 
 export interface IpfsSettings {
   readonly 'ipfs.gateways': string
@@ -175,8 +175,3 @@ export class IpfsClient implements Disposable {
 }
 
 const checkSpelling = { meaning: 'Nothing is published there.', hint: 'Check the spelling.' }
-
-/** Other programs want these URLs with the path of the API, so users copy them that way. */
-function urlsOf(list: string): string[] {
-  return list.split(',').flatMap(url => (url === '' ? [] : [url.replace(/(\/ipfs|\/routing\/v1)?\/*$/, '')]))
-}

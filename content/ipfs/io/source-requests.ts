@@ -122,3 +122,8 @@ export async function askAll<T>(
 export function failureOf(source: string, error: unknown): string {
   return `${URL.parse(source)?.host ?? 'an invalid URL'}: ${(error as Error).message}`
 }
+
+/** Other programs want these URLs with the path of the API, so users copy them that way. */
+export function urlsOf(list: string): string[] {
+  return list.split(',').flatMap(url => (url === '' ? [] : [url.replace(/(\/ipfs|\/routing\/v1)?\/*$/, '')]))
+}

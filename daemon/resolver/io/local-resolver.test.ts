@@ -117,6 +117,13 @@ describe('the local resolver', { concurrency: true }, () => {
     }
   })
 
+  test('without a gateway or a network, its check asks only name servers, and only for this machine', async t => {
+    const { call } = await open(t, `allow: ${other}\n`)
+    assert.equal((await call('/check', {}, other)).status, 401)
+    const { checks } = await call('/check', {})
+    assert.deepEqual([checks.length, checks[0].name, checks[0].state], [1, 'names', 'failed'])
+  })
+
   test('blocks a name whose rule was switched off', async t => {
     const { call, lookUp } = await open(t, 'rules: ["||a.example^$badfilter", "||B.example^$badfilter"]\n')
     await call('/rule', { name: 'a.example', isBlocked: true })

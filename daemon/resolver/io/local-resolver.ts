@@ -179,6 +179,12 @@ export class LocalResolver implements AsyncDisposable {
     }
   }
 
+  /** Returns the checks of `inxt doctor`. */
+  async check() {
+    const { checkResolver } = await import('./check-resolver.ts')
+    return checkResolver(this.recursor, this.#options.network, this.#options.gateway?.settings)
+  }
+
   days(): readonly DayCounts[] {
     this.#repeated?.countSent()
     return this.#statistics.days()

@@ -31,6 +31,8 @@ export interface ResolverNetwork {
   readonly addresses: Addresses
   readonly endpoints: readonly Rpc[]
   readonly headers: HeaderSource
+  /** The URLs of the beacon nodes are separated by commas. */
+  readonly beacons?: string | undefined
   /** This is true if `headers` have the latest block, not the last final one. */
   readonly hasLatest: boolean
   readonly edges: () => readonly MeasuredEdge[]
