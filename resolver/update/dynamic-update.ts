@@ -1,12 +1,13 @@
 // Dynamic updates (RFC 2136) with TSIG: each one becomes a change that the key of its TSIG signs.
 //
 // The RFC lets a server ignore some updates silently, such as a CNAME beside other records. They are refused here,
-// because the tool would report success for a record that does not exist.
+// because the tool would report success for a record that does not exist, or for the removal of one that stays.
 
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { bareReply } from '../authoritative/check-header.ts'
 import type { Draft } from '../changes/draft.ts'
-import { isSameData, relativeName, singleTypes } from '../changes/record-sets.ts'
+import { isMadeByEdges, isSameData, relativeName, singleTypes } from '../changes/record-sets.ts'
+import { showsClaimedSite } from '../changes/zone-records.ts'
 import { answerSigned } from '../transfer/answer-signed.ts'
 import type { TsigKey } from '../transfer/tsig.ts'
 import { classes, rcodes, types, typeText } from '../wire/codes.ts'
@@ -63,6 +64,7 @@ async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise
     await zone.change(key, draft => {
       requirePrerequisites(prerequisites, draft)
       for (const update of updates) applyUpdate(update, draft)
+      for (const update of updates) if (update.class !== classes.IN) requireRemoved(update, draft)
     })
     return rcodes.NOERROR
   } catch (error) {
@@ -122,6 +124,28 @@ function requirePrerequisites(records: readonly UpdateRecord[], draft: Draft): v
     const covers = (a: string[], b: string[]) => a.every(one => b.some(other => isSameData(type, one, other)))
     if (!covers(own!, given!) || !covers(given!, own!)) throw new Refusal(rcodes.NXRRSET)
   }
+}
+
+/** Answers and transfers show the records that edges make like all others, but no update can remove them. */
+function requireRemoved({ name, type, data }: UpdateRecord, draft: Draft): void {
+  const { log } = draft
+  if (type !== undefined && isMadeByEdges({ name, type }))
+    throw new Fault('input/invalid', `the edges make ${name} ${type} themselves`)
+  const own = type === undefined ? [] : log.entriesOf(name, type)
+  if (data !== undefined && own.some(entry => isSameData(type!, entry.data, data))) return
+  const makerIn = (zone: Pick<Draft, 'entriesOf'>): string | undefined => {
+    const entriesOf = zone.entriesOf.bind(zone)
+    const isAddress = type === undefined || type === 'A' || type === 'AAAA'
+    if (isAddress && entriesOf(name, 'ALIAS').length > 0) return 'an ALIAS'
+    const isOfSite = isAddress || (type === 'HTTPS' && entriesOf(name, type).length === 0)
+    const showsSite =
+      entriesOf(name, 'SITE').length > 0 ||
+      showsClaimedSite({ apex: log.apex, settings: log.settings, entriesOf }, name)
+    return isOfSite && showsSite ? 'a site' : undefined
+  }
+  const maker = makerIn(log) && makerIn(draft)
+  if (maker !== undefined)
+    throw new Fault('input/invalid', `${name} has its addresses from ${maker}: change that with \`inxt dns\``)
 }
 
 /** RFC 2136 §3.4. */
