@@ -39,6 +39,8 @@ export interface BuiltZonesOptions {
 export interface Built extends BuiltZone {
   readonly log: ChangeLog
   readonly targets: readonly string[]
+  /** The first look-up of a target has not ended. */
+  readonly isLookingUp: boolean
   /** The edge lacks the key of a signed zone. */
   readonly lacksKey: boolean
 }
@@ -62,7 +64,6 @@ const needs = new WeakMap<ChangeLog, { sites: string[]; targets: string[] }>()
 export class BuiltZones {
   readonly #options: BuiltZonesOptions
   readonly #zones = new Map<string, Kept>()
-  readonly #wanted = new Map<string, readonly string[]>()
   readonly #allEdges: () => readonly EdgeAddress[]
 
   constructor(options: BuiltZonesOptions) {
@@ -78,13 +79,12 @@ export class BuiltZones {
     return [...this.#zones.values()]
   }
 
-  /** Returns the targets of ALIAS records, also those of logs that wait for their build. */
+  /** Returns the targets of ALIAS records. */
   wantedTargets(): Set<string> {
-    return new Set([...this.#wanted.values()].flat())
+    return new Set(this.all().flatMap(({ targets }) => targets))
   }
 
   delete(domain: string): boolean {
-    this.#wanted.delete(domain)
     return this.#zones.delete(domain)
   }
 
@@ -93,15 +93,12 @@ export class BuiltZones {
     const { domain } = log.id
     const found = this.#zones.get(domain)
     const before = found?.log.id.owner === log.id.owner ? found : undefined
-    const { around, isComplete } = this.#surroundings(log, confirmed)
-    this.#wanted.set(domain, needs.get(log)!.targets)
+    const around = this.#surroundings(log, confirmed, before)
     const keys =
       log.settings.signing && !isPresigned(log) ? (this.#options.secrets.zoneKeys(log) ?? []) : undefined
     // Without a DS record, nobody misses the signatures.
     const isRefused = keys?.length === 0 && confirmed.delegation.ds?.length !== 0
     const fingerprint = JSON.stringify([around, keys?.length, isRefused])
-    // The last zone stays until the target of a new ALIAS has been looked up.
-    if (before !== undefined && !isComplete) return false
     const same = before?.fingerprint === fingerprint ? before : undefined
     if (same?.log === log) return false
     const built = this.#build(log, around, keys, isRefused, {
@@ -175,6 +172,7 @@ export class BuiltZones {
       log,
       targets: needs.get(log)!.targets,
       checked: built.checked.slice(0, 4 * checkedMax),
+      isLookingUp: around.interim !== undefined,
       lacksKey: keys?.length === 0,
       spans: spansOf([
         ...signatures,
@@ -184,7 +182,11 @@ export class BuiltZones {
     }
   }
 
-  #surroundings(log: ChangeLog, { claim, delegation }: ConfirmedClaim<ClaimEntry>) {
+  #surroundings(
+    log: ChangeLog,
+    { claim, delegation }: ConfirmedClaim<ClaimEntry>,
+    before: Built | undefined,
+  ): Surroundings {
     const { context, network, aliases } = this.#options
     if (!needs.has(log)) {
       const sites = log.names.marked('SITE').map(name => log.entriesOf(name, 'SITE')[0]!.data)
@@ -203,7 +205,8 @@ export class BuiltZones {
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
     const live = network.liveEdges()
     const { edges, secondaries = [] } = log.settings
-    const around: Surroundings = {
+    const isLookingUp = targets.some(({ found }) => !found.isTried)
+    return {
       site,
       sites: Object.fromEntries(sites),
       hosts: delegation.hosts,
@@ -219,10 +222,10 @@ export class BuiltZones {
       aliases: Object.fromEntries(
         targets.flatMap(({ host, found }) => (found.addresses ? [[host, found.addresses]] : [])),
       ),
+      ...(isLookingUp && { interim: before?.content?.addressesOf(log.names.marked('ALIAS')) ?? [] }),
       serialOffset:
         secondaries.length === 0 ? 0 : Math.max(0, Math.floor((Date.now() - hoursFrom) / 3_600_000)),
     }
-    return { around, isComplete: targets.every(({ found }) => found.isTried) }
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { isIPv6 } from 'node:net'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
@@ -31,6 +32,8 @@ interface Version {
 
 /** A zone without listed secondaries keeps its serial, but its signatures must not expire in a transfer. */
 const versionMsMax = 86_400_000
+/** A transfer waits this long for the addresses of a new ALIAS, because they do not change the serial. */
+const lookUpMs = 3000
 
 export class Secondaries {
   readonly #options: SecondariesOptions
@@ -48,7 +51,7 @@ export class Secondaries {
   /** Returns the version that `prepare` made last, or the present zone for its SOA alone. */
   zoneOf(built: Built, isWhole: boolean): Zone {
     const zone = isWhole ? this.#versions.get(built.log.id.domain)?.zone : built.zone
-    return zone !== undefined && isTransferable(built) ? zone : createUnavailableZone(built.log.apex)
+    return zone !== undefined && !built.zone.isUnavailable ? zone : createUnavailableZone(built.log.apex)
   }
 
   journalOf(domain: string): Journal | undefined {
@@ -58,8 +61,10 @@ export class Secondaries {
   /** Makes a version of the present zone, unless its serial has one. Throws a Fault for invalid records. */
   prepare(domain: string, present: () => Built | undefined): Promise<void> {
     return this.#mutex(domain, async () => {
+      const endsAt = realClock.now() + lookUpMs
+      while (present()?.isLookingUp && realClock.now() < endsAt) await delay(100)
       const built = present()
-      if (built === undefined || !isTransferable(built)) return
+      if (built === undefined || built.zone.isUnavailable) return
       const last = this.#versions.get(domain)
       const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
       if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return
@@ -106,11 +111,6 @@ export class Secondaries {
     this.#notified.get(domain)?.stop.abort()
     this.#notified.delete(domain)
   }
-}
-
-/** A secondary would deny a host whose addresses are not known yet. */
-function isTransferable({ zone, content }: Built): boolean {
-  return !zone.isUnavailable && !content?.hasUnknown()
 }
 
 /** The copy is for transfers only: it has no empty non-terminals and no proofs. */

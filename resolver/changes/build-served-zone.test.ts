@@ -6,9 +6,11 @@ import { recordsOf } from '../dnssec/rrsig.ts'
 import { validateZone } from '../dnssec/validate-zone.ts'
 import { classes, types } from '../wire/codes.ts'
 import { type Name, nameText, parseName } from '../wire/name.ts'
+import { createZone } from '../zone/build-zone.ts'
 import { createServiceNodes, type ServiceInstance } from '../zone/dns-sd-records.ts'
 import { createZoneLookup } from '../zone/look-up-name.ts'
 import type { Rrset } from '../zone/rrset.ts'
+import type { Zone } from '../zone/zone.ts'
 import { type BuildOptions, buildServedZone } from './build-served-zone.ts'
 import type { Entry } from './change.ts'
 import { dnskeyText, zoneKeyOf } from './change-key.ts'
@@ -67,6 +69,23 @@ test('an ALIAS whose target is unknown fails, and denies nothing', async () => {
   const log = await logWith('@ ALIAS known.example.', 'new ALIAS unknown.example.', 'loop ALIAS loop')
   const kinds = ['', 'new.'].map(name => lookUp(log, `${name}example.com`).kind)
   assert.deepEqual(kinds, ['answer', 'error'])
+})
+
+test('an ALIAS without addresses keeps its name in a transfer, where a wildcard would answer for it', async () => {
+  const log = await logWith('* A 192.0.2.99', 'gone ALIAS gone.example.', 'down ALIAS unknown.example.')
+  const { zone } = buildServedZone(log, { ...around, aliases: { 'gone.example.': [] } }, usual)
+  const records = [...zone.sets!()].flatMap(set => recordsOf(set, classes.IN))
+  const kindsIn = (served: Zone): string[] =>
+    ['gone', 'down', 'other'].map(
+      host =>
+        createZoneLookup([served])({
+          name: parseName(`${host}.example.com`),
+          type: types.A,
+          class: classes.IN,
+        }).kind,
+    )
+  assert.deepEqual(kindsIn(zone), ['nodata', 'error', 'answer'])
+  assert.deepEqual(kindsIn(createZone(records, log.apex)), ['nodata', 'nodata', 'answer'])
 })
 
 test('servers are chosen by weight, health and distance', async () => {

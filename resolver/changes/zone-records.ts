@@ -42,6 +42,8 @@ export interface Surroundings {
   readonly alpn: readonly string[]
   /** These are the addresses of ALIAS targets. A target is missing while they are unknown. */
   readonly aliases: Readonly<Record<string, readonly string[]>>
+  /** These hosts keep their earlier addresses until the target of their new ALIAS has been looked up. */
+  readonly interim?: readonly (readonly [name: string, addresses: HostAddresses])[]
   /** This is added to the serial. */
   readonly serialOffset: number
 }
@@ -69,6 +71,8 @@ const linkLabel = '_dnslink'
 const aliasesMax = 8
 const aliasesPerNameMax = 16
 const serversMax = 256
+/** The data of an HINFO record. A name without any record would vanish at secondaries, and a wildcard would answer. */
+const noAddress = { ttlS: 60, data: '"no address" ""' }
 
 /** Returns the hosts outside the zone whose addresses it needs. */
 export function aliasTargets(log: ChangeLog): string[] {
@@ -120,12 +124,14 @@ export class ZoneRecords {
   readonly #found = new Map<string, HostAddresses | undefined>()
   readonly #log: ChangeLog
   readonly #around: Surroundings
+  readonly #interim: ReadonlyMap<string, HostAddresses>
   readonly #isSigned: boolean
 
   /** `log` must have a zone that is not presigned. `earlier` is an earlier version with the same surroundings. */
   constructor(log: ChangeLog, around: Surroundings, isSigned: boolean, earlier?: ZoneRecords) {
     this.#log = log
     this.#around = around
+    this.#interim = new Map(around.interim)
     this.#isSigned = isSigned
     const isSame = earlier !== undefined && this.#hasSitesOf(earlier)
     this.sites = isSame ? earlier.sites : this.#findSites()
@@ -153,6 +159,8 @@ export class ZoneRecords {
     }
     if (this.generated.get(nameKey(name)) !== undefined)
       records.push(...this.#generatedAt(name, owner, records))
+    if (records.length === 0 && sets.some(({ type }) => type === 'ALIAS' || type === 'SITE'))
+      records.push(...recordsOfSet({ name, type: 'HINFO', entries: [noAddress] }, apex))
     const isFixed =
       addresses?.kind === 'servers' && addresses.servers.every(({ entry }) => choiceText(entry) === '')
     return { records, chosen: isFixed ? undefined : addresses }
@@ -179,9 +187,12 @@ export class ZoneRecords {
     })
   }
 
-  /** Whether the addresses of a host are not known yet. */
-  hasUnknown(): boolean {
-    return this.#log.names.marked('ALIAS').some(name => this.#ownAddresses(name)?.kind === 'unknown')
+  /** Returns the addresses that these hosts have here, for the `interim` of the next version. */
+  addressesOf(names: readonly string[]): NonNullable<Surroundings['interim']> {
+    return names.flatMap(name => {
+      const addresses = this.#findAddresses(name, aliasesMax)
+      return addresses === undefined || addresses.kind === 'unknown' ? [] : [[name, addresses] as const]
+    })
   }
 
   #setsAt(name: string): RecordSet[] {
@@ -225,6 +236,7 @@ export class ZoneRecords {
       '@',
       ...(apex.length + 4 <= nameBytesMax ? ['www'] : []),
       ...names.marked('SITE'),
+      ...this.#interim.keys(),
     ])
     for (const name of candidates) {
       const site = this.#siteOf(name)
@@ -287,7 +299,7 @@ export class ZoneRecords {
   }
 
   /** Many aliases may lead to one name, so its result is kept. */
-  #addressesOf(name: string, aliasesLeft: number): HostAddresses | undefined {
+  #keptAddresses(name: string, aliasesLeft: number): HostAddresses | undefined {
     const key = `${aliasesLeft} ${name}`
     if (!this.#found.has(key)) this.#found.set(key, this.#findAddresses(name, aliasesLeft))
     return this.#found.get(key)
@@ -315,14 +327,14 @@ export class ZoneRecords {
       for (const { address, entry } of found?.kind === 'servers' ? found.servers : [])
         servers.push({ address, entry: choiceText(alias) === '' ? { ...entry, ttlS: alias.ttlS } : alias })
     }
-    if (servers.length === 0) return isUnknown ? { kind: 'unknown' } : undefined
+    if (servers.length === 0) return isUnknown ? (this.#interim.get(name) ?? { kind: 'unknown' }) : undefined
     servers.length = Math.min(servers.length, serversMax)
     return { kind: 'servers', servers, ttlS: Math.min(...servers.map(({ entry }) => entry.ttlS)) }
   }
 
   #targetOf(alias: Entry, aliasesLeft: number): HostAddresses | undefined {
     const inside = targetIn(this.#log, alias)
-    if (inside !== undefined) return this.#addressesOf(inside, aliasesLeft)
+    if (inside !== undefined) return this.#keptAddresses(inside, aliasesLeft)
     const addresses = this.#around.aliases[alias.data.toLowerCase()]
     if (addresses === undefined) return { kind: 'unknown' }
     return {
