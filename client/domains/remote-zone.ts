@@ -67,6 +67,8 @@ export class RemoteZone {
   #earlierCount = 0
   /** The lowest limit of the edges that state one. */
   #bytesMax = Number.POSITIVE_INFINITY
+  /** All edges answered the last read, and none is of release 0.3.0. */
+  #isInStep = false
   readonly #options: ZoneOptions
 
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
@@ -119,6 +121,7 @@ export class RemoteZone {
     const failures: Fault[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
     let limit = Number.POSITIVE_INFINITY
+    let presentCount = 0
     let owners: Promise<IsOwner> | undefined
     const readOwners = () => (owners ??= this.#options.readOwners?.())
     await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
@@ -141,6 +144,7 @@ export class RemoteZone {
         if (found.pages > 1) found = await readOnce()
         const { ids, unheard = [], bytesMax = limit } = found
         limit = Math.min(limit, bytesMax)
+        if (found.bytesMax !== undefined) presentCount++
         held.set(edge, ids)
         silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
@@ -151,6 +155,7 @@ export class RemoteZone {
     if (held.size === 0) throw readFailure(domain, failures)
     this.#held = held
     this.#bytesMax = limit
+    this.#isInStep = presentCount === this.#edges.length
     this.#unheard = silent
     this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
@@ -185,6 +190,7 @@ export class RemoteZone {
       if (this.#obstacle() !== undefined) await this.read()
       const obstacle = this.#obstacle()
       if (obstacle !== undefined) throw tooFew(obstacle)
+      if (attempt === 1) await this.#compact(author)
       const draft = new Draft(this.#log)
       await edit(draft)
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
@@ -210,6 +216,16 @@ export class RemoteZone {
       await delay(Math.random() * 50 * attempt)
       await this.read()
     }
+  }
+
+  /** If edges refuse a compaction, the change after it may still fit, or fails with its own reason. */
+  async #compact(author: Author): Promise<void> {
+    if (this.#bytesMax === Number.POSITIVE_INFINITY) return
+    const draft = new Draft(this.#log)
+    const terms = { bytesMax: this.#bytesMax, isInStep: this.#isInStep }
+    const body = runToEnd(draft.compactionBody(author, terms, Date.now()))
+    if (body !== undefined)
+      await this.#store(readChange(await draft.signBody(body, author))).catch(withoutFault)
   }
 
   async #store(change: Change): Promise<ChangeResult> {
@@ -300,7 +316,8 @@ export class RemoteZone {
     await withGrace(
       this.#edges,
       async (edge, signal) => {
-        if (edge === first) return
+        // A compaction must arrive together with the changes before it.
+        if (edge === first || (change.compaction && !this.#held.has(edge))) return
         const changes = [...before.beyond(this.#held.get(edge) ?? before.ids()), change.signed]
         const { ids } = await this.#send(edge, { changes }, signal)
         if (ids.includes(change.id)) confirmed.add(edge)

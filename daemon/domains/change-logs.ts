@@ -15,6 +15,7 @@ import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { type Change, idOf, readChangeInSteps } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
@@ -36,8 +37,6 @@ const noTeam = new Team()
 
 /** A served domain always gets this much, whatever others have stored. The log of a key gets no more. */
 const assuredBytes = 64 * 1024
-/** Keys may fill this share of a log, so that the owner can always revoke one. */
-const keyShare = 0.75
 
 export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
 
@@ -234,13 +233,15 @@ export class ChangeLogs {
     const standingOf = (id: Claimant) => this.#standingOf(id)
     const { domain } = after.id
     if (after.bytes <= before.bytes) return
-    const isByOwner = after.since(before).added.some(({ by }) => by === 'owner')
+    const { added } = after.since(before)
+    const isByOwner = added.some(({ by }) => by === 'owner')
+    const keyShare = added.some(({ compaction }) => compaction) ? keyShares.compaction : keyShares.change
     const bytesMax = accountOfKeyLog(after.id)
       ? assuredBytes
       : settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
     if (after.bytes > bytesMax) {
       throw new Fault('bytes/too-large', `the changes of ${domain} would have more than ${bytesMax} bytes`, {
-        hint: "Any change with the owner's wallet lets edges forget removed records. Operators set zones.bytesMax.",
+        hint: 'Remove records, delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.',
       })
     }
     const isServed = standingOf(after.id) === 'served'

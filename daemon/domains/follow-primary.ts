@@ -12,15 +12,14 @@ import { runInSlices } from '../../base/io/yield.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import type { Draft } from '../../resolver/changes/draft.ts'
 import { dataOfEntry, recordsOfSet, setsInSteps } from '../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../resolver/transfer/io/request-transfer.ts'
-import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs } from './change-logs.ts'
+import type { ChangeWithKey } from './change-with-key.ts'
 import { type Ask, openJsonRequests } from './json-requests.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
@@ -31,7 +30,7 @@ export interface FollowerOptions {
   readonly built: BuiltZones
   readonly secrets: ZoneSecrets
   readonly permits: (address: string) => boolean
-  change(log: ChangeLog, key: TsigKey, note: string, edit: (draft: Draft) => Promise<void>): Promise<void>
+  readonly change: ChangeWithKey
 }
 
 const request = v.object({ domain: v.string() })

@@ -8,19 +8,22 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
-import type { Author } from '../../resolver/changes/change-key.ts'
+import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
 import { adding, changeOf, dataAt } from '../../resolver/changes/testing-changes.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { ChangeLogs } from './change-logs.ts'
+import { createChangeWithKey } from './change-with-key.ts'
 import { LogExchange } from './log-exchange.ts'
 
 const wallet = new Wallet(`0x${'11'.repeat(32)}`)
 const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
+const secret = Uint8Array.of(1)
 const claimant = { domain: 'example.com', owner: wallet.address.toLowerCase() }
 
 /** Starts two edges, which see each other while `members` lists them. */
-async function start(t: TestContext, { areApart = false } = {}) {
+async function start(t: TestContext, { areApart = false, bytesMax = 2 ** 25 } = {}) {
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())
   const edges = stack.use(new TestEdges())
@@ -29,7 +32,8 @@ async function start(t: TestContext, { areApart = false } = {}) {
   const open = async (overlay: TestEdge) => {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
     stack.defer(() => rm(folder, { recursive: true }))
-    const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), stack }
+    const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
+    const context = { settings, folder, log: silentLog, meter: createMeter(), stack }
     const reopen = () => ChangeLogs.open({ ...context, network: 'test', standingOf: () => 'served' })
     const logs = await reopen()
     const registry = { claims: () => [claimant], edges: () => [{ address: 'other' }] }
@@ -38,11 +42,17 @@ async function start(t: TestContext, { areApart = false } = {}) {
     const exchange = new LogExchange(context as EdgeContext, network as unknown as Network, logs, () => {})
     const add = async (line: string, log = logs.get(claimant)) =>
       exchange.propose(claimant, [], (await changeOf(log, adding(line), owner)).signed)
-    return { logs, exchange, add, reopen, texts: () => dataAt(logs.get(claimant), 'a', 'TXT') }
+    const change = createChangeWithKey({ context, logs, exchange, peer: overlay.peer })
+    const update = (edit: (draft: Draft) => void) => change(logs.get(claimant), { secret }, 'update', edit)
+    return { logs, exchange, add, update, reopen, texts: () => dataAt(logs.get(claimant), 'a', 'TXT') }
   }
   const [one, two] = [await open(all[0]!), await open(all[1]!)]
   const soa = { ttlS: 60, data: 'example.com. hostmaster.example.com. 0 60 60 60 60' }
-  const first = await changeOf(one.logs.get(claimant), draft => draft.add('@', 'SOA', soa), owner)
+  const begin = (draft: Draft): void => {
+    draft.add('@', 'SOA', soa)
+    draft.extras.grant = { id: keyAuthor(secret).by, name: 'tool', names: ['*'], types: ['*'], boxes: [] }
+  }
+  const first = await changeOf(one.logs.get(claimant), begin, owner)
   // The sender waits only briefly, and the first connection may take longer on a busy machine.
   const arrived = new Promise(resolve => two.logs.onChange(resolve))
   await one.exchange.propose(claimant, [], first.signed)
@@ -97,4 +107,45 @@ test('an edge fetches a large log in pages, and applies it at once', async t => 
   members.push(...cut)
   await two.exchange.round()
   assert.deepEqual(digests, [log.digest])
+})
+
+test('updates never fill a log, and an edge that was away gets a compaction with all before it', async t => {
+  const { one, two, members } = await start(t, { bytesMax: 128 * 1024 })
+  await one.exchange.round()
+  assert.equal(one.exchange.isInStep(), true)
+  await one.update(adding('a TXT stays', 'gone TXT old'))
+  const cut = members.splice(0)
+  assert.equal(one.exchange.isInStep(), false)
+  await two.update(adding('other TXT alone'))
+  const removing = (name: string) => (draft: Draft) => draft.replace({ name, type: 'TXT', entries: [] })
+  await one.update(removing('gone'))
+  for (let i = 0; i < 300; i++) {
+    await one.update(adding(`preview-${i} TXT text`))
+    await one.update(removing(`preview-${i}`))
+  }
+  const log = one.logs.get(claimant)
+  assert.equal(log.loggedSet({ name: 'gone', type: 'TXT' }), undefined)
+  assert.equal((await one.reopen()).get(claimant).digest, log.digest)
+  members.push(...cut)
+  const arrived = new Promise(resolve => two.logs.onChange(resolve))
+  await one.exchange.spread(claimant, [log.changes.findLast(({ compaction }) => compaction)!.signed])
+  await arrived
+  assert.equal(two.logs.get(claimant).has(log.changes.at(-1)!.id), true)
+  await one.exchange.round()
+  for (const { logs } of [one, two]) {
+    const sets = logs.get(claimant).recordSets()
+    assert.deepEqual(sets.map(({ name }) => name).sort(), ['@', 'a', 'other'])
+  }
+})
+
+test('an update does not wait until the one before it has reached a slow edge', async t => {
+  const { one } = await start(t)
+  const both = Promise.withResolvers<void>()
+  let waiting = 0
+  one.exchange.spread = () => {
+    if (++waiting === 2) both.resolve()
+    return both.promise
+  }
+  await Promise.all([one.update(adding('a TXT 1')), one.update(adding('a TXT 2'))])
+  assert.deepEqual(one.texts(), ['"1"', '"2"'])
 })

@@ -41,6 +41,8 @@ const response = v.object({
   logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
   changes: v.optional(v.array(signedChange)),
   next: v.optional(wholeNumber),
+  /** Release 0.3.0 lacks it. */
+  canCompact: v.optional(v.boolean()),
 })
 
 const roundIntervalMs = 5000
@@ -69,6 +71,7 @@ export class LogExchange {
   #known: ReadonlySet<PeerId> = new Set()
   /** This edge has caught up with these since its start. */
   readonly #heard = new Set<PeerId>()
+  readonly #compacting = new Set<PeerId>()
   #summary: Promise<Summary> | undefined
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
@@ -90,9 +93,11 @@ export class LogExchange {
         if (asked.kind === 'give') return logs.find(asked)?.page(asked.known, asked.from) ?? { changes: [] }
         if (asked.kind === 'compare') {
           const { digest, logs } = await this.#summarize()
-          return digest === asked.digest ? {} : { logs }
+          return { canCompact: true, ...(digest !== asked.digest && { logs }) }
         }
-        await this.#take(from, asked, asked.changes)
+        // A compaction ends changes that earlier ones replace, and this edge may have missed those.
+        const needsAll = asked.changes.some(({ body }) => body.includes('"compaction":'))
+        await this.#take(from, asked, needsAll ? await this.#fetch(from, asked) : asked.changes)
         return {}
       },
     })
@@ -108,6 +113,15 @@ export class LogExchange {
   /** It is false after a start, until this edge knows which domains have changes. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp
+  }
+
+  /** Whether all registered edges are alive, and have said that they can compact. */
+  isInStep(): boolean {
+    const { overlay, registered } = this.#network
+    const alive = new Set(this.#others())
+    return registered().every(
+      ({ peer }) => peer === overlay.peer || (alive.has(peer) && this.#compacting.has(peer)),
+    )
   }
 
   /** This edge may have been restored from a backup, and then lacks changes that only these edges have. */
@@ -126,14 +140,20 @@ export class LogExchange {
     proposed: SignedChange,
   ): Promise<ChangeLog> {
     const log = await this.#logs.add(claimant, changes, proposed)
-    const { domain, owner } = claimant
     // Other edges rely on the check of this one, so they get only what it has stored.
-    const stored = [...changes, proposed].filter(({ body }) => log.has(idOf(body)))
-    const take = { kind: 'take', domain, owner, changes: stored } as const
+    await this.spread(
+      claimant,
+      [...changes, proposed].filter(({ body }) => log.has(idOf(body))),
+    )
+    return log
+  }
+
+  /** Sends changes that this edge has stored to the others, and waits briefly for them. */
+  async spread({ domain, owner }: Claimant, changes: readonly SignedChange[]): Promise<void> {
+    const take = { kind: 'take', domain, owner, changes } as const
     const sent = Promise.all(this.#others().map(peer => this.#ask(peer, take).catch(withoutFault)))
     const over = new AbortController()
     await Promise.race([sent, delay(spreadMs, over.signal)]).finally(() => over.abort())
-    return log
   }
 
   async round(): Promise<void> {
@@ -158,19 +178,18 @@ export class LogExchange {
   /** Returns whether this edge now has what the other one has. */
   async #catchUpWith(peer: PeerId): Promise<boolean> {
     try {
-      const { logs = [] } = await this.#ask(peer, {
+      const { logs = [], canCompact } = await this.#ask(peer, {
         kind: 'compare',
         digest: (await this.#summarize()).digest,
       })
+      if (canCompact) this.#compacting.add(peer)
+      else this.#compacting.delete(peer)
       let isWhole = true
       for (const { domain, owner, digest } of logs) {
         const own = this.#logs.find({ domain, owner })
         if (!this.#logs.isClaimed({ domain, owner })) continue
         if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
-        const known = own?.ids() ?? []
-        const { changes } = await readPages(logBytesMax, from =>
-          this.#ask(peer, { kind: 'give', domain, owner, known, from }),
-        )
+        const changes = await this.#fetch(peer, { domain, owner })
         await this.#take(peer, { domain, owner }, changes).catch(error => {
           // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
           if (!isFault(error)) throw error
@@ -185,6 +204,14 @@ export class LogExchange {
       this.#context.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
       return error instanceof EarlierEdgeFault
     }
+  }
+
+  /** Returns the changes that this edge lacks. */
+  async #fetch(peer: PeerId, { domain, owner }: Claimant): Promise<SignedChange[]> {
+    this.#logs.requireClaim({ domain, owner })
+    const known = this.#logs.find({ domain, owner })?.ids() ?? []
+    const ask = (from: number) => this.#ask(peer, { kind: 'give', domain, owner, known, from })
+    return (await readPages(logBytesMax, ask)).changes
   }
 
   /**

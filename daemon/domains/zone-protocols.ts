@@ -2,16 +2,12 @@
 // secondaries. All other messages go to the responder.
 
 import { setImmediate } from 'node:timers/promises'
-import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
-import { runInSlices } from '../../base/io/yield.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
 import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
-import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import { Draft } from '../../resolver/changes/draft.ts'
 import type { RespondLater } from '../../resolver/io/serve-options.ts'
 import type { Transfer } from '../../resolver/io/stream.ts'
 import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
@@ -26,6 +22,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
+import { type ChangeWithKey, createChangeWithKey } from './change-with-key.ts'
 import { PrimaryFollower } from './follow-primary.ts'
 import type { LogExchange } from './log-exchange.ts'
 import { Secondaries } from './serve-secondaries.ts'
@@ -51,7 +48,6 @@ export interface DnsHandlers {
 
 /** Further updates get SERVFAIL, and their senders try again. */
 const waitingMax = 256
-const attemptsMax = 5
 
 export class ZoneProtocols {
   readonly #options: ZoneProtocolsOptions
@@ -59,13 +55,14 @@ export class ZoneProtocols {
   readonly #follower: PrimaryFollower
   /** A handler knows the running transfers of its domain, so it outlasts the versions of the zone. */
   readonly #handlers = new Map<string, TransferHandler>()
-  readonly #mutex = createKeyedMutex()
+  readonly #change: ChangeWithKey
   #waiting = 0
 
   constructor(options: ZoneProtocolsOptions) {
     this.#options = options
     this.#secondaries = new Secondaries(options)
-    this.#follower = new PrimaryFollower({ ...options, change: (...args) => this.#change(...args) })
+    this.#change = createChangeWithKey({ ...options, peer: options.network.overlay.peer })
+    this.#follower = new PrimaryFollower({ ...options, change: this.#change })
   }
 
   wrap(respond: Respond): DnsHandlers {
@@ -243,29 +240,5 @@ export class ZoneProtocols {
     } finally {
       this.#waiting--
     }
-  }
-
-  /** Signs a change with a key that the owner gave to the edges, and spreads it. */
-  #change(
-    { id }: ChangeLog,
-    { secret, certificate }: UpdateKey,
-    note: string,
-    edit: (draft: Draft) => void | Promise<void>,
-  ): Promise<void> {
-    const { logs, exchange } = this.#options
-    return this.#mutex(id.domain, async () => {
-      for (let attempt = 1; ; attempt++) {
-        const draft = new Draft(logs.get(id))
-        await edit(draft)
-        const author = keyAuthor(secret, certificate)
-        const body = await runInSlices(draft.body({ author, note, date: Date.now() }))
-        try {
-          if (body !== undefined) await exchange.propose(id, [], await draft.signBody(body, author))
-          return
-        } catch (error) {
-          if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
-        }
-      }
-    })
   }
 }

@@ -13,19 +13,22 @@ export interface Author {
   /** It is `owner`, or the id of a key. */
   readonly by: string
   readonly certificate?: string | undefined
+  /** A key signs at this place. */
+  readonly via?: string | undefined
   sign(text: string): Promise<string>
 }
 
 /** This DER precedes the seed of an Ed25519 key (RFC 8410 §7). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-export function keyAuthor(secret: Uint8Array, certificate?: string): Author {
+export function keyAuthor(secret: Uint8Array, certificate?: string, via = 'client'): Author {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'inxt key for changes of DNS records', 32))
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, seed]), format: 'der', type: 'pkcs8' })
   const { x } = createPublicKey(key).export({ format: 'jwk' })
   return {
     by: Buffer.from(x!, 'base64url').toString('hex'),
     certificate,
+    via,
     sign: async text => sign(null, Buffer.from(text), key).toString('hex'),
   }
 }

@@ -12,19 +12,22 @@ import {
   type Change,
   certificateText,
   changeText,
+  commonSeries,
   type Grant,
   idOf,
   inOrder,
   type LogId,
   readChangeInSteps,
+  seenMax,
+  seriesOf,
   settingNames,
   type Write,
   type ZoneSettings,
 } from './change.ts'
 import { isSignedByKey } from './change-key.ts'
 import { type Authored, isAboutKeys, KeyRights } from './key-rights.ts'
-import { emptyState, type LogState, stateWith } from './log-state.ts'
-import { hasSeen, stampsOf } from './merge-writes.ts'
+import { emptyState, isEnded, type LogState, startOf, stateWith } from './log-state.ts'
+import { hasSeen, type LoggedSet, stampsOf } from './merge-writes.ts'
 import type { NameIndex } from './name-index.ts'
 import { pageBytes } from './read-pages.ts'
 import { type RecordSet, requireWellFormed, setKey } from './record-sets.ts'
@@ -94,10 +97,34 @@ export class ChangeLog {
     return this.#state.sets.get(setKey({ name, type }))?.entries ?? []
   }
 
+  /** The changes from this sequence on stay for the history. */
+  get historyFrom(): number {
+    return this.#state.recent.at(-1)?.sequence ?? this.count + 1
+  }
+
+  loggedSet(set: Pick<RecordSet, 'name' | 'type'>): LoggedSet | undefined {
+    return this.#state.sets.get(setKey(set))
+  }
+
+  lastCompactionOf(series: string): Change | undefined {
+    return this.#state.compactions.get(series)
+  }
+
   /** The next write to a set names these stamps as seen. */
   stampsOf(set: Pick<RecordSet, 'name' | 'type'>): string[] {
-    const found = this.#state.sets.get(setKey(set))
+    const found = this.loggedSet(set)
     return found === undefined ? [] : stampsOf(found)
+  }
+
+  /** Returns the other series whose writes to a set would still count if an edge brought them back. */
+  overOf(set: Pick<RecordSet, 'name' | 'type'>, own: string): NonNullable<Write['over']> {
+    const last = new Map<string, number>()
+    for (const { change, write } of this.loggedSet(set)?.writes ?? []) {
+      for (const [series, sequence] of [[seriesOf(change), change.sequence] as const, ...(write.over ?? [])])
+        if (series !== own && sequence >= startOf(this.#state, series))
+          last.set(series, Math.max(sequence, last.get(series) ?? 0))
+    }
+    return last.size <= seenMax ? [...last] : [[commonSeries, this.count]]
   }
 
   /** Returns the sets that have records, in the order of their first writes. */
@@ -196,6 +223,9 @@ export class ChangeLog {
     )
     // A complete change ends all writes with a lower sequence, also those that arrive after it.
     if (later.some(one => one.isComplete || change.isComplete)) return 'the zone'
+    if (isEnded(this.#state, change)) return 'the zone'
+    // A restatement changes no set, whatever came in between.
+    if (change.compaction !== undefined) return undefined
     const stale = change.writes.find(isStale)
     if (stale !== undefined) return setKey(stale)
     const written = Map.groupBy(
@@ -237,7 +267,8 @@ export class ChangeLog {
     const known = this.#state.rights
     const rights = added.some(isAboutKeys) ? new KeyRights([...known.changes, ...added]) : known
     for (const change of fresh) {
-      if (change.by === 'owner' || rights.refusalOf(change) !== undefined) continue
+      if (change.by === 'owner' || isEnded(this.#state, change) || rights.refusalOf(change) !== undefined)
+        continue
       yield* this.#requireValid(change, signerOf, date, isOwner)
       added.push(change)
     }

@@ -45,6 +45,8 @@ const write = v.object({
   /** The write replaces the set. Without this, a concurrent write keeps the records that it added. */
   isWhole: v.optional(v.literal(true)),
   seen: list(v.pipe(v.string(), v.regex(/^\d{1,16}\.[0-9a-f]{12}$/)), seenMax),
+  /** These other series wrote to the set before, each up to this sequence. */
+  over: v.optional(list(v.tuple([text(81), wholeNumber]), seenMax)),
 })
 
 /** Each box contains the secret, sealed for one edge. */
@@ -103,10 +105,14 @@ const body = v.object({
   by: v.union([v.literal('owner'), digest]),
   /** A key with a certificate needs no grant. */
   certificate,
+  /** The key made the change at this edge, or in a client. Release 0.3.0 names no place. */
+  via: v.optional(text(16)),
   note: text(200),
   undoes: v.optional(digest),
   /** The change states every record set, so that edges can forget all earlier writes. */
   isComplete: v.optional(v.literal(true)),
+  /** The writes restate the earlier changes of the series before `restated`. Those before `ended` no longer count. */
+  compaction: v.optional(v.object({ restated: wholeNumber, ended: wholeNumber })),
   writes: v.array(write),
   ...settings,
   grant: v.optional(grant),
@@ -158,6 +164,14 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
 
 export function inOrder(a: Change, b: Change): number {
   return a.sequence - b.sequence || (a.id < b.id ? -1 : Number(a.id > b.id))
+}
+
+/** The changes of the owner and of release 0.3.0 are in this series, which only a complete change ends. */
+export const commonSeries = ''
+
+/** A series has the changes that one key made at one place. */
+export function seriesOf({ by, via }: Pick<ChangeBody, 'by' | 'via'>): string {
+  return by === 'owner' || via === undefined ? commonSeries : `${by} ${via}`
 }
 
 export const idOf = (bodyText: string): string => hash('sha256', bodyText)

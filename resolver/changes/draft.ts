@@ -9,13 +9,16 @@ import {
   type Change,
   type ChangeBody,
   changeText,
+  commonSeries,
   type Entry,
   idOf,
   readChange,
+  seriesOf,
   type Write,
 } from './change.ts'
 import type { Author } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
+import { type CompactionTerms, compactionOf } from './compaction.ts'
 import { latestStamps } from './merge-writes.ts'
 import {
   choiceText,
@@ -33,7 +36,7 @@ import {
 export type Extras = {
   -readonly [Key in Exclude<
     keyof ChangeBody,
-    'version' | 'sequence' | 'at' | 'by' | 'certificate' | 'note' | 'writes'
+    'version' | 'sequence' | 'at' | 'by' | 'certificate' | 'via' | 'note' | 'writes'
   >]?: ChangeBody[Key]
 }
 
@@ -130,14 +133,23 @@ export class Draft {
     return runToEnd(this.#writes([]))
   }
 
-  *#writes(abandoned: readonly string[]): Work<Write[]> {
+  *#writes(abandoned: readonly string[], series = commonSeries): Work<Write[]> {
     const writes: Write[] = []
     for (const { name, type, entries: after, isWhole } of this.#edited.values()) {
       yield
       const before = this.log.entriesOf(name, type)
       if (before.length === after.length && entriesBeyond(after, before).length === 0) continue
       const seen = latestStamps([...this.log.stampsOf({ name, type }), ...abandoned])
-      writes.push({ name, type, before, after, seen, ...(isWhole && { isWhole }) })
+      const over = series === commonSeries ? [] : this.log.overOf({ name, type }, series)
+      writes.push({
+        name,
+        type,
+        before,
+        after,
+        seen,
+        ...(isWhole && { isWhole }),
+        ...(over.length > 0 && { over }),
+      })
     }
     return writes
   }
@@ -211,13 +223,27 @@ export class Draft {
     })
   }
 
+  /** Returns the text to sign if it is time for a key to compact the log. It has no edit of the draft. */
+  *compactionBody(
+    author: Unsigned['author'],
+    terms: CompactionTerms,
+    date: number,
+  ): Work<string | undefined> {
+    const series = seriesOf(author)
+    const found = series === commonSeries ? undefined : yield* compactionOf(this.log, series, terms, date)
+    if (found === undefined) return undefined
+    return this.#bodyOf({ author, note: 'compaction', date }, found.writes, 0, {
+      compaction: found.compaction,
+    })
+  }
+
   async signBody(body: string, author: Author): Promise<SignedChange> {
     return { body, signature: await author.sign(changeText(this.log.id, idOf(body))) }
   }
 
-  *#writesToSign({ abandoned = [] }: Unsigned): Work<Write[] | undefined> {
+  *#writesToSign({ author, abandoned = [] }: Unsigned): Work<Write[] | undefined> {
     const { extras } = this
-    const changed = yield* this.#writes(abandoned)
+    const changed = yield* this.#writes(abandoned, seriesOf(author))
     yield* this.#requireValid(changed)
     if (changed.length === 0 && Object.keys(extras).every(key => key === 'isComplete')) return undefined
     return extras.isComplete ? [...changed, ...this.#unchanged(changed, abandoned)] : changed
@@ -225,9 +251,9 @@ export class Draft {
 
   #bodyOf({ author, note, date }: Unsigned, writes: readonly Write[], part: number, extras: Extras): string {
     const { log } = this
-    const { by, certificate } = author
+    const { by, certificate, via } = author
     const sequence = log.count + 1 + part
-    const content = { version: 1, sequence, at: date, by, certificate, note, writes, ...extras } as const
+    const content = { version: 1, sequence, at: date, by, certificate, via, note, writes, ...extras } as const
     const body = JSON.stringify(content)
     const refusal = log.refusalOf({ ...content, id: idOf(body) })
     if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)

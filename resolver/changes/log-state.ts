@@ -1,12 +1,12 @@
 // What follows from the changes of a log. A new state shares all that its changes do not touch with the one before.
 //
-// A log forgets changes that neither the zone nor the recent history needs. Edges of all versions must forget the same
-// changes, because they compare the digests of their logs.
+// A log forgets changes that neither the zone nor the recent history needs. All edges must forget the same changes,
+// because they compare the digests of their logs. Those of release 0.3.0 do so until the first compaction.
 
 import { SortedMap } from '../../base/sorted-map.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import type { Name } from '../wire/name.ts'
-import { type Change, inOrder, settingNames, type ZoneSettings } from './change.ts'
+import { type Change, commonSeries, inOrder, seriesOf, settingNames, type ZoneSettings } from './change.ts'
 import { isAboutKeys, KeyRights } from './key-rights.ts'
 import { type LoggedSet, type LoggedWrite, mergeWrites, neededWrites } from './merge-writes.ts'
 import { NameIndex } from './name-index.ts'
@@ -25,6 +25,9 @@ export interface LogState {
   readonly setters: { readonly [Setting in keyof ZoneSettings]?: Change }
   /** The last complete change ends all writes with a lower sequence. */
   readonly complete: Change | undefined
+  /** For each series, this compaction has ended the most. */
+  readonly compactions: SortedMap<Change>
+  /** The newest change comes first. */
   readonly recent: readonly Change[]
   readonly bytes: number
 }
@@ -43,6 +46,7 @@ export function emptyState(apex: Name): LogState {
     settings: {},
     setters: {},
     complete: undefined,
+    compactions: new SortedMap(),
     recent: [],
     bytes: 0,
   }
@@ -51,8 +55,9 @@ export function emptyState(apex: Name): LogState {
 /** `added` are new to `state`, and in order. Returns `state` itself if it needs none of them. */
 export function* stateWith(state: LogState, added: readonly Change[], apex: Name): Work<LogState> {
   const rights = added.some(isAboutKeys) ? new KeyRights(merged(state.rights.changes, added)) : state.rights
-  const fresh = yield* permitted(added, rights)
-  const old = rights === state.rights ? state.changes : yield* permitted(state.changes, rights)
+  const isPermitted = (change: Change): boolean => rights.refusalOf(change) === undefined
+  const fresh = yield* filtered(added, isPermitted)
+  const old = rights === state.rights ? state.changes : yield* filtered(state.changes, isPermitted)
   const complete = later(
     state.complete,
     fresh.findLast(({ isComplete }) => isComplete),
@@ -66,32 +71,68 @@ export function* stateWith(state: LogState, added: readonly Change[], apex: Name
   return isSame ? state : next
 }
 
-function* permitted(changes: readonly Change[], rights: KeyRights): Work<Change[]> {
-  const valid: Change[] = []
+function* filtered(changes: readonly Change[], isWanted: (change: Change) => boolean): Work<Change[]> {
+  const wanted: Change[] = []
   for (const change of changes) {
-    if (rights.refusalOf(change) === undefined) valid.push(change)
+    if (isWanted(change)) wanted.push(change)
     yield
   }
-  return valid
+  return wanted
 }
 
-function* extended(state: LogState, fresh: readonly Change[]): Work<LogState> {
+const endOf = (change: Change | undefined): number =>
+  Math.min(change?.compaction?.ended ?? 0, change?.sequence ?? 0)
+
+/** The writes of a series count from this sequence on. */
+export function startOf({ complete, compactions }: LogState, series: string): number {
+  return Math.max(complete?.sequence ?? 0, endOf(compactions.get(series)))
+}
+
+export function isEnded({ compactions }: Pick<LogState, 'compactions'>, change: Change): boolean {
+  return change.sequence < endOf(compactions.get(seriesOf(change)))
+}
+
+function withCompactions(known: SortedMap<Change>, added: readonly Change[]): SortedMap<Change> {
+  let compactions = known
+  for (const change of added) {
+    if (change.compaction === undefined || seriesOf(change) === commonSeries) continue
+    const last = compactions.get(seriesOf(change))
+    if (last === undefined || (endOf(change) - endOf(last) || inOrder(change, last)) > 0)
+      compactions = compactions.with(seriesOf(change), change)
+  }
+  return compactions
+}
+
+function* extended(state: LogState, offered: readonly Change[]): Work<LogState> {
   const { complete, rights } = state
   let { needs, sets, names, bytes, settings, setters } = state
+  const compactions = withCompactions(state.compactions, offered)
+  const hasEnded = (change: Change): boolean => isEnded({ compactions }, change)
+  const fresh = yield* filtered(offered, change => !hasEnded(change))
+  const isCompacted = compactions !== state.compactions
+  const ended = new Set(isCompacted ? yield* filtered(state.changes, hasEnded) : [])
+  const lastCompactions = fresh.flatMap(one => (one.compaction && state.compactions.get(seriesOf(one))) ?? [])
   /** Only these changes may have become needless. Each has the difference of its count. */
-  const touched = new Map([...state.recent, ...Object.values(setters), ...fresh].map(change => [change!, 0]))
+  const touched = new Map(
+    [...state.recent, ...Object.values(setters), ...lastCompactions, ...ended, ...fresh].map(change => [
+      change!,
+      0,
+    ]),
+  )
   const count = (set: LoggedSet | undefined, step: number): void => {
     for (const { change } of set ? neededWrites(set) : [])
       touched.set(change, (touched.get(change) ?? 0) + step)
   }
   const counts = ({ sequence }: Change): boolean => sequence >= (complete?.sequence ?? 0)
-  for (const [key, added] of yield* writesBySet(fresh.filter(counts))) {
+  for (const [key, written] of yield* writesBySet([...ended, ...fresh].filter(counts))) {
     const before = sets.get(key)
-    const set = mergeWrites((before?.writes ?? []).concat(added).sort((a, b) => inOrder(a.change, b.change)))
+    const writes = (before?.writes ?? []).concat(written).filter(({ change }) => !ended.has(change))
+    const set =
+      writes.length === 0 ? undefined : mergeWrites(writes.sort((a, b) => inOrder(a.change, b.change)))
     count(before, -1)
     count(set, 1)
     sets = sets.with(key, set)
-    names = names.with(set)
+    names = names.with(set ?? { ...before!, entries: [] })
     yield
   }
   for (const name of settingNames) {
@@ -103,17 +144,18 @@ function* extended(state: LogState, fresh: readonly Change[]): Work<LogState> {
     setters = { ...setters, [name]: last }
     settings = { ...settings, [name]: last![name] }
   }
-  const all = merged(state.changes, fresh)
+  const all = merged(ended.size === 0 ? state.changes : state.changes.filter(one => !ended.has(one)), fresh)
   const recent = recentOf(all)
   const kept = new Set([...recent, ...Object.values(setters), complete])
   const forgotten = new Set<Change>()
   for (const [change, step] of touched) {
     const before = needs.get(change.id)
     const after = (before ?? 0) + step
-    const isKept = after > 0 || kept.has(change) || isAboutKeys(change)
+    const isKept =
+      after > 0 || kept.has(change) || isAboutKeys(change) || compactions.get(seriesOf(change)) === change
     if (!isKept || after !== before) needs = needs.with(change.id, isKept ? after : undefined)
     bytes += (Number(isKept) - Number(before !== undefined)) * change.signed.body.length
-    if (!isKept) forgotten.add(change)
+    if (!isKept && !ended.has(change)) forgotten.add(change)
     yield
   }
   for (const key of (yield* writesBySet([...forgotten].filter(counts))).keys()) {
@@ -124,7 +166,7 @@ function* extended(state: LogState, fresh: readonly Change[]): Work<LogState> {
     yield
   }
   const changes = forgotten.size === 0 ? all : all.filter(change => !forgotten.has(change))
-  return { changes, needs, sets, names, rights, settings, setters, complete, recent, bytes }
+  return { changes, needs, sets, names, rights, settings, setters, complete, compactions, recent, bytes }
 }
 
 function* writesBySet(changes: readonly Change[]): Work<Map<string, LoggedWrite[]>> {

@@ -4,7 +4,7 @@
 // applied on top.
 
 import { type Change, seenMax, stampOf, type Write } from './change.ts'
-import { type RecordSet, withDifference } from './record-sets.ts'
+import { entriesBeyond, type RecordSet, withDifference } from './record-sets.ts'
 
 export interface LoggedWrite {
   readonly change: Change
@@ -35,7 +35,7 @@ export function stampsOf({ writes }: LoggedSet): string[] {
   return latestStamps([...writes.at(-1)!.write.seen, ...writes.map(({ change }) => stampOf(change))])
 }
 
-function concurrentOf(writes: readonly LoggedWrite[]): LoggedWrite[] {
+export function concurrentOf(writes: readonly LoggedWrite[]): LoggedWrite[] {
   const newest = writes.at(-1)!.write
   return writes.slice(0, -1).filter(({ change }) => !hasSeen(newest, stampOf(change)))
 }
@@ -43,11 +43,26 @@ function concurrentOf(writes: readonly LoggedWrite[]): LoggedWrite[] {
 export function mergeWrites(writes: readonly LoggedWrite[]): LoggedSet {
   const newest = writes.at(-1)!.write
   let entries = newest.after
-  for (const { write } of concurrentOf(writes)) {
+  for (const { change, write } of concurrentOf(writes)) {
     const { after, before = after, isWhole } = write
     if (write.before !== undefined) entries = isWhole ? after : withDifference(entries, { before, after })
+    else if (change.compaction !== undefined) entries = withRestatement(entries, write, newest)
   }
   return { name: newest.name, type: newest.type, entries, writes }
+}
+
+/** A restatement stands for the writes that it has seen. They may have ended, so their differences are unknown. */
+function withRestatement(
+  entries: RecordSet['entries'],
+  restated: Write,
+  newest: Write,
+): RecordSet['entries'] {
+  const knows = (write: Write, { seen }: Write): boolean => seen.every(stamp => hasSeen(write, stamp))
+  if (knows(newest, restated)) return entries
+  const { after, before = after } = newest
+  if (newest.before === undefined && knows(restated, newest))
+    return withDifference(entries, { before, after: restated.after })
+  return withDifference(entries, { before: [], after: entriesBeyond(restated.after, before) })
 }
 
 /** Returns the writes that a later merge may have to apply. The result is the same without any of the others. */

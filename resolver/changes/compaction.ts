@@ -1,0 +1,122 @@
+// Lets a log forget the names that keys have removed. docs/internals/zones.md#compaction has the reasons.
+//
+// A key's changes form one series for each place where they are made. Only that place knows all of them, so only it
+// ends them: one change states again what the oldest ones still contribute, and a later one declares them ended.
+
+import type { Work } from '../../base/work-in-steps.ts'
+import { type Change, type ChangeBody, seriesOf, type Write } from './change.ts'
+import type { ChangeLog } from './change-log.ts'
+import { concurrentOf, type LoggedWrite, stampsOf } from './merge-writes.ts'
+import { setKey } from './record-sets.ts'
+
+export interface CompactionTerms {
+  /** Edges store this much of a log. */
+  readonly bytesMax: number
+  /** All edges are reachable and can compact. */
+  readonly isInStep: boolean
+}
+
+/** Keys may fill these shares of a log, so that they can always compact it, and the owner can always revoke one. */
+export const keyShares = { change: 0.75, compaction: 0.875 }
+
+/** Edges of 0.3.0 cannot compact, and store 3 MiB of the changes of keys by default. */
+const wasteBytes = { inStep: 64 * 1024, apart: 3 * 1024 * 1024 }
+const partBytes = 128 * 1024
+/** A revocation must have time to list a restatement, before the originals end. */
+const rest = { changes: 100, ms: 60_000 }
+
+/** Returns the content of the change with which a series compacts the log, or undefined if none is due. */
+export function* compactionOf(
+  log: ChangeLog,
+  series: string,
+  { bytesMax, isInStep }: CompactionTerms,
+  date: number,
+): Work<Pick<ChangeBody, 'writes' | 'compaction'> | undefined> {
+  const last = log.lastCompactionOf(series)
+  const { restated = 0, ended = 0 } = last?.compaction ?? {}
+  const { own, bytes } = yield* survey(log, series, restated, ended)
+  const roomBytes = Math.max(0, keyShares.change * bytesMax - log.bytes)
+  // The share of the restatements keeps their cost in proportion to the changes.
+  const limitOf = (usual: number): number => Math.min(Math.max(usual, bytes.restatements / 4), roomBytes / 2)
+  const limit = limitOf(wasteBytes.apart)
+  const isToRestate = bytes.fresh > (isInStep ? limitOf(wasteBytes.inStep) : limit)
+  const isToEnd = restated > ended && (isInStep || bytes.unended > limit)
+  const isRested =
+    last === undefined || (log.count - last.sequence >= rest.changes && Math.abs(date - last.at) >= rest.ms)
+  if (!(isToRestate || isToEnd) || (!isRested && bytes.unended <= 2 * limit)) return undefined
+  if (!isToRestate) return { writes: [], compaction: { restated, ended: restated } }
+  const { writes, next } = yield* restatements(log, own, Math.min(partBytes, bytesMax / 32))
+  return { writes, compaction: { restated: Math.max(restated, next), ended: restated } }
+}
+
+/** Returns the changes of a series that are not restated yet, and how many bytes depend on its compaction. */
+function* survey(log: ChangeLog, series: string, restated: number, ended: number) {
+  const own: Change[] = []
+  const bytes = { fresh: 0, unended: 0, restatements: 0 }
+  for (const [i, change] of log.changes.entries()) {
+    if (change.sequence >= log.historyFrom) break
+    if (i % 64 === 0) yield
+    const isOwn = seriesOf(change) === series
+    const { length } = change.signed.body
+    if (isOwn && change.sequence >= restated) own.push(change)
+    if (isOwn && change.sequence >= restated && change.compaction) bytes.restatements += length
+    else {
+      const held = isOwn ? { sequence: change.sequence, bytes: length } : removalsOf(change).get(series)
+      if (held !== undefined && held.sequence >= restated) bytes.fresh += held.bytes
+      if (held !== undefined && held.sequence >= ended) bytes.unended += held.bytes
+    }
+  }
+  return { own, bytes }
+}
+
+const removals = new WeakMap<Change, Map<string, { sequence: number; bytes: number }>>()
+
+/** For each other series, returns the share of a change that must stay until that series has ended a sequence. */
+function removalsOf(change: Change): ReadonlyMap<string, { sequence: number; bytes: number }> {
+  let found = removals.get(change)
+  if (found !== undefined) return found
+  removals.set(change, (found = new Map()))
+  const writeBytes = change.signed.body.length / change.writes.length
+  for (const { after, over = [] } of change.writes) {
+    for (const [series, own] of after.length === 0 ? over : []) {
+      const { sequence, bytes } = found.get(series) ?? { sequence: 0, bytes: 0 }
+      found.set(series, { sequence: Math.max(sequence, own), bytes: bytes + writeBytes })
+    }
+  }
+  return found
+}
+
+/** The changes before the sequence `next` contribute nothing beside `writes`. */
+function* restatements(log: ChangeLog, own: readonly Change[], bytesMax: number) {
+  const writes = new Map<string, Write>()
+  let bytes = 0
+  for (const change of own) {
+    for (const write of change.writes) {
+      yield
+      const key = setKey(write)
+      const again = writes.has(key) ? undefined : restatementOf(log, { change, write })
+      if (again === undefined) continue
+      if (bytes >= bytesMax) return { writes: [...writes.values()], next: change.sequence }
+      bytes += JSON.stringify(again).length
+      writes.set(key, again)
+    }
+  }
+  return { writes: [...writes.values()], next: log.historyFrom }
+}
+
+/** Returns undefined if the set stays the same without this write and the earlier ones of its series. */
+function restatementOf(log: ChangeLog, { change, write }: LoggedWrite): Write | undefined {
+  const series = seriesOf(change)
+  const set = log.loggedSet(write)
+  if (set === undefined) return undefined
+  const isRestatement = (one: LoggedWrite): boolean =>
+    one.change.compaction !== undefined && seriesOf(one.change) === series
+  const newest = set.writes.at(-1)!
+  const concurrent = concurrentOf(set.writes).filter(one => !(isRestatement(one) && isRestatement(newest)))
+  if (![newest, ...concurrent].some(one => one.write === write)) return undefined
+  const over = log.overOf(write, series)
+  if (set.entries.length === 0 && over.length === 0 && concurrent.length === 0) return undefined
+  // The stamps of restatements would make a set larger with each of them.
+  const seen = isRestatement(newest) && concurrent.length === 0 ? newest.write.seen : stampsOf(set)
+  return { name: set.name, type: set.type, after: set.entries, seen, ...(over.length > 0 && { over }) }
+}
