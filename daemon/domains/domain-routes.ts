@@ -12,6 +12,8 @@ import type { LogExchange } from './log-exchange.ts'
 /** The edge looks up this many domains for callers at the same time. */
 const lookupsMax = 16
 const hostsMax = 8
+/** Commands of 0.3.0 ask for no pages, and read no larger response. */
+const unpagedBytes = 16 * 1024 * 1024
 
 export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: string): Routes {
   const { logs, resolver } = domains
@@ -31,7 +33,14 @@ export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: st
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {
       const log = logs.find({ domain, owner })
       if (log === undefined) logs.requireClaim({ domain, owner })
-      const page = log?.page(known, from) ?? { changes: [] }
+      const page = log?.page(known, from ?? 0, from === undefined ? unpagedBytes : undefined) ?? {
+        changes: [],
+      }
+      if (from === undefined && 'next' in page) {
+        throw new Fault('bytes/too-large', `the changes of ${domain} do not fit into one response`, {
+          hint: 'Upgrade inxt. Later versions read them in pages.',
+        })
+      }
       const ids = log === undefined || 'next' in page ? [] : log.ids()
       return { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
     }),

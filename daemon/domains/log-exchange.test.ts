@@ -101,7 +101,7 @@ test('an edge fetches a large log in pages, and applies it at once', async t => 
   for (let i = 0; i < 12; i++) await one.add(`h${i} TXT ${'x'.repeat(50_000)}`)
   const log = one.logs.get(claimant)
   assert.notEqual(log.page([], 0).next, undefined)
-  assert.deepEqual(log.page([], undefined), { changes: log.beyond([]) })
+  assert.deepEqual(log.page([], 0, log.bytes), { changes: log.beyond([]) })
   const digests: string[] = []
   two.logs.onChange(() => digests.push(two.logs.get(claimant).digest))
   members.push(...cut)

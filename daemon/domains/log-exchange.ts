@@ -54,6 +54,11 @@ const aloneMs = 15_000
 /** The sender of a change waits this long for the other edges. */
 const spreadMs = 2000
 const unheardMax = 32
+/**
+ * Edges of 0.3.0 ask for no pages, and get the rest in later rounds. By default, a message of more than 13 MiB would
+ * end their comparison, also for all other domains.
+ */
+const unpagedBytes = 8 * 1024 * 1024
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
 
 interface Summary {
@@ -90,7 +95,10 @@ export class LogExchange {
       bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
       timeoutMs: 20_000,
       answer: async (asked, from) => {
-        if (asked.kind === 'give') return logs.find(asked)?.page(asked.known, asked.from) ?? { changes: [] }
+        if (asked.kind === 'give') {
+          const size = asked.from === undefined ? unpagedBytes : undefined
+          return logs.find(asked)?.page(asked.known, asked.from ?? 0, size) ?? { changes: [] }
+        }
         if (asked.kind === 'compare') {
           const { digest, logs } = await this.#summarize()
           return { canCompact: true, ...(digest !== asked.digest && { logs }) }

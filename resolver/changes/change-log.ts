@@ -152,18 +152,14 @@ export class ChangeLog {
     return this.changes.filter(({ id }) => !ids.has(id)).map(({ signed }) => signed)
   }
 
-  /**
-   * Returns a part of `beyond` that begins with the sequence `from`, and the sequence at which the next part begins.
-   * Callers of release 0.3.0 give no sequence, and get all.
-   */
-  page(known: Iterable<string>, from: number | undefined): { changes: SignedChange[]; next?: number } {
-    if (from === undefined) return { changes: this.beyond(known) }
+  /** Returns a part of `beyond` that begins with the sequence `from`, and the sequence at which the next part begins. */
+  page(known: Iterable<string>, from: number, size = pageBytes): { changes: SignedChange[]; next?: number } {
     const ids = new Set(known)
     const changes: SignedChange[] = []
     let [bytes, last] = [0, 0]
     for (const { id, sequence, signed } of this.changes) {
       if (sequence < from || ids.has(id)) continue
-      if (bytes >= pageBytes && sequence > last) return { changes, next: sequence }
+      if (bytes >= size && sequence > last) return { changes, next: sequence }
       changes.push(signed)
       bytes += signed.body.length
       last = sequence
