@@ -180,7 +180,7 @@ export class RemoteZone {
 
   /** Throws Fault `bytes/too-large` if the edges have no room for the owner's change. */
   requireRoom(draft: Draft): void {
-    this.#requireRoom(draft.bodies({ author: { by: 'owner' }, note: '', date: Date.now() }))
+    this.#requireRoom(runToEnd(draft.bodies({ author: { by: 'owner' }, note: '', date: Date.now() })))
   }
 
   /** Adds to `stored` each part that another one must follow. */
@@ -194,7 +194,7 @@ export class RemoteZone {
       const draft = new Draft(this.#log)
       await edit(draft)
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
-      const bodies = draft.bodies({ author, note, date: Date.now(), abandoned })
+      const bodies = runToEnd(draft.bodies({ author, note, date: Date.now(), abandoned }))
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {

@@ -5,7 +5,6 @@ import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { Work } from '../../base/work-in-steps.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -15,7 +14,7 @@ import type { ChangeLogs } from './change-logs.ts'
 import type { LogExchange } from './log-exchange.ts'
 import type { UpdateKey } from './zone-secrets.ts'
 
-/** Resolves when the change is stored and spread. Throws the Faults of `edit`, `Draft.body` and `ChangeLogs.add`. */
+/** Resolves when the change is stored and spread. Throws the Faults of `edit`, `Draft.bodies` and `ChangeLogs.add`. */
 export type ChangeWithKey = (
   zone: Pick<ChangeLog, 'id'>,
   key: Pick<UpdateKey, 'secret' | 'certificate'>,
@@ -37,9 +36,7 @@ export function createChangeWithKey({ context, logs, exchange, peer }: Options):
   return async ({ id }, { secret, certificate }, note, edit) => {
     const author = keyAuthor(secret, certificate, peer.slice(-12))
     const stored: SignedChange[] = []
-    const store = async (draft: Draft, work: Work<string | undefined>): Promise<void> => {
-      const body = await runInSlices(work)
-      if (body === undefined) return
+    const store = async (draft: Draft, body: string): Promise<void> => {
       const signed = await draft.signBody(body, author)
       await logs.add(id, [], signed)
       stored.push(signed)
@@ -47,7 +44,9 @@ export function createChangeWithKey({ context, logs, exchange, peer }: Options):
     const compact = async (): Promise<void> => {
       const draft = new Draft(logs.get(id))
       const terms = { bytesMax: logs.bytesMax, isInStep: exchange.isInStep() }
-      await store(draft, draft.compactionBody(author, terms, Date.now())).catch(error => {
+      const body = await runInSlices(draft.compactionBody(author, terms, Date.now()))
+      if (body === undefined) return
+      await store(draft, body).catch(error => {
         if (!isFault(error)) throw error
         context.log.warn(
           { domain: id.domain, what: error.message },
@@ -63,7 +62,9 @@ export function createChangeWithKey({ context, logs, exchange, peer }: Options):
           const draft = new Draft(logs.get(id))
           await edit(draft)
           try {
-            return await store(draft, draft.body({ author, note, date: Date.now() }))
+            const bodies = await runInSlices(draft.bodies({ author, note, date: Date.now() }))
+            for (const body of bodies) await store(draft, body)
+            return
           } catch (error) {
             if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
           }

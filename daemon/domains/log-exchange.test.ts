@@ -149,3 +149,14 @@ test('an update does not wait until the one before it has reached a slow edge', 
   await Promise.all([one.update(adding('a TXT 1')), one.update(adding('a TXT 2'))])
   assert.deepEqual(one.texts(), ['"1"', '"2"'])
 })
+
+test('an edge makes a change that is too large in parts, such as a transfer from a primary', async t => {
+  const { one, two } = await start(t)
+  const entries = [{ ttlS: 60, data: `"${'x'.repeat(250)}" `.repeat(200).trim() }]
+  const arrived = new Promise(resolve => two.logs.onChange(resolve))
+  await one.update(draft => {
+    for (let i = 0; i < 45; i++) draft.replace({ name: `h${i}`, type: 'TXT', entries })
+  })
+  await arrived
+  assert.equal(two.logs.get(claimant).recordSets().length, 46)
+})

@@ -86,7 +86,7 @@ test('a change that is too large comes in parts, of which the last makes the zon
   for (let i = 0; i < 220; i++) draft.replace({ name: `h${i}`, type: 'TXT', entries })
   draft.extras.edges = 'all'
   let log = draft.log
-  const states = draft.bodies({ author: { by: 'owner' }, note: 'import', date: 1 }).map(body => {
+  const states = runToEnd(draft.bodies({ author: { by: 'owner' }, note: 'import', date: 1 })).map(body => {
     const change = readChange({ body, signature: '' })
     assert.equal(log.conflictOf(change), undefined)
     log = runToEnd(log.withVerified([change]))

@@ -162,7 +162,7 @@ export class Draft {
   *#requireValid(writes: readonly Write[]): Work<void> {
     if (writes.length === 0) return
     this.#requireEditable()
-    const byName = Map.groupBy(writes, ({ name }) => name)
+    const byName = yield* writesByName(writes)
     for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
       if (!this.#isTransfer && isMadeByEdges({ name, type }))
         throw invalid(`the edges make ${name} ${type} themselves`, 'The NS set follows the registrar.')
@@ -212,15 +212,21 @@ export class Draft {
    * Returns the texts to sign, in the order in which edges must get them. There are several only if the change is
    * too large for one. Faults: input/invalid, access/denied.
    */
-  bodies(signature: Unsigned): string[] {
-    const writes = runToEnd(this.#writesToSign(signature))
+  *bodies(signature: Unsigned): Work<string[]> {
+    const writes = yield* this.#writesToSign(signature)
     if (writes === undefined) return []
-    const whole = this.#bodyOf(signature, writes, 0, this.extras)
-    if (whole.length <= changeBytesMax || this.extras.isComplete) return [whole]
-    return partsOf(writes).map((part, i, { length }) => {
-      const note = `${signature.note.slice(0, 170)} (part ${i + 1} of ${length})`
-      return this.#bodyOf({ ...signature, note }, part, i, i === length - 1 ? this.extras : {})
-    })
+    const { parts, bytes } = yield* partsOf(writes)
+    if (bytes <= changeBytesMax || this.extras.isComplete) {
+      const whole = this.#bodyOf(signature, writes, 0, this.extras)
+      if (whole.length <= changeBytesMax || this.extras.isComplete) return [whole]
+    }
+    const bodies: string[] = []
+    for (const [i, part] of parts.entries()) {
+      const note = `${signature.note.slice(0, 170)} (part ${i + 1} of ${parts.length})`
+      bodies.push(this.#bodyOf({ ...signature, note }, part, i, i === parts.length - 1 ? this.extras : {}))
+      yield
+    }
+    return bodies
   }
 
   /** Returns the text to sign if it is time for a key to compact the log. It has no edit of the draft. */
@@ -279,23 +285,35 @@ export class Draft {
  * The writes to one name stay together. Names are removed after others were added. The apex comes last, because its
  * SOA makes edges serve a new zone.
  */
-function partsOf(writes: readonly Write[]): Write[][] {
-  const rankOf = (own: readonly Write[]): number =>
-    own[0]!.name === '@' ? 2 : Number(own.every(({ after }) => after.length === 0))
+function* partsOf(writes: readonly Write[]): Work<{ parts: Write[][]; bytes: number }> {
+  const ranks: [Write[][], Write[][], Write[][]] = [[], [], []]
+  for (const [name, own] of yield* writesByName(writes))
+    ranks[name === '@' ? 2 : own.every(({ after }) => after.length === 0) ? 1 : 0].push(own)
   const parts: Write[][] = [[]]
-  let bytes = 0
-  for (const own of [...Map.groupBy(writes, ({ name }) => name).values()].sort(
-    (a, b) => rankOf(a) - rankOf(b),
-  )) {
+  let [bytes, lastBytes] = [0, 0]
+  for (const own of ranks.flat()) {
     const { length } = JSON.stringify(own)
-    if (bytes > 0 && bytes + length > partBytes) {
+    if (lastBytes > 0 && lastBytes + length > partBytes) {
       parts.push([])
-      bytes = 0
+      lastBytes = 0
     }
     parts.at(-1)!.push(...own)
-    bytes += length
+    lastBytes += length
+    bytes += length - 1
+    yield
   }
-  return parts
+  return { parts, bytes }
+}
+
+function* writesByName(writes: readonly Write[]): Work<Map<string, Write[]>> {
+  const byName = new Map<string, Write[]>()
+  for (const write of writes) {
+    const others = byName.get(write.name)
+    if (others === undefined) byName.set(write.name, [write])
+    else others.push(write)
+    yield
+  }
+  return byName
 }
 
 export function keyRefused(why: string, domain: string): Fault {

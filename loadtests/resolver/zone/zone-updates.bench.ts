@@ -14,6 +14,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Wallet } from 'ethers'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
+import { runToEnd } from '../../../base/work-in-steps.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { ChangeLogs } from '../../../daemon/domains/change-logs.ts'
 import { beginZone } from '../../../resolver/changes/begin-zone.ts'
@@ -79,7 +80,7 @@ async function importOf(logs: ChangeLogs, records: number) {
   for (let i = 0; i < records; i++) draft.replace({ name: `host-${i}.office`, type: 'A', entries })
   draft.extras.signing = { ttlS: 60, keys: [dnskeyText(zoneKey)], otherKeys: [], signatures: [], secrets: [] }
   draft.extras.grant = { id: keyAuthor(secret).by, name: 'tool', names: ['*'], types: ['*'], boxes: [] }
-  const bodies = draft.bodies({ author: owner, note: 'import', date: Date.now() })
+  const bodies = runToEnd(draft.bodies({ author: owner, note: 'import', date: Date.now() }))
   return Promise.all(bodies.map(body => draft.signBody(body, owner)))
 }
 
