@@ -1,9 +1,13 @@
 // `npm run domain-tools`: the records of a domain with real tools. lego and certbot get wildcard certificates from
-// Pebble, Knot is a secondary of the edges, and BIND is their primary. It runs as root, in a network namespace, and
-// needs the Debian packages lego, certbot and python3-certbot-dns-rfc2136 beside those of `npm test`.
+// Pebble, Terraform manages records, Knot is a secondary of the edges, and BIND is their primary. It runs as root, in a
+// network namespace, and needs the Debian packages lego, certbot and python3-certbot-dns-rfc2136 beside those of
+// `npm test`. `micromamba` installs Terraform into ~/.cache/inxt.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { projectRoot, until } from './e2e/devnet.ts'
@@ -17,6 +21,37 @@ const authority = 'https://127.0.0.1:14000/dir'
 /** Tools ask for a challenge before it exists, so the authority must not share their cache. */
 const authorityResolver = '10.0.0.2'
 const certificateMsMax = 15_000
+const terraformFolder = join(homedir(), '.cache', 'inxt', 'terraform')
+
+if (!existsSync(join(terraformFolder, 'plugins'))) {
+  const from = ['--override-channels', '-c', 'conda-forge']
+  execFileSync('micromamba', [
+    'create',
+    '-qy',
+    '-p',
+    terraformFolder,
+    ...from,
+    'terraform',
+    'terraform-provider-dns',
+  ])
+}
+
+/** Describes 200 records, whose data depend on `version`. The provider keeps its default timeouts. */
+function terraformConfig(nameServer: string, secret: string, version: number): string {
+  const key = { key_name: 'terraform.example.com.', key_algorithm: 'hmac-sha256', key_secret: secret }
+  const fifty = (prefix: string, data: object) => ({
+    all: { count: 50, zone: 'example.com.', name: `${prefix}-\${count.index}.tf`, ttl: 60, ...data },
+  })
+  return JSON.stringify({
+    provider: { dns: { update: { server: nameServer, ...key } } },
+    resource: {
+      dns_a_record_set: fifty('a', { addresses: [`192.0.2.${version}`] }),
+      dns_aaaa_record_set: fifty('aaaa', { addresses: [`2001:db8::${version}`] }),
+      dns_txt_record_set: fifty('txt', { txt: [`version ${version}`] }),
+      dns_cname_record: fifty('cname', { cname: `host-${version}.example.net.` }),
+    },
+  })
+}
 
 describe('the records of a domain, with real tools', () => {
   const stack = new AsyncDisposableStack()
@@ -179,6 +214,51 @@ describe('the records of a domain, with real tools', () => {
     await lab.type('inxt dns export example.com >export.zone && named-checkzone example.com export.zone')
     const again = JSON.parse(await lab.type('inxt domain import example.com export.zone --dry-run --json'))
     assert.deepEqual(again.difference, [])
+  })
+
+  test('Terraform creates, changes and destroys 200 records in parallel, as at Knot', async t => {
+    await lab.type('inxt dns key add example.com terraform --name "*.tf"')
+    const [key, secret] = ['terraform.example.com', await secretOf('terraform')]
+    await lab.type('mkdir primary')
+    await lab.namespace.file(
+      'primary/zone',
+      `$TTL 60\n@ SOA ns hostmaster 1 60 60 60 60\n@ NS ns\nns A ${server}\n`,
+    )
+    const sections = [
+      `server:\n  listen: ${server}\n  rundir: primary\n  user: root\ndatabase:\n  storage: primary`,
+      `key:\n  - id: ${key}\n    algorithm: hmac-sha256\n    secret: ${secret}`,
+      `acl:\n  - id: tool\n    key: ${key}\n    action: [update, transfer]`,
+      'zone:\n  - domain: example.com\n    storage: primary\n    file: zone\n    acl: tool\n',
+    ]
+    const config = await lab.namespace.file('primary.conf', sections.join('\n'))
+    const primary = await lab.namespace.start('primary', 'knotd', ['-c', config])
+    await lab.answered(server, 'example.com SOA', /flags: qr aa/)
+    const program = `CHECKPOINT_DISABLE=1 ${terraformFolder}/bin/terraform`
+    const recordsAt = async (address: string): Promise<string[]> => {
+      const zone = await lab.type(`dig +time=10 -k ${key}.key @${address} example.com AXFR`)
+      assert.match(zone, /XFR size/)
+      const lines = zone.split('\n').map(line => line.split(/\s+/).join(' '))
+      return lines.filter(line => /^\S+\.tf\.example\.com\. \d+ IN (?!RRSIG|NSEC)/.test(line)).sort()
+    }
+    for (const [version, verb, summary, count] of [
+      [1, 'apply', /200 added, 0 changed/, 200],
+      [2, 'apply', /0 added, 200 changed/, 200],
+      [2, 'destroy', /200 destroyed/, 0],
+    ] as const) {
+      for (const [name, address] of Object.entries({ knot: server, edge })) {
+        const terraform = `${program} -chdir=tf-${name}`
+        await lab.type(`mkdir -p tf-${name}`)
+        await lab.namespace.file(`tf-${name}/main.tf.json`, terraformConfig(address, secret, version))
+        if (version === 1) await lab.type(`${terraform} init -plugin-dir=${terraformFolder}/plugins`)
+        const startedAt = performance.now()
+        assert.match(await lab.type(`${terraform} ${verb} -auto-approve -no-color -parallelism=32`), summary)
+        t.diagnostic(`${verb} at ${name}: ${Math.round(performance.now() - startedAt)} ms`)
+      }
+      const wanted = await recordsAt(server)
+      assert.equal(wanted.length, count)
+      for (const { address } of lab.network.edges) assert.deepEqual(await recordsAt(address), wanted)
+    }
+    primary.kill()
   })
 
   test('the edges publish a new key, and those of a provider to which the domain moves', async () => {
