@@ -44,6 +44,18 @@ export class DomainLab {
     more: readonly string[],
     beforeEdges?: (namespace: Namespace) => Promise<DevnetExtras>,
   ): Promise<DomainLab> {
+    const lab = await DomainLab.withoutEdges(stack, records, more)
+    const { namespace } = lab
+    const extras = await beforeEdges?.(namespace)
+    lab.network = await startNamespaceDevnet(namespace, join(namespace.folder, '.inxt'), 2, extras)
+    return lab
+  }
+
+  static async withoutEdges(
+    stack: AsyncDisposableStack,
+    records: string,
+    more: readonly string[],
+  ): Promise<DomainLab> {
     const roots = [...rootAddresses, privateRoot]
     const addresses = [...roots, parentAddress, providerAddress, resolverAddress, ...more]
     const namespace = await openNamespace(addresses, resolverAddress, stack)
@@ -55,8 +67,6 @@ export class DomainLab {
     await lab.setProvider(records)
     await lab.setParent(oldDelegation)
     await answers(namespace, 'com', parentAddress, 'com')
-    const extras = await beforeEdges?.(namespace)
-    lab.network = await startNamespaceDevnet(namespace, join(namespace.folder, '.inxt'), 2, extras)
     return lab
   }
 
