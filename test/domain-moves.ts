@@ -36,14 +36,24 @@ describe('domains in a private network', () => {
       inxtPath,
       ...words.split(' '),
     ])
-  const logged = (label: string, pattern: RegExp): Promise<string> =>
-    until(`${pattern} in the log of ${label}`, 120_000, async () =>
-      pattern.exec(await lab.namespace.logOf(label).catch(() => ''))?.at(0),
-    )
+  async function logged(label: string, pattern: RegExp): Promise<string> {
+    const read = (): Promise<string> => lab.namespace.logOf(label).catch(() => '')
+    return until(`${pattern} in the log of ${label}`, 180_000, async () => {
+      const log = await read()
+      assert.doesNotMatch(log, /^error/m)
+      return pattern.exec(log)?.at(0)
+    })
+  }
 
   async function startEdge(index: number, command: string): Promise<void> {
     const place = `--data e${index} --address ${edges[index]} --listen ${edges[index]} --as e${index}`
-    const settings = [`admin.port=948${index}`, `domains.roots=${privateRoot}`, 'domains.retryMs=1000']
+    // The origins of the lab are addresses of the edges' own machine, which only this setting opens.
+    const settings = [
+      `admin.port=948${index}`,
+      `domains.roots=${privateRoot}`,
+      'domains.retryMs=1000',
+      'origin.privateNetworks=60.1.1.0/24',
+    ]
     await start(`e${index}`, `${command} --foreground ${place} --set ${settings.join(' --set ')}`)
   }
 

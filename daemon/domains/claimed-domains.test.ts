@@ -76,6 +76,10 @@ test('the printed hosts have their addresses, with authority', () => {
   assert.deepEqual(addresses.sort(), ['192.0.2.1', '192.0.2.2', '192.0.2.3'])
 })
 
+test("Zonemaster's name that does not exist is denied", () => {
+  assert.equal(ask('xx--probe--xx.one.example', types.A).flags & 0xf, rcodes.NXDOMAIN)
+})
+
 test('everything else stays refused', () => {
   for (const [name, type] of [
     ['one.example', types.A],

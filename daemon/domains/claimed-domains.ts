@@ -56,6 +56,8 @@ const keyRetryMs = 5000
 const ttlS = 3600
 const apexTypes: ReadonlySet<number> = new Set([types.SOA, types.NS, types.DNSKEY])
 const tokenPattern = /^[0-9a-f]{32}$/
+/** Zonemaster asks for such a name to see a signed denial. No zone has one, so the denial hides no record. */
+const probePattern = /^xx--[0-9a-z]+--xx\.(.+)$/
 const hostPattern = /^ns\d\.[0-9a-z]{32}\.(.+)$/
 
 export function withAddresses<Edge extends { address: string; ipv6: string }>(edge: Edge) {
@@ -98,6 +100,8 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
     const domain = hostPattern.exec(name)?.[1]
     const above = domain === undefined ? undefined : zoneAt(domain)
     if (above?.servers.some(({ host }) => host === name)) return above
+    const probed = probePattern.exec(name)?.[1]
+    if (probed !== undefined) return zoneAt(probed)
     const own = apexTypes.has(type) ? zoneAt(name) : undefined
     // Commands of release 0.3.0 take any answer for DNSKEY as proof that the claim is confirmed.
     return type === types.DNSKEY && own?.zones[0].denial === undefined ? undefined : own
