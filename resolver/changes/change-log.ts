@@ -152,7 +152,7 @@ export class ChangeLog {
     return this.changes.filter(({ id }) => !ids.has(id)).map(({ signed }) => signed)
   }
 
-  /** Returns a part of `beyond` that begins with the sequence `from`, and the sequence at which the next part begins. */
+  /** Returns a part of `beyond` that begins with the sequence `from`, and the sequence that begins the next part. */
   page(known: Iterable<string>, from: number, size = pageBytes): { changes: SignedChange[]; next?: number } {
     const ids = new Set(known)
     const changes: SignedChange[] = []
