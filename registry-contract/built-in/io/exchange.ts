@@ -122,6 +122,8 @@ export class Exchange {
   readonly #lastMessages = new Map<string, Message & { at: number }>()
   readonly #whereabouts = new Whereabouts()
   readonly #splits = new Map<string, OtherChain>()
+  /** It holds the sender's time of the message that each entry of `#splits` comes from. */
+  readonly #splitTimes = new WeakMap<OtherChain, number>()
   readonly #conflicts = new Map<string, string>()
   #unknown: readonly OtherChain[] = []
   /** These edges of `#unknown` answered in the last comparison. */
@@ -381,16 +383,27 @@ export class Exchange {
   /** `isSame` says whether the last block that both should have has the same hash, if that is known. */
   #noteChain(
     peer: ChainPeer,
-    { terms, isSplit, knowsSender }: Pick<SyncResponse, 'terms' | 'isSplit' | 'knowsSender'>,
+    { terms, isSplit, knowsSender, at }: Pick<SyncResponse, 'terms' | 'isSplit' | 'knowsSender' | 'at'>,
     isSame: boolean | undefined,
   ): void {
     const [{ tip, term: own }, term] = [this.#copy, terms.at(-1)]
-    if (term === undefined) return
+    if (term === undefined || this.#isOvertaken(peer.peerKey, at)) return
     const isForked = commonHeight(tip.terms, terms) < Math.min(tip.number, term.lastBlock)
     if (isSame && !isForked) this.#splits.delete(peer.peerKey)
     // Only the edge with the earlier term knows whether it may discard its last blocks by itself.
-    else if (isSame === false || (isSplit && compareTerms(own, term) >= 0))
-      this.#splits.set(peer.peerKey, { peer, terms, knowsThisEdge: knowsSender })
+    else if (isSame === false || (isSplit && compareTerms(own, term) >= 0)) {
+      const split = { peer, terms, knowsThisEdge: knowsSender }
+      this.#splits.set(peer.peerKey, split)
+      if (at !== undefined) this.#splitTimes.set(split, at)
+    }
+  }
+
+  /** Requests and responses pass each other. A clock that is behind by more than a message can last has restarted. */
+  #isOvertaken(key: string, at: number | undefined): boolean {
+    const split = this.#splits.get(key)
+    const notedAt = split && this.#splitTimes.get(split)
+    if (at === undefined || notedAt === undefined) return false
+    return at < notedAt && notedAt - at < this.#options.times.answerMs
   }
 
   async #adopt(blocks: readonly SealedBlock[]): Promise<void> {
