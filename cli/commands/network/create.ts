@@ -95,9 +95,11 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
       for (const [where, command] of [
         ['On each other server', `sudo inxt edge join ${edge}`],
         ['For each colleague who publishes', `inxt network join ${publisher}`],
-        ['On your own laptop, to administer the network', `inxt network join ${administrator}`],
       ] as const)
         line(`\n  ${where}, run:\n\n    ${paint('cyan', command)}`)
+      // Scripts take the one line with `network join` from this output.
+      line(`\n  To administer the network from your own laptop, run the second command with this invitation:`)
+      line(`\n    ${paint('cyan', administrator!)}`)
       line(
         `\n  Keep the invitations secret. They last ${hours} hours. The third is for one use, the others for ${uses}.`,
       )
