@@ -37,6 +37,8 @@ export type BlockContext = {
   readonly position?: PathPosition
   /** The request comes from another edge, because this edge is responsible for the root. */
   readonly isForPeer?: boolean
+  /** No reader waits for the block. */
+  readonly isBulk?: boolean
   readonly signal?: AbortSignal
   /** Called before the block is returned. */
   readonly onSource?: (source: Source) => void
@@ -78,6 +80,9 @@ type Found = { readonly bytes: Uint8Array; readonly source: Source }
 /** Fetches of single blocks for one site that is stored as a whole. */
 const siteFetchesMax = 8
 
+/** Uploads and copies leave larger blocks out of the memory, where they would replace those of readers. */
+const bulkKeptBytesMax = 32 * 1024
+
 const fromMemory: Source = { from: 'memory' }
 const fromDisk: Source = { from: 'disk' }
 
@@ -102,20 +107,21 @@ export function createBlocks(options: BlocksOptions): Blocks {
     request: FetchRequest,
     position: PathPosition | undefined,
     signal: AbortSignal,
+    isBulk: boolean,
   ): Promise<Found> => {
     const { cid } = request
-    const found = await here.find(cid)
+    const found = await here.find(cid, isBulk)
     if (found !== undefined) return found
     const prefetched = await prefetcher.get(cid, request.root, position, signal)
     const { from, bytes, isCommon } = prefetched ?? (await fetch.block(request, signal))
     meter.count(prefetched ? 'blocks.prefetched' : 'blocks.fetched')
-    if (prefetched === undefined) await here.keep({ cid, bytes }, isCommon)
+    if (prefetched === undefined) await here.keep({ cid, bytes }, isCommon, isBulk)
     return { bytes, source: { from: 'peer', which: from } }
   }
 
   const get: Blocks['get'] = async (
     cid,
-    { root = cid, isForPeer = false, position, signal, onSource } = {},
+    { root = cid, isForPeer = false, isBulk = false, position, signal, onSource } = {},
   ) => {
     const hot = here.hot(cid)
     if (hot !== undefined) {
@@ -128,7 +134,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     // By block and site, because sites have different providers.
     const key = `${formatCid(cid)} ${site} ${usesResponsible}`
     const work = (stop: AbortSignal) =>
-      load({ cid, root, queriesResponsible: usesResponsible }, position, stop)
+      load({ cid, root, queriesResponsible: usesResponsible }, position, stop, isBulk)
     const { bytes, source } = await fetches.join(key, work, signal)
     onSource?.(source)
     return bytes
@@ -145,7 +151,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     },
     inMemory: here.inMemory,
     fromDisk: here.fromDisk,
-    local: async cid => (await here.find(cid))?.bytes ?? warmupBlock(cid),
+    local: async cid => (await here.find(cid, true))?.bytes ?? warmupBlock(cid),
     put: here.put,
     forget: here.forget,
     usage: () => ({ ...here.usage(), fetching: fetches.size() }),
@@ -174,7 +180,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
   const batches = createBlockBatches(open)
   const slots = createKeyedSemaphore({ takenMax: siteFetchesMax, waitingMax: Number.POSITIVE_INFINITY })
   return async (cid, { root, isSmall, signal }) => {
-    const found = await here.find(cid)
+    const found = await here.find(cid, true)
     if (found !== undefined) return found.bytes
     const batched = isSmall ? await batches.get(cid, root, signal) : undefined
     if (batched !== undefined) {
@@ -184,7 +190,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
     // Readers share the fetch, but do not wait for a slot.
     const release = await slots.take(formatCid(root), signal)
     try {
-      return await get(cid, { root, signal })
+      return await get(cid, { root, signal, isBulk: true })
     } finally {
       release?.()
     }
@@ -195,7 +201,8 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
 function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
   const memory = createSieve<Uint8Array>({ bytesMax: memoryBytesMax, bytesOf: bytes => bytes.length })
   const inUse = new BlocksInUse()
-  const remember = (key: string, bytes: Uint8Array): void => {
+  const remember = (key: string, bytes: Uint8Array, isBulk = false): void => {
+    if (isBulk && bytes.length > bulkKeptBytesMax) return
     memory.set(key, bytes)
     inUse.set(key, bytes)
   }
@@ -224,13 +231,13 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       remember(key, bytes)
       return bytes
     },
-    async find(cid: CID): Promise<Found | undefined> {
+    async find(cid: CID, isBulk = false): Promise<Found | undefined> {
       const cached = hot(cid)
       if (cached !== undefined) return { bytes: cached, source: fromMemory }
       const bytes = await store.get(cid)
       if (bytes === undefined) return undefined
       meter.count('blocks.disk')
-      remember(formatCid(cid), bytes)
+      remember(formatCid(cid), bytes, isBulk)
       return { bytes, source: fromDisk }
     },
     write,
@@ -238,13 +245,13 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       memory.delete(formatCid(cid))
       inUse.delete(formatCid(cid))
     },
-    keep({ cid, bytes }: Block, isCommon: boolean): Promise<void> {
-      remember(formatCid(cid), bytes)
+    keep({ cid, bytes }: Block, isCommon: boolean, isBulk = false): Promise<void> {
+      remember(formatCid(cid), bytes, isBulk)
       return write({ cid, bytes }, isCommon)
     },
     async put({ cid, bytes }: Block): Promise<void> {
       await store.put(verifiedBlock(cid, bytes))
-      remember(formatCid(cid), bytes)
+      remember(formatCid(cid), bytes, true)
     },
     usage() {
       const { bytes, entries } = memory.usage()
