@@ -1,5 +1,6 @@
-// Lowers the priority of a worker thread, so that the threads that answer clients come first.
+// Lowers the priority of background threads, so that the threads that answer clients come first.
 
+import { readdirSync, readFileSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 
 const nicenessMax = 19
@@ -10,4 +11,15 @@ const nicenessMax = 19
  */
 export function lowerThreadPriority(niceness: number): void {
   if (process.platform === 'linux') setPriority(Math.min(nicenessMax, getPriority() + niceness))
+}
+
+/** V8 marks and compiles on four threads, which together would take most of a core from the thread that answers. */
+export function lowerEnginePriority(niceness: number): void {
+  try {
+    for (const thread of readdirSync('/proc/self/task'))
+      if (readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'V8Worker\n')
+        setPriority(Number(thread), Math.min(nicenessMax, getPriority() + niceness))
+  } catch {
+    // Only Linux lists threads there, and a thread may end meanwhile.
+  }
 }

@@ -42,6 +42,12 @@ let nextWaiting = 0
 /** It is undefined while no such work has run in this turn. */
 let sliceEndsAt: number | undefined
 let isReleasing = false
+let prepareSlice: (() => void) | undefined
+
+/** `action` runs at the start of each slice of `inSlice`, and counts as its time. */
+export function beforeEachSlice(action: () => void): void {
+  prepareSlice = action
+}
 
 /**
  * Await it before each unit of bulk work that consists of many concurrent tasks, such as the blocks of a site. The
@@ -57,6 +63,7 @@ export function inSlice(): Promise<void> {
 
 function beginSlice(): void {
   sliceEndsAt = performance.now() + sharedSliceMs
+  prepareSlice?.()
   globalThis.setImmediate(() => {
     sliceEndsAt = undefined
     if (waiting.length > 0) beginSlice()
