@@ -47,7 +47,9 @@ async function open(
   const meter = given.meter ?? createMeter()
   const settings = settingsFrom([{ source: 'test', values: { 'domains.roots': '127.0.0.99' } }])
   const network = {
-    follower: { registry: { claims: () => claims, labelOf: (node: string) => names.get(node) } },
+    follower: {
+      registry: { claims: () => claims, edges: () => [], labelOf: (node: string) => names.get(node) },
+    },
     liveEdges: () => [{ address: '192.0.2.1', ipv6: '' }],
     onChange: (action: () => void) => {
       changed = action
