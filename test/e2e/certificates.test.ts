@@ -9,6 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import { isAlive } from '../../base/io/file.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { parseCertificate } from '../../edge/acme/x509.ts'
@@ -293,11 +294,3 @@ describe('certificates of a network', { skip }, () => {
     assert.equal((await statusOf(edge)).counts['certificates.ordered'] ?? 0, 0)
   })
 })
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch {
-    return false
-  }
-}

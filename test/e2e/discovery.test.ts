@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { isAlive } from '../../base/io/file.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { createSrpClient } from '../../resolver/update/testing-srp-client.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
@@ -268,7 +269,10 @@ ${instance} SRV 0 0 5540 ${transport}\n`
       assert.equal(stdout, 'hello from behind a routerhello\n', stderr)
     }
     await request()
-    process.kill(network.edges[0]!.pid!, 'SIGKILL')
+    const pid = network.edges[0]!.pid!
+    process.kill(pid, 'SIGKILL')
+    // Until the process is gone, its port accepts connections.
+    await until('its end', deadlineMs, async () => !isAlive(pid) || undefined)
     const failures: unknown[] = []
     await until('the edge is given up', deadlineMs, async () => {
       await request().catch(error => failures.push(error))

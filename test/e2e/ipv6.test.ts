@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { isAlive } from '../../base/io/file.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
@@ -125,11 +126,3 @@ describe('edges with IPv6', { skip }, () => {
     }
   })
 })
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch {
-    return false
-  }
-}
