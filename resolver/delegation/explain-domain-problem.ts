@@ -67,8 +67,12 @@ export function securityText(security: Security): string | undefined {
       'has a DS record at its parent that matches no key of its zone, so validating resolvers reject it'
     return `${what}: remove the DS record, or publish the signed zone`
   }
-  if (security === 'island')
-    return 'is signed, but its parent has no DS record: add the one that `inxt domain show` or `inxt zone keys` prints'
+  if (security === 'island') {
+    // With a DS record, resolvers would reject the unsigned answers of the former name servers.
+    const when = 'once the name servers have changed to the edges and their former TTL has passed'
+    const advice = `${when}, add the one that \`inxt domain show\` or \`inxt zone keys\` prints`
+    return `is signed, but its parent has no DS record: ${advice}`
+  }
   return undefined
 }
 
