@@ -9,7 +9,15 @@ import { absolute, oneLine, oneWord } from './route53-json.ts'
 const record = v.object({
   name: oneWord,
   type: oneWord,
-  content: v.string(),
+  content: v.optional(v.string()),
+  /** Some clients of the API save a CAA record only in parts. */
+  data: v.nullish(
+    v.object({
+      flags: v.optional(v.unknown()),
+      tag: v.optional(v.unknown()),
+      value: v.optional(v.unknown()),
+    }),
+  ),
   ttl: v.optional(wholeNumber, 1),
   priority: v.nullish(wholeNumber),
   proxied: v.nullish(v.boolean()),
@@ -41,18 +49,33 @@ export function cloudflareText(pages: readonly unknown[], file: string): string 
 }
 
 function lineOf(one: Infer<typeof record>, file: string): string {
-  const data = parse(oneLine, dataOf(one), 'config/invalid', `${file}: the content of ${one.name}`)
+  const data = parse(
+    oneLine,
+    dataOf(one, contentOf(one, file)),
+    'config/invalid',
+    `${file}: the content of ${one.name}`,
+  )
   const tags = `cf-proxied:${one.proxied === true}${one.settings?.flatten_cname ? ',cf-flatten-cname' : ''}`
   return `${absolute(one.name)} ${one.ttl} ${one.type} ${data} ; cf_tags=${tags}`
 }
 
-function dataOf({ type, content, priority }: Infer<typeof record>): string {
+function contentOf({ name, type, content, data }: Infer<typeof record>, file: string): string {
+  if (content !== undefined) return content
+  if (type.toUpperCase() === 'CAA' && typeof data?.value === 'string')
+    return `${data.flags} ${data.tag} ${data.value}`
+  throw new Fault('config/invalid', `${file}: the ${type} record of ${name} has no content`, {
+    hint: "Use the zone file that Cloudflare's dashboard exports.",
+  })
+}
+
+function dataOf({ type, priority }: Infer<typeof record>, content: string): string {
   const kind = type.toUpperCase()
   const text = (raw: string): string => (/^".*"$/.test(raw) ? raw : quoted(Buffer.from(raw)))
   if (kind === 'TXT' || kind === 'SPF') return text(content)
   const data = content.trim()
   const words = data.split(/\s+/)
   if (kind === 'CAA') return data.replace(/^(\d+\s+\w+\s+)(.*)/, (_, head, value) => head + text(value))
+  if (kind === 'LOC') return data.replace(/^IN LOC /, '')
   // The priority is a field of its own.
   const first = words.length === { MX: 1, URI: 2, SRV: 3 }[kind] ? `${priority ?? ''} ` : ''
   if (kind === 'URI') return first + [...words.slice(0, -1), text(words.at(-1)!)].join(' ')

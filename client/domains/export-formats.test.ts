@@ -61,6 +61,22 @@ test("the JSON of Cloudflare's API keeps priorities, texts and proxied hosts", (
   assert.throws(() => read({ result: null, success: false, errors: [{ message: 'No token' }] }), /No token/)
   assert.throws(() => read([record('a.', 'A', '1.2.3')]), /export: a\.example\.com\. 1 A 1\.2\.3: /)
   assert.throws(() => read([record('a.', 'A', '198.51.100.1\nb A 198.51.100.2')]), /one line/)
+  const parts = { content: undefined, data: { flags: 0, tag: 'issue', value: 'ca.example' } }
+  assert.deepEqual(read({ success: true, result: [record('', 'CAA', '', parts)] }).lines, [
+    '@ 300 CAA 0 issue "ca.example"',
+  ])
+  assert.throws(
+    () => read({ success: true, result: [record('a.', 'SSHFP', '', parts)] }),
+    /SSHFP record of a\.example\.com has no content/,
+  )
+  const place = '52 22 23.000 N 4 53 32.000 E 2.00m 1m 10000m 10m'
+  assert.deepEqual(read([record('', 'LOC', `IN LOC ${place}`)]), read([record('', 'LOC', place)]))
+})
+
+test('a proxied name with an underscore stays a record', () => {
+  const { lines, proxied } = read('k1._domainkey CNAME k1.example.net. ; cf_tags=cf-proxied:true')
+  assert.deepEqual(proxied, [])
+  assert.match(`${lines}`, /^k1\._domainkey \d+ CNAME k1\.example\.net\.$/)
 })
 
 test("Google Cloud's record sets are read from YAML and JSON, with their weights", () => {

@@ -259,7 +259,8 @@ class Import {
     }
     if (comment.startsWith('; unquoted '))
       this.#changed.add(`${name} TXT had no quotes, and is read as one text`)
-    if (comment.includes('cf-proxied:true')) this.#proxied.add(name)
+    // A name such as that of a DKIM key is no website, even if the provider's proxy was switched on for it.
+    if (comment.includes('cf-proxied:true') && !/(^|\.)_/.test(name)) this.#proxied.add(name)
     const isAddress = ['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type)
     return [{ name, type, entry: { ...entry, ...(isAddress && choiceOf(comment)) }, comment }]
   }
