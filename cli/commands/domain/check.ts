@@ -75,7 +75,13 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
     return terminal.line(
       `\n  ${compared}Fix the problems${parent.isDelegated ? '' : ' before you change the name servers'}.\n`,
     )
-  terminal.line(`  ${terminal.paint('green', '✔')} ${compared}No problem was found.`)
+  const uncertified = certificates.filter(({ missingAt }) => missingAt.length > 0).length
+  if (uncertified === 0) terminal.line(`  ${terminal.paint('green', '✔')} ${compared}No problem was found.`)
+  else {
+    const hostsLack = uncertified === 1 ? '1 host lacks its' : `${uncertified} hosts lack their`
+    terminal.line(`\n  ${compared}The records are ready, but ${hostsLack} certificate.`)
+    terminal.line('  If you change the name servers now, HTTPS fails there until an authority has issued it.')
+  }
   if (parent.isDelegated) return terminal.line()
   if (parent.ds.length > 0)
     terminal.line(

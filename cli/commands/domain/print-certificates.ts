@@ -57,7 +57,7 @@ export async function certificateNotes(
   const notes = checked.flatMap(({ host, record, missingAt }) => {
     if (missingAt.length === 0) return []
     const advice = suffix.includes('.')
-      ? `add ${record} at the present provider. If it is there, \`inxt status\` shows what the order waits for`
+      ? `add ${record} at the present provider. If it is there, \`inxt status\` names an order that fails`
       : `a public authority issues it only after the move, because ${suffix} is not in the public DNS`
     return `${host} has no certificate at ${missingAt.join(', ')} yet: ${advice}`
   })
