@@ -77,7 +77,7 @@ interface Entry<C extends Claim> extends ClaimStatus<C> {
   isContradicted: boolean
 }
 
-/** Queries cause look-ups of an unconfirmed domain at most this often. */
+/** Queries cause look-ups of an unconfirmed domain at most this often, unless `retryMs` is shorter. */
 const requestIntervalMs = 10_000
 
 export class ClaimMonitor<C extends Claim = Claim> {
@@ -115,11 +115,12 @@ export class ClaimMonitor<C extends Claim = Claim> {
 
   /** A query arrived for a name (lower case) that may belong to a claimed domain. Returns whether a look-up is due. */
   requested(name: string, now: number): boolean {
+    const intervalMs = Math.min(requestIntervalMs, this.options.retryMs)
     let isDue = false
     for (let at = 0; ; at = name.indexOf('.', at) + 1) {
       const domain = name.slice(at)
       const one = this.entries.get(domain)
-      if (one === undefined ? this.entries.has(domain) : now - one.checkedAt >= requestIntervalMs) {
+      if (one === undefined ? this.entries.has(domain) : now - one.checkedAt >= intervalMs) {
         this.schedule.request(domain)
         isDue = true
       }
