@@ -199,8 +199,7 @@ export class BuiltZones {
       const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
       const mayShow =
         name !== undefined && (label === site || isOwn || isOfSameTeam(network.team(), name.owner, claim))
-      if (!mayShow) return []
-      return [[label, (hasDnslink(context.settings, name) && network.rootOf(name)) || ''] as const]
+      return mayShow ? { label, name } : []
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
     const live = network.liveEdges()
@@ -208,7 +207,8 @@ export class BuiltZones {
     const isLookingUp = targets.some(({ found }) => !found.isTried)
     return {
       site,
-      sites: Object.fromEntries(sites),
+      sites: Object.fromEntries(sites.map(({ label, name }) => [label, network.rootOf(name) ?? ''])),
+      unlinked: sites.flatMap(({ label, name }) => (hasDnslink(context.settings, name) ? [] : label)),
       hosts: delegation.hosts,
       hostsTtlS: delegation.ttlS,
       edges: Array.isArray(edges)

@@ -65,6 +65,20 @@ test('hosts show the sites of the owner, also through a CNAME, and no other site
   assert.match(problems.join(), /x cannot show the site foreign/)
 })
 
+test('a site without a DNSLink keeps all its other records', async () => {
+  const log = await logWith('api SITE blog')
+  const setsOf = (unlinked: string[]): string[] =>
+    [...buildServedZone(log, { ...around, unlinked }, usual).zone.sets!()].map(
+      ({ name, type }) => `${nameText(name)} ${type}`,
+    )
+  const all = setsOf([])
+  assert.ok(all.includes(`example.com. ${types.HTTPS}`) && all.includes(`_dnslink.example.com. ${types.TXT}`))
+  assert.deepEqual(
+    setsOf(['shop', 'blog']),
+    all.filter(text => !text.startsWith('_dnslink')),
+  )
+})
+
 test('an ALIAS whose target is unknown fails, and denies nothing', async () => {
   const log = await logWith('@ ALIAS known.example.', 'new ALIAS unknown.example.', 'loop ALIAS loop')
   const kinds = ['', 'new.'].map(name => lookUp(log, `${name}example.com`).kind)

@@ -31,8 +31,10 @@ import {
 export interface Surroundings {
   /** The claim names this site. It is undefined if the site is not registered. */
   readonly site: string | undefined
-  /** These are the sites that the domain may show, each with the CID for its DNSLink record or an empty text. */
+  /** These are the sites that the domain may show, each with the CID of its content or an empty text. */
   readonly sites: Readonly<Record<string, string>>
+  /** These of them get no DNSLink record. */
+  readonly unlinked?: readonly string[]
   /** The parent names these servers. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]
   readonly hostsTtlS: number
@@ -289,7 +291,8 @@ export class ZoneRecords {
     const name = relativeName(owner, this.#log.apex)
     if (name.startsWith('*') || owner.length + linkLabel.length >= nameBytesMax) return undefined
     const addresses = this.#ownAddresses(name)
-    return (addresses?.kind === 'site' && this.#around.sites[addresses.site]) || undefined
+    if (addresses?.kind !== 'site' || this.#around.unlinked?.includes(addresses.site)) return undefined
+    return this.#around.sites[addresses.site] || undefined
   }
 
   /** Resolvers may use a cached NSEC record to deny a name (RFC 8198), so the name of a challenge must always exist. */
