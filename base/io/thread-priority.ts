@@ -13,7 +13,7 @@ export function lowerThreadPriority(niceness: number): void {
   if (process.platform === 'linux') setPriority(Math.min(nicenessMax, getPriority() + niceness))
 }
 
-/** V8 marks and compiles on four threads, which together would take most of a core from the thread that answers. */
+/** V8's four threads for garbage collection and compilation would take most of a core from the thread that answers. */
 export function lowerEnginePriority(niceness: number): void {
   try {
     for (const thread of readdirSync('/proc/self/task'))

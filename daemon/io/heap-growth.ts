@@ -1,4 +1,4 @@
-// Keeps the heap of a server small without flags on the command line, which an operator would have to know.
+// Keeps the heap of a server small and its pauses short, without flags on the command line that an operator must know.
 //
 // Under load V8 doubles the young generation up to 128 MiB on a large machine, and lets the old one grow to four times
 // its live size. Its limits are fixed when the process starts, but it reads its factors of growth each time.
