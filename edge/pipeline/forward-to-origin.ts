@@ -53,7 +53,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
   let backoffUntil = 0
   const recordOutcome = (outcome: OriginAnswer | OriginFailure): void => {
     if ('failure' in outcome) meter.count(`origin.${outcome.failure}`)
-    if ('failure' in outcome && /^(refused|busy)$/.test(outcome.failure)) return
+    if ('failure' in outcome && (outcome.isOfHost || /^(refused|busy)$/.test(outcome.failure))) return
     if ('failure' in outcome && outcome.failure === 'down') {
       if (now() >= backoffUntil) backoffUntil = now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures++)
     } else failures = 0

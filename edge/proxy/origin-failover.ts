@@ -66,7 +66,7 @@ export class OriginFailover implements Origin {
       const outcome = await server.origin.request(request)
       const isUnsent = 'failure' in outcome && /^(down|refused|busy)$/.test(outcome.failure)
       // One page that fails does not make a server unhealthy.
-      if (isUnsent) this.#record(server, false, this.#options.now())
+      if (isUnsent && !outcome.isOfHost) this.#record(server, false, this.#options.now())
       const hasFailed = 'failure' in outcome || (outcome.status >= 502 && outcome.status <= 504)
       const next = servers[i + 1]
       if (next === undefined || !(isUnsent || (hasFailed && next.isHealthy && isRepeatable(request))))
@@ -121,6 +121,7 @@ export class OriginFailover implements Origin {
       })
       .catch(() => undefined)
     cancel()
+    if (outcome !== undefined && 'failure' in outcome && outcome.isOfHost) return
     const answer = outcome === undefined || 'failure' in outcome ? undefined : outcome
     discard(answer?.body)
     const { status = 599 } = answer ?? {}

@@ -52,6 +52,8 @@ export interface OriginAnswer {
 export interface OriginFailure {
   readonly failure: 'down' | 'silent' | 'broken' | 'malformed' | 'refused' | 'busy'
   readonly what: string
+  /** TLS failed for the host that this visitor named, so the server may work for others. */
+  readonly isOfHost?: boolean
 }
 
 export interface Origin {

@@ -58,7 +58,7 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   const { after, what, crowdedAt = Number.POSITIVE_INFINITY } = options
   const groups = new Map<string, Group>()
   const send = (request: OriginRequest, key: string, slot: Slot | undefined, isStream: boolean) => {
-    if (slot === undefined) return Promise.resolve({ failure: 'busy', what } as const)
+    if (slot === undefined) return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what })
     const running = new Running(groups, key, slot, after)
     // The group may have proved to be held while this request waited for its slot.
     if (isStream || running.group.held >= heldMin) running.prolong('stream')

@@ -7,7 +7,10 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { delay } from '../../../base/io/clock.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
+import { createMeter } from '../../../base/meter.ts'
+import { forwardToOrigin } from '../../pipeline/forward-to-origin.ts'
 import type { OriginRequest } from '../../proxy/origin-messages.ts'
+import type { RequestContext } from '../../request-context.ts'
 import { collect } from '../../semantics/body.ts'
 import { createOrigin, type OriginOptions } from './origin-client.ts'
 
@@ -231,4 +234,18 @@ test('TLS: a connection serves one name, and a large body arrives whole after a 
     ['a.example'],
   )
   assert.equal(await read({ fields: [['Host', 'b.example']] }), 'down')
+})
+
+test('a host that the certificate lacks does not shut out the visitors of other hosts', async t => {
+  const { chain, key } = createTestCertificate('a.example')
+  const { origin } = await open(t, socket => socket.write(ok), { ca: chain, key })
+  const times = { now: () => 1, backoffMs: 1000, backoffMaxMs: 1000 }
+  const forward = forwardToOrigin({ origin, name: 'edge', passesHost: true, meter: createMeter(), ...times })
+  const statusOf = async (host: string): Promise<number> => {
+    const { signal } = new AbortController()
+    const request = { ...plain, target: '/', scheme: 'https', version: '1.1', authority: host, signal }
+    const context = { request: { ...request, fields: [['Host', host]] }, authority: { host } }
+    return (await forward(context as unknown as RequestContext)).status
+  }
+  assert.deepEqual([await statusOf('b.example'), await statusOf('a.example')], [502, 200])
 })

@@ -79,8 +79,17 @@ export class Connector {
     const giveUp = (): void => void socket.destroy(new Error('no connection in time'))
     const timer = setTimeout(giveUp, connectMs)
     signal?.addEventListener('abort', giveUp)
+    let isNameAtStake = false
+    if (this.#options.tlsName === undefined && name !== '' && name !== host)
+      socket.once('connect', () => {
+        isNameAtStake = true
+      })
     return new Promise<Socket>((resolve, reject) => {
-      socket.once(this.#isSecure ? 'secureConnect' : 'connect', () => resolve(socket)).on('error', reject)
+      socket.once(this.#isSecure ? 'secureConnect' : 'connect', () => resolve(socket))
+      // The error of `giveUp` has no code.
+      socket.on('error', (error: Error & { code?: string }) =>
+        reject(isNameAtStake && error.code !== undefined ? Object.assign(error, { isOfHost: true }) : error),
+      )
     }).finally(() => clearTimeout(timer))
   }
 
@@ -126,7 +135,10 @@ function readInto(received: (bytes: Buffer) => void): OnReadOpts {
 /** The origin accepts connections, but not for this version of HTTP. */
 export class ProtocolMissing extends Error {}
 
-export function failureOf(error: Error & { code?: string }, connected: boolean): OriginFailure {
+export function failureOf(
+  error: Error & { code?: string; isOfHost?: boolean },
+  connected: boolean,
+): OriginFailure {
   // The error for several addresses has no message.
   const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
@@ -134,5 +146,6 @@ export function failureOf(error: Error & { code?: string }, connected: boolean):
   if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
   if (error.code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')
     return { failure: 'malformed', what: 'it does not offer the version of HTTP that this request needs' }
+  if (error.isOfHost && !connected) return { failure: 'down', what, isOfHost: true }
   return { failure: connected ? 'broken' : 'down', what }
 }
