@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
-import { duplexPair } from 'node:stream'
+import { type Duplex, duplexPair } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { delay } from '../../../base/io/clock.ts'
@@ -12,6 +12,7 @@ import { forwardToOrigin } from '../../pipeline/forward-to-origin.ts'
 import type { OriginRequest } from '../../proxy/origin-messages.ts'
 import type { RequestContext } from '../../request-context.ts'
 import { collect } from '../../semantics/body.ts'
+import { unusedMax } from './http1-origin.ts'
 import { createOrigin, type OriginOptions } from './origin-client.ts'
 
 const ok = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'
@@ -248,4 +249,25 @@ test('a host that the certificate lacks does not shut out the visitors of other 
     return (await forward(context as unknown as RequestContext)).status
   }
   assert.deepEqual([await statusOf('b.example'), await statusOf('a.example')], [502, 200])
+})
+
+test('unused connections are limited, and the origin with most of them makes room', async t => {
+  const lasting = `${head('200 OK', 'Keep-Alive: timeout=600', 'Content-Length: 2')}ok`
+  const openAfter = async (requests: number): Promise<() => number> => {
+    const streams: Duplex[] = []
+    const connect = async (): Promise<Duplex> => {
+      const [near, far] = duplexPair()
+      far.on('error', () => {}).on('data', () => setImmediate(() => far.write(lasting)))
+      streams.push(near)
+      return near
+    }
+    const { read } = await open(t, () => {}, { connect })
+    await Promise.all(Array.from({ length: requests }, () => read()))
+    return () => streams.filter(stream => !stream.destroyed).length
+  }
+  const counts = [await openAfter(2), await openAfter(unusedMax + 5), await openAfter(3)]
+  assert.deepEqual(
+    counts.map(count => count()),
+    [2, unusedMax - 5, 3],
+  )
 })

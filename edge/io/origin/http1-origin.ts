@@ -13,6 +13,12 @@ import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
 
+/** All pools of a thread keep this many unused connections together. Beyond it, the largest pool loses its oldest. */
+export const unusedMax = 1024
+let unusedCount = 0
+/** These have connections. */
+const pools = new Set<Http1Origin>()
+
 export class Http1Origin implements Pool {
   readonly #connector: Connector
   readonly #host: string
@@ -53,16 +59,24 @@ export class Http1Origin implements Pool {
   }
 
   released(connection: OriginConnection): void {
-    if (this.#closed === undefined) this.#unused.push(connection)
-    else connection.close()
+    if (this.#closed !== undefined) {
+      connection.close()
+      return
+    }
+    this.#unused.push(connection)
+    if (++unusedCount <= unusedMax) return
+    let largest = this.#unused
+    for (const pool of pools) if (pool.#unused.length > largest.length) largest = pool.#unused
+    largest[0]!.close()
   }
 
   removed(connection: OriginConnection, wasStale: boolean): void {
     this.#all.delete(connection)
     const at = this.#unused.indexOf(connection)
-    if (at !== -1) this.#unused.splice(at, 1)
+    if (at !== -1) this.#takeAt(at)
+    if (this.#all.size === 0) pools.delete(this)
     // The others are likely to be dead too, and a request is repeated only once.
-    if (wasStale) for (const other of this.#unused.splice(0)) other.close()
+    if (wasStale) for (const other of [...this.#unused]) other.close()
     this.#reportClosed()
   }
 
@@ -82,16 +96,24 @@ export class Http1Origin implements Pool {
     // A tunnel needs a socket that is a stream.
     const unused = exchange.isUpgrade ? undefined : this.#take(name)
     if (unused !== undefined) unused.send(exchange)
-    else this.#all.add(new OriginConnection(this, this.#connector, name, exchange))
+    else {
+      pools.add(this)
+      this.#all.add(new OriginConnection(this, this.#connector, name, exchange))
+    }
   }
 
   #take(name: string): OriginConnection | undefined {
     const unused = this.#unused
-    if (unused.at(-1)?.serverName === name) return unused.pop()
+    if (unused.at(-1)?.serverName === name) return this.#takeAt(unused.length - 1)
     const at = unused.findLastIndex(connection => connection.serverName === name)
-    if (at !== -1) return unused.splice(at, 1)[0]
+    if (at !== -1) return this.#takeAt(at)
     // Visitors may choose the name, so a connection for a new one replaces another.
     unused[0]?.close()
     return undefined
+  }
+
+  #takeAt(at: number): OriginConnection | undefined {
+    unusedCount--
+    return at === this.#unused.length - 1 ? this.#unused.pop() : this.#unused.splice(at, 1)[0]
   }
 }
