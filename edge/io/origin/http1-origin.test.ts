@@ -271,3 +271,23 @@ test('unused connections are limited, and the origin with most of them makes roo
     [2, unusedMax - 5, 3],
   )
 })
+
+test('a switch before the end of the upload keeps the order of bytes in both directions', async t => {
+  const [near, far] = duplexPair()
+  const { request } = await open(t, () => {}, { connect: async () => near })
+  let received = ''
+  far.once('data', () => far.write(`${head('101 OK', 'Upgrade: tcp')}1`))
+  far.on('error', () => {}).on('end', () => far.end())
+  far.on('data', bytes => {
+    received += bytes
+  })
+  async function* late(): AsyncGenerator<Uint8Array> {
+    await eventually('the switch has arrived', () => near.isPaused() || near.destroyed)
+    far.write('2')
+    yield* parts('a', 'b')
+  }
+  const outcome = await request({ ...upload(), body: late(), upgrade: 'tcp' })
+  assert.ok(!('failure' in outcome))
+  assert.equal(Buffer.from(await collect(outcome.tunnel!(parts('c')), 10)).toString(), '12')
+  assert.match(received, /\r\n\r\nabc$/)
+})

@@ -66,6 +66,8 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
   #onEnd: (() => void) | undefined
   #unreadBytes = 0
   #isPaused = false
+  /** This 101 came before the body was sent, which the new protocol has to follow (RFC 9110 §7.8). */
+  #earlySwitch: ResponseHead | undefined
 
   constructor(request: OriginRequest, head: RequestHead, cancellation: Cancellation, timeouts: Timeouts) {
     this.head = head
@@ -117,6 +119,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
   /** The origin has ended its side. */
   ended(): void {
+    if (this.#earlySwitch !== undefined) return
     this.#parser.end()
     if (this.#parser.isComplete && !this.isOver) this.#complete()
   }
@@ -184,6 +187,8 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     const enter = (upload: 'waiting' | 'sending' | 'sent'): void => {
       this.#upload = upload
       this.#expectMore()
+      if (upload === 'sent' && this.#earlySwitch !== undefined && !this.isOver)
+        this.#switch(this.#earlySwitch)
     }
     enter('waiting')
     // A body that has arrived already shares a packet with the head.
@@ -240,12 +245,18 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     })
   }
 
-  #switch({ status, fields }: ResponseHead): void {
-    if (!isOffered(fieldValue(fields, 'upgrade'), this.#request.upgrade) || this.#upload !== 'sent') {
+  #switch(head: ResponseHead): void {
+    const { status, fields } = head
+    if (!isOffered(fieldValue(fields, 'upgrade'), this.#request.upgrade)) {
       this.fail({ failure: 'malformed', what: 'it switched to a protocol that was not requested' })
       return
     }
     const socket = this.#socket!
+    if (this.#upload !== 'sent') {
+      this.#earlySwitch = head
+      socket.pause()
+      return
+    }
     const { rest } = this.#parser
     this.#end()
     this.#line!.detach()
