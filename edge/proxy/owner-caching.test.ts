@@ -173,6 +173,15 @@ describe('compression', () => {
     assert.equal((await unlisted.send('/', accepting('gzip'))).text, page)
   })
 
+  test('confirms the coded tag of an origin that is an edge too', async t => {
+    const fields = { ETag: '"1-inxt-gzip"', 'Content-Encoding': 'gzip', 'Cache-Control': 'max-age=600' }
+    const { url: origin } = await startOrigin(t, (_, to) => to.writeHead(200, fields).end('coded'))
+    const { send } = await startEdge(t, { origin, settings: {} })
+    const statusFor = async (tag: string) =>
+      (await send('/', { headers: { 'accept-encoding': 'gzip', 'if-none-match': tag } })).status
+    assert.deepEqual([await statusFor('"0-inxt-gzip"'), await statusFor(fields.ETag)], [200, 304])
+  })
+
   test('leaves alone what a client may rely on, unless the owner demands it', async t => {
     const { url: origin } = await startOrigin(t, ({ headers }, to) =>
       to.writeHead(200, { 'Content-Type': 'text/plain', ...JSON.parse(`${headers['x-answer']}`) }).end(page),

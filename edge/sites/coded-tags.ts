@@ -3,6 +3,8 @@
 // Compressed bytes need a tag of their own (§8.8.3.3), so "v1" becomes "v1-inxt-gzip". A weak tag would not do: it
 // never satisfies If-Match, and could not be told from a weak tag of the origin.
 
+import { discard } from '../semantics/body.ts'
+import { matchesWeakly } from '../semantics/entity-tag.ts'
 import {
   type Field,
   fieldValue,
@@ -42,6 +44,7 @@ const hasCodedTag = (field: Field): boolean => field[1].includes(mark) && condit
 
 /** A 304 names the response that the client has (§15.4.5). `request` is as the client sent it. */
 export function withClientTag(request: IngressRequest, response: IngressResponse): IngressResponse {
+  if (response.status === 200) return unlessHeld(request, response)
   if (response.status !== 304) return response
   const tag = fieldValue(response.fields, 'etag')
   const held = fieldValue(request.fields, 'if-none-match')
@@ -50,6 +53,17 @@ export function withClientTag(request: IngressRequest, response: IngressResponse
   if (coded === undefined) return response
   const others = response.fields.filter(([name]) => !isNamed(name, 'etag'))
   return { ...response, fields: [...others, ['ETag', coded], ...varyByCoding(others)] }
+}
+
+/** An origin that is an edge too has coded tags itself. The cache compared them with the restored ones, in vain. */
+function unlessHeld(request: IngressRequest, response: IngressResponse): IngressResponse {
+  const held = fieldValue(request.fields, 'if-none-match')
+  if (!held?.includes(mark) || (request.method !== 'GET' && request.method !== 'HEAD')) return response
+  const tag = fieldValue(response.fields, 'etag')
+  if (!tag?.includes(mark) || !matchesWeakly(held, tag)) return response
+  discard(response.body)
+  const fields = response.fields.filter(([name]) => !/^content-(type|encoding|length)$/i.test(name))
+  return { ...response, status: 304, fields, body: undefined, sizeBytes: 0 }
 }
 
 /** Returns the field that is missing, if any. */
