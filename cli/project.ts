@@ -6,7 +6,7 @@ import { delimiter, resolve } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
-import type { Project } from '../client/project/project.ts'
+import type { BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
@@ -41,11 +41,15 @@ export interface OpenedProject {
 }
 
 /** A typed folder is taken as it is, without a build. Faults: input/invalid with `hint`, config/*. */
-export async function openProject(typed: string | undefined, hint: string): Promise<OpenedProject> {
+export async function openProject(
+  typed: string | undefined,
+  hint: string,
+  target: BuildTarget = {},
+): Promise<OpenedProject> {
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
   if (typed !== undefined)
-    return { file, project: await Project.around(typed), folder: typed, build: undefined }
-  const project = await Project.open('.')
+    return { file, project: await Project.around(typed, target), folder: typed, build: undefined }
+  const project = await Project.open('.', target)
   if (file.folder === undefined && file.name === undefined && project.kind === undefined)
     throw new Fault('input/invalid', 'the folder of the site is missing', {
       hint: `${hint}. Or describe the project once: inxt init`,

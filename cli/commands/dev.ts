@@ -22,6 +22,7 @@ import { createTerminal, printFault, printNote } from '../terminal.ts'
 interface DevOptions {
   port?: number
   build: boolean
+  env?: string
 }
 
 const firstPort = 3000
@@ -33,7 +34,12 @@ const checkCost = 50
 
 /** Runs until a signal. Faults: input/invalid, config/*, build/failed, net/port-taken. */
 export async function dev(typed: string | undefined, options: DevOptions): Promise<void> {
-  const { file, project, folder: named, build } = await openProject(typed, 'Name it: inxt dev ./site')
+  const {
+    file,
+    project,
+    folder: named,
+    build,
+  } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env })
   const rebuild = options.build ? build : undefined
   const sources = project && (await ProjectSources.open(project.root, rebuild))
   const { settings } = await readSettings({ set: ['functions.sandbox=optional'] })
@@ -55,7 +61,7 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
   let folder = named ?? '.'
   const prepare = async () => {
     // The configuration of a host may have changed, too.
-    const current = project && (await Project.open(project.root))
+    const current = project && (await Project.open(project.root, project.target))
     const prepared = await prepareFolder(current, named, { skipUnsupported: true })
     onNotes(prepared.notes)
     folder = prepared.folder

@@ -54,6 +54,7 @@ interface PublishOptions extends PublishingOptions, ImportOptions {
   publicValue: string[]
   message?: string
   branch?: string
+  env?: string
 }
 
 /** The names of ENS belong to another registry, which this command does not change. Fault input/invalid. */
@@ -96,6 +97,7 @@ async function siteOf(
   const { file, project, folder, build } = await openProject(
     typedFolder,
     'Name it with the site: inxt publish ./site mysite',
+    { env: options.env, isPreview: options.preview },
   )
   const name = await siteLabel(typedName)
   const encrypt =

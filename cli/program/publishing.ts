@@ -45,12 +45,15 @@ function selecting(command: Command): Command {
     .option(...repeatable('--include <path>', 'publish this file or folder in any case'))
 }
 
+const envOption = ['--env <name>', 'environment of Wrangler or Vercel, or context of Netlify'] as const
+
 export function addPublishing(program: Command): void {
   const publish = program
     .command('publish')
     .option('--preview', 'publish under an address of its own; the site stays as it is', false)
     .option('--dry-run', 'show what would change and what it would cost, and do nothing', false)
     .option('--no-build', 'do not run the build command of inxt.json')
+    .option(...envOption)
     .option('--encrypt', 'encrypt the site: only people with its link or passphrase can read it', false)
     .option(
       '--new-key',
@@ -107,6 +110,7 @@ export function addPublishing(program: Command): void {
     .argument('[folder]', 'folder of the site (default: the one in inxt.json, after its build command)')
     .option('--port <port>', 'port of the server (default: 3000, or the next free one)', wholeNumber)
     .option('--no-build', 'do not run the build command of inxt.json')
+    .option(...envOption)
     .action(async (folder, options) => (await import('../commands/dev.ts')).dev(folder, options))
 
   example(granting(program.command('stats')), 'inxt stats mysite --days 7')

@@ -30,6 +30,13 @@ export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitt
   readonly unsupported: readonly Unsupported[]
 }
 
+/** What a project is built for. */
+export interface BuildTarget {
+  /** It names an environment of Wrangler or Vercel, or a context of Netlify. */
+  readonly env?: string | undefined
+  readonly isPreview?: boolean | undefined
+}
+
 interface Hosts {
   readonly wrangler?: Wrangler | undefined
   readonly netlify?: Netlify | undefined
@@ -51,28 +58,34 @@ const toolFiles = [
 
 export class Project {
   readonly root: string
+  readonly target: BuildTarget
   readonly #framework: Framework
   readonly #hosts: Hosts
 
-  private constructor(root: string, framework: Framework, hosts: Hosts) {
+  private constructor(root: string, target: BuildTarget, framework: Framework, hosts: Hosts) {
     this.root = root
+    this.target = target
     this.#framework = framework
     this.#hosts = hosts
   }
 
   /** A project with files for several hosts is read as one for the first. Faults: config/invalid, config/unreadable. */
-  static async open(folder: string): Promise<Project> {
+  static async open(folder: string, target: BuildTarget = {}): Promise<Project> {
     const root = requireFolder(folder)
     const wrangler = await readWrangler(root, { isBuilt: false })
     const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
     const netlify = isForCloudflare ? undefined : await readNetlify(root)
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
     const base = resolve(root, `./${netlify?.build.base ?? ''}`)
-    return new Project(root, await detectFramework(requireFolder(base)), { wrangler, netlify, vercel })
+    return new Project(root, target, await detectFramework(requireFolder(base)), {
+      wrangler,
+      netlify,
+      vercel,
+    })
   }
 
   /** Returns the project that has `folder` as its root or as its output. Faults as those of `open`. */
-  static async around(folder: string): Promise<Project | undefined> {
+  static async around(folder: string, target: BuildTarget = {}): Promise<Project | undefined> {
     const path = requireFolder(folder)
     if (existsSync(join(path, optionsFile))) return undefined
     const isHosted = (root: string): boolean => firstExisting(root, hostFiles) !== undefined
@@ -81,12 +94,12 @@ export class Project {
       const isOutput = /^(dist|build|out|\.output|\.svelte-kit)\b/.test(pathWithin(root, path)!)
       const hasServer = firstExisting(root, ['functions', netlifyFolder]) !== undefined
       if (!isHosted(root) && !hasServer && !(isOutput && existsSync(join(root, 'package.json')))) continue
-      const project = await Project.open(root)
+      const project = await Project.open(root, target)
       const output = await project.#findOutput(await readWrangler(root))
       if (output !== undefined && pathWithin(path, output) !== undefined) return project
       if (output === undefined && pagesFunctionsOf(root).length > 0) return project
     }
-    return isHosted(path) || pagesFunctionsOf(path).length > 0 ? Project.open(path) : undefined
+    return isHosted(path) || pagesFunctionsOf(path).length > 0 ? Project.open(path, target) : undefined
   }
 
   /** It names the framework and the host, and is undefined for finished pages. */
