@@ -11,6 +11,7 @@ import {
 } from '../../content/io/bundle-functions.ts'
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
+import { linkNamesOf } from '../../services/functions/link-options.ts'
 import { firstExisting } from './config-files.ts'
 import { valuesOfGuard } from './guard-secrets.ts'
 import type { SiteDraft } from './site-draft.ts'
@@ -121,6 +122,7 @@ async function optionsWithSecrets(
   const { env = {}, previewEnv = env, kv = [] } = options
   const bindings = new Set([
     ...kv,
+    ...linkNamesOf(options),
     config?.assets?.binding,
     config?.images?.binding,
     config?.version_metadata?.binding,

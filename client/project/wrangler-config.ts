@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { type Infer, recordOf } from '../../base/schema.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
+import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
 
 /** The order is that of Wrangler. */
 export const wranglerFiles = ['wrangler.json', 'wrangler.jsonc', 'wrangler.toml']
@@ -18,6 +19,7 @@ const environment = {
   kv_namespaces: v.optional(v.array(v.object({ binding: v.string() }))),
   compatibility_date: v.optional(v.string('must be a date in quotes')),
   compatibility_flags: texts,
+  ...linkSchemas,
 }
 const schema = v.looseObject({
   ...environment,
@@ -67,13 +69,7 @@ const useStore = 'Keep the data in a KV namespace, or in a database that you rea
 const products: Readonly<Record<string, readonly [name: string, advice: string]>> = {
   d1_databases: ['D1', useStore],
   durable_objects: ['Durable Objects', useStore],
-  hyperdrive: ['Hyperdrive', useStore],
-  r2_buckets: [
-    'R2',
-    'Reach the bucket by its S3 interface with fetch(), or publish the files with the site.',
-  ],
   queues: ['Queues', 'Do the work in ctx.waitUntil() or in a scheduled handler.'],
-  services: ['service bindings', 'Import the code of the other Worker, or reach it by fetch().'],
   site: ['Workers Sites', 'Name the folder in "assets" instead.'],
 }
 
@@ -129,6 +125,7 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   const handling = config.assets?.html_handling
   if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
+  checkLinks(draft, config)
   const stores = (config.kv_namespaces ?? []).map(({ binding }) => binding)
   if (stores.length > 0)
     draft.notes.push(`${stores.join(', ')}: values are stored here, and not copied from Cloudflare`)
@@ -145,6 +142,7 @@ export function functionOptionsOf(config: Wrangler | undefined) {
     // Every function has the store KV already.
     kv: config?.kv_namespaces?.map(({ binding }) => binding).filter(name => name !== 'KV'),
     secrets: config?.secrets?.required,
+    ...linkOptionsOf(config ?? {}),
   }
 }
 

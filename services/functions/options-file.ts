@@ -7,10 +7,11 @@ import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseCron } from './cron-schedule.ts'
+import { type LinkOptions, linkErrors, linkKeys } from './link-options.ts'
 
 export const optionsBytesMax = 64 * 1024
 
-export interface FunctionOptions {
+export interface FunctionOptions extends LinkOptions {
   /** The code was written for the behaviour of the runtime at this date, as YYYY-MM-DD. */
   readonly compatibilityDate: string | undefined
   readonly compatibilityFlags: readonly string[]
@@ -63,12 +64,12 @@ export function parseOptions(text: string): FunctionOptions {
   if (!isObject(json)) throw invalid(['it is not a JSON object'])
   const { compatibilityDate, compatibilityFlags = [], crons = [], env = {}, kv = [], secrets = [] } = json
   const errors = Object.keys(json)
-    .filter(key => !keys.includes(key) && !generatedKeys.includes(key))
-    .map(key => `"${key}" is unknown; use ${keys.join(', ')}`)
+    .filter(key => ![...keys, ...linkKeys, ...generatedKeys].includes(key))
+    .map(key => `"${key}" is unknown; use ${[...keys, ...linkKeys].join(', ')}`)
   if (compatibilityDate !== undefined && !/^\d{4}-\d\d-\d\d$/.test(`${compatibilityDate}`))
     errors.push('"compatibilityDate" must be a date such as 2026-12-01')
   if (!isFlags(compatibilityFlags)) errors.push('"compatibilityFlags" must be a list of names')
-  errors.push(...cronErrors(crons), ...envErrors(env))
+  errors.push(...cronErrors(crons), ...envErrors(env), ...linkErrors(json, isEnvName))
   if (json['previewEnv'] !== undefined) errors.push(...envErrors(json['previewEnv']))
   if (json['private'] !== undefined && !v.is(privateCode, json['private']))
     errors.push('"private" is malformed')
