@@ -8,6 +8,7 @@ import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
 import { removeFormerValues } from './former-values.ts'
+import type { InternalKeys } from './internal-stores.ts'
 import { type AcceptClient, openRedis } from './io/open-redis-server.ts'
 import { openStores } from './io/open-stores.ts'
 import { openValueFiles } from './io/open-value-store.ts'
@@ -41,6 +42,8 @@ export interface SharedValues extends Service {
 export interface Cache extends SharedValues {
   /** Returns a site's own keys, which are in its store with a leader. */
   readonly keysOf: (tenure: string) => KeyValues
+  /** Takes a space of one of the `internalKinds`. */
+  readonly internalKeysOf: (space: string) => InternalKeys
   readonly acceptClient: AcceptClient
 }
 
@@ -58,6 +61,7 @@ export async function openCache(host: Host, protect: (store: ValueStore) => Valu
     ...shared,
     acceptClient,
     keysOf: stores.keysOf,
+    internalKeysOf: stores.internalKeysOf,
     routes: {
       ...shared.routes,
       ...stores.routes,

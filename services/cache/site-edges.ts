@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Host } from '../host.ts'
 import type { SiteEdges } from './leader/store-context.ts'
-import { labelOfSpace } from './value-spaces.ts'
+import { isFormerSpace, labelOfSpace } from './value-spaces.ts'
 
 /** A zone or a term can end without an event. */
 const validMs = 1000
@@ -21,7 +21,7 @@ export function createSiteEdges({ sites, peers, tenures, clock }: Host): (space:
     const before = known.get(space)
     if (before?.version === version && clock.now() < before.untilAt) return before
     const label = labelOfSpace(space)
-    const all = tenures.isCurrent(space) ? sites.registeredEdgesOf(label).map(({ peer }) => peer) : []
+    const all = isFormerSpace(tenures, space) ? [] : sites.registeredEdgesOf(label).map(({ peer }) => peer)
     const ids = `${all}`
     const admitted = before?.ids === ids ? before.admitted : rendezvous(label, all, all.length)
     const alive = new Set(peers.members().map(({ peer }) => peer))

@@ -1,7 +1,7 @@
 // How much a site may store at an edge: the sites of one owner share a quarter of its space, so that an owner of many
 // sites leaves space for all others.
 
-import { labelOfSpace } from './value-spaces.ts'
+import { isInternalSpace, labelOfSpace } from './value-spaces.ts'
 
 interface ShareOptions {
   /** All owners share this space. */
@@ -24,7 +24,9 @@ export function createOwnerShares({ bytesMax, ownerOf, sites, now }: ShareOption
   return site => {
     if (now() - countedAt >= countMs) {
       countedAt = now()
-      const labels = [...new Set(sites().map(labelOfSpace))]
+      // Each internal store has a limit of its own, and so counts as a site.
+      const counted = new Set(sites().map(space => (isInternalSpace(space) ? space : labelOfSpace(space))))
+      const labels = [...counted].map(labelOfSpace)
       const byOwner = Object.groupBy(labels, owner)
       counts = new Map(Object.entries(byOwner).map(([name, own]) => [name, own!.length]))
     }

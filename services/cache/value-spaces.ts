@@ -3,7 +3,17 @@
 
 import { labelOfTenure, type Tenures } from '../tenures.ts'
 
-export type SpaceKind = 'responses' | 'schedules' | 'secrets' | 'code-keys' | 'previews' | 'preview-responses'
+/** Each of these is a store with a leader of its own (internal-stores.ts). */
+export const internalKinds = ['databases', 'preview-databases', 'objects', 'preview-objects'] as const
+
+export type SpaceKind =
+  | (typeof internalKinds)[number]
+  | 'responses'
+  | 'schedules'
+  | 'secrets'
+  | 'code-keys'
+  | 'previews'
+  | 'preview-responses'
 
 export const spaceOf = (tenure: string, kind?: SpaceKind): string => (kind ? `${tenure} ${kind}` : tenure)
 
@@ -12,6 +22,9 @@ export const tenureOfSpace = (space: string): string => space.split(' ', 1)[0]!
 export const labelOfSpace = (space: string): string => labelOfTenure(tenureOfSpace(space))
 
 export const isSpaceOf = (kind: SpaceKind, space: string): boolean => space.endsWith(` ${kind}`)
+
+export const isInternalSpace = (space: string): boolean =>
+  internalKinds.some(kind => space === spaceOf(tenureOfSpace(space), kind))
 
 /** Only the edges that the owner trusts store such a space, and they encrypt it. */
 export const isSecretSpace = (space: string): boolean =>

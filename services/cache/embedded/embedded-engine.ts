@@ -16,6 +16,8 @@ export interface EmbeddedEngineOptions extends EmbeddedOptions {
 
 /** Expired keys that nobody reads are removed at most this often. */
 const sweepMs = 1000
+/** A list with values ends after this size, because it must fit into a message between edges. */
+const listedBytesMax = 4 * 1024 * 1024
 
 /** Runs the request of a function. */
 export async function runRequest(
@@ -27,8 +29,29 @@ export async function runRequest(
       const found = await values.get(site, request.key)
       return { found: found?.value && { value: found.value, metadata: found.metadata } }
     }
-    case 'list':
-      return values.list(site, request)
+    case 'list': {
+      const listed = await values.list(site, request)
+      if (!request.withValues) return listed
+      const keys = []
+      let bytes = 0
+      for (const entry of listed.keys) {
+        if (bytes > listedBytesMax) return { keys, next: keys.at(-1)!.key }
+        const value = (await values.get(site, entry.key))?.value
+        bytes += value?.length ?? 0
+        keys.push({ ...entry, value })
+      }
+      return { keys, next: listed.next }
+    }
+    case 'change': {
+      for (const { key, value } of request.expected) {
+        const found = (await values.get(site, key))?.value
+        if (found && value ? Buffer.compare(found, value) !== 0 : found !== value) return { isChanged: false }
+      }
+      // A copy does not keep the whole message in memory.
+      for (const { key, value, metadata, expiresAt } of request.changes)
+        await values.change(site, key, () => ({ value: value && new Uint8Array(value), metadata, expiresAt }))
+      return { isChanged: true }
+    }
     case 'delete':
       await values.delete(site, request.key)
       return {}

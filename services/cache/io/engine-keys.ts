@@ -6,6 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { commandsOf, metadataDatabase, metadataPrefix, type Words } from '../embedded/engine-commands.ts'
 import { encodeFields } from '../embedded/redis-hashes.ts'
 import { hashMetadata } from '../embedded/redis-values.ts'
+import { onlyInternal } from '../internal-stores.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 
 export interface EngineClient {
@@ -101,6 +102,8 @@ export async function runInEngine({ send }: EngineClient, request: KeyRequest): 
       await Promise.all([['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ['EXEC']].map(send))
       return {}
     }
+    case 'change':
+      throw onlyInternal()
     case 'delete':
       await send(['EVAL', deleteScript, '1', request.key])
       return {}

@@ -12,6 +12,7 @@ import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api.ts'
 import { EarlierKeys } from '../earlier-keys.ts'
+import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
@@ -20,7 +21,7 @@ import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
 import { createOwnerShares } from '../storage-quota.ts'
-import { labelOfSpace } from '../value-spaces.ts'
+import { internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
 import type { ConnectionOptions } from './redis-connection.ts'
@@ -30,6 +31,7 @@ import { openExchange } from './store-exchange.ts'
 export interface Stores {
   readonly routes: Routes
   readonly keysOf: (space: string) => KeyValues
+  readonly internalKeysOf: (space: string) => InternalKeys
   readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
   readonly erase: (space: string) => void
@@ -101,6 +103,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
         stores.run(space, request, () => earlier.run(space, request)),
       clock.now,
     ),
+    internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
       if (server === undefined) await relay.attach(space, client, first)
@@ -128,8 +131,11 @@ function followZones(
     const { admitted } = edgesOf(space)
     const isReplaced =
       former.length > 0 && !former.slice(0, membersWanted).some(peer => admitted.includes(peer))
-    if (isReplaced && admitted.includes(self))
-      stores.follow(space, former).catch(err => log.error({ err }, 'finding a store failed because of a bug'))
+    if (!isReplaced || !admitted.includes(self)) return
+    for (const kind of [undefined, ...internalKinds])
+      stores
+        .follow(spaceOf(space, kind), former)
+        .catch(err => log.error({ err }, 'finding a store failed because of a bug'))
   })
 }
 
@@ -158,7 +164,12 @@ function recoveryRoute(host: Host, stores: SiteStores): Routes {
       return { isValid: await access.require(signer, route.action!, name) }
     },
   }
-  return serve(storeApi.recover, signers, async ({ params }) => ({
-    outcome: await stores.recover(tenures.keyOf(params.name)),
-  }))
+  return serve(storeApi.recover, signers, async ({ params }) => {
+    const tenure = tenures.keyOf(params.name)
+    const internal = internalKinds
+      .map(kind => spaceOf(tenure, kind))
+      .map(async space => ((await stores.isKnown(space)) ? stores.recover(space) : 'intact'))
+    const outcomes = await Promise.all([stores.recover(tenure), ...internal])
+    return { outcome: (['emptied', 'recovered'] as const).find(one => outcomes.includes(one)) ?? 'intact' }
+  })
 }

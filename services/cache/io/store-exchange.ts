@@ -16,7 +16,7 @@ import {
   storeReply,
   storeRequest,
 } from '../leader/store-messages.ts'
-import { labelOfSpace } from '../value-spaces.ts'
+import { inTenure, isInternalSpace, labelOfSpace, sharedNameOf, tenureOfSpace } from '../value-spaces.ts'
 
 export type ExchangeHost = Pick<Host, 'clock' | 'log'> & {
   readonly peers: Pick<Host['peers'], 'channel'>
@@ -58,7 +58,8 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
   const earlierUntil = new Map<string, number>()
   return {
     send(peer, space, id, message) {
-      if (host.tenures.isCurrent(space)) send(peer, encode({ ...aboutOf(host, space), id, message }))
+      if (host.tenures.isCurrent(tenureOfSpace(space)))
+        send(peer, encode({ ...aboutOf(host, space), id, message }))
     },
     async ask(peer, space, request): Promise<StoreReply> {
       try {
@@ -70,7 +71,7 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
         return reply
       } catch (cause) {
         if (cause instanceof EarlierEdgeFault) earlierUntil.set(peer, clock.now() + earlierEdgeMs)
-        if (request.kind === 'find' && clock.now() < (earlierUntil.get(peer) ?? 0))
+        if (request.kind === 'find' && !isInternalSpace(space) && clock.now() < (earlierUntil.get(peer) ?? 0))
           return { hasEarlierEdge: true }
         throw cause
       }
@@ -86,14 +87,18 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
 /** Fault access/denied for the space of a former owner. */
 export function aboutOf({ tenures }: ExchangeHost, space: string): { site: string; owner: string } {
   const site = labelOfSpace(space)
-  if (!tenures.isCurrent(space)) throw otherOwner(site)
-  return { site, owner: tenures.ownerOf(site) ?? '' }
+  if (!tenures.isCurrent(tenureOfSpace(space))) throw otherOwner(site)
+  return { site: sharedNameOf(space), owner: tenures.ownerOf(site) ?? '' }
 }
 
-/** Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Fault access/denied. */
+/**
+ * Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Release 49330af7 takes the
+ * name of an internal store for a label without an owner, and so takes no part in it. Fault access/denied.
+ */
 export function spaceIn({ tenures }: ExchangeHost, { site, owner }: { site: string; owner: string }): string {
-  if (owner !== tenures.ownerOf(site)) throw otherOwner(site)
-  return tenures.keyOf(site)
+  const label = isInternalSpace(site) ? labelOfSpace(site) : site
+  if (owner !== tenures.ownerOf(label)) throw otherOwner(label)
+  return inTenure(tenures.keyOf(label), site)
 }
 
 const otherOwner = (label: string): Fault =>

@@ -14,7 +14,7 @@ import { type RedisServerOptions, serveRedis } from './redis-server.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
 import { openSqliteStore } from './sqlite-store.ts'
 
-export interface TestStore extends Pick<Stores, 'keysOf'> {
+export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
   readonly port: number
   /** Holds the values from before the store had a leader. */
   readonly earlier: ReplicatedValues
@@ -76,7 +76,7 @@ export async function openTestStores(
       } as unknown as Host
       const logs = await openSqliteLogs(file)
       const leads = (site: string): boolean => logs.of(site).state?.vote.candidate === peer
-      const { attach, keysOf } = await openStores(host, logs, earlier)
+      const { attach, keysOf, internalKeysOf } = await openStores(host, logs, earlier)
       const defaults = { authenticate: () => () => true, onCommands() {}, spaceOf: (site: string) => site }
       const server = await serveRedis(
         { address: '127.0.0.1', port: 0 },
@@ -86,6 +86,7 @@ export async function openTestStores(
       return {
         port: server.port,
         keysOf,
+        internalKeysOf,
         earlier,
         logs,
         leads,

@@ -6,6 +6,7 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { integerBelow } from '../../../base/random.ts'
+import { isInternalSpace } from '../value-spaces.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
 import { type Entry, embeddedFormat, inPieces, jsonBytes, type StoreId } from './store-log.ts'
 import { Survey } from './survey.ts'
@@ -52,7 +53,7 @@ export async function foundStore(
   if (!isMajority(answering.filter((_, i) => replies[i]?.isGranted))) return 'refused'
   if (newest !== undefined)
     context.log.error({ site: space }, 'all copies of a store are lost: it starts empty')
-  const parts = newest === undefined ? await earlier.read(space) : []
+  const parts = newest === undefined && !isInternalSpace(space) ? await earlier.read(space) : []
   const log = context.logs.of(space)
   if (log.state?.isVoter) return 'refused'
   const bytes = parts.reduce((sum, { length }) => sum + length, 0)

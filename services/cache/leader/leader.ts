@@ -4,6 +4,7 @@
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { commandsOfAll } from '../embedded/engine-commands.ts'
+import { isInternalSpace } from '../value-spaces.ts'
 import { nextStep } from './choose-members.ts'
 import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
 import { appendSnapshot, type Leading, RunningEngine } from './running-engine.ts'
@@ -58,7 +59,7 @@ export class Leader implements Leading {
     this.epoch = replica.lease.epoch
     this.#startIndex = log.last.index
     this.#usedAt = context.clock.now()
-    const mayConvert = log.snapshot!.format === embeddedFormat && ownFormat !== embeddedFormat
+    const mayConvert = this.#isConvertible() && ownFormat !== embeddedFormat
     this.#isPrepared = replica.members.length >= membersWanted && !mayConvert
     this.#maintain().catch(err => {
       context.log.error({ err }, 'leading a store failed because of a bug')
@@ -152,7 +153,11 @@ export class Leader implements Leading {
   }
 
   #mayConvert(): boolean {
-    return this.log.snapshot!.format === embeddedFormat && this.#sharedFormat !== embeddedFormat
+    return this.#isConvertible() && this.#sharedFormat !== embeddedFormat
+  }
+
+  #isConvertible(): boolean {
+    return this.log.snapshot!.format === embeddedFormat && !isInternalSpace(this.#options.space)
   }
 
   #isAdmitted(): boolean {

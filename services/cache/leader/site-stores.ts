@@ -161,6 +161,11 @@ export class SiteStores {
     return best === undefined ? 'emptied' : 'recovered'
   }
 
+  /** Whether any edge that answers has heard of the store. */
+  async isKnown(space: string): Promise<boolean> {
+    return (await this.#survey(space, true)).pointers.length > 0
+  }
+
   #forget(space: string, leader: Known['outcome']): void {
     if (this.#known.get(space)?.outcome === leader) this.#known.delete(space)
   }

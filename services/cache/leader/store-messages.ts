@@ -51,7 +51,16 @@ export type Append = Infer<typeof append>
 export type Appended = Infer<typeof appended>
 
 const options = { metadata: v.optional(text), expiresAt: v.optional(v.pipe(v.number(), v.finite())) }
+const keyAndValue = { key: text, value: v.optional(bytes) }
+const keyChanges = v.object({
+  kind: v.literal('change'),
+  expected: v.array(v.object(keyAndValue)),
+  changes: v.array(v.object({ ...keyAndValue, ...options })),
+})
+export type KeyChanges = Infer<typeof keyChanges>
+
 const keyRequests = [
+  keyChanges,
   v.object({ kind: v.literal('get'), key: text }),
   v.object({ kind: v.literal('put'), key: text, value: bytes, ...options }),
   v.object({ kind: v.literal('delete'), key: text }),
@@ -60,14 +69,16 @@ const keyRequests = [
     prefix: text,
     after: text,
     countMax: v.pipe(wholeNumber, v.minValue(1), v.maxValue(1000)),
+    withValues: v.optional(v.boolean()),
   }),
 ] as const
 export type KeyRequest = Infer<(typeof keyRequests)[number]>
 
 const keyResult = v.object({
   found: v.optional(v.object({ value: bytes, ...options })),
-  keys: v.optional(v.array(v.object({ key: text, ...options }))),
+  keys: v.optional(v.array(v.object({ ...keyAndValue, ...options }))),
   next: v.optional(text),
+  isChanged: v.optional(v.boolean()),
 })
 export type KeyResult = Infer<typeof keyResult>
 

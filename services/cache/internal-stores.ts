@@ -1,0 +1,36 @@
+// The stores that edges keep for a site beside its key-value store, such as that of its databases. Each has its own
+// leader, log and limit, and always runs in the embedded engine. No Redis client can name one.
+
+import { Fault } from '../../base/fault.ts'
+import type { KeyChanges, KeyRequest, KeyResult } from './leader/store-messages.ts'
+import { createSiteKeys, type KeyValues } from './site-keys.ts'
+
+export interface InternalKeys extends KeyValues {
+  /**
+   * Makes all changes in one step, if each expected key has the given value. A missing value means that the key does
+   * not exist, or is deleted. Returns false if nothing was changed for that reason. Faults: store/full, net/unreachable.
+   */
+  change(changes: Omit<KeyChanges, 'kind'>): Promise<boolean>
+  /** Works like `list`, with values. A page with large values has fewer than `countMax`. */
+  entries(range: Parameters<KeyValues['list']>[0]): Promise<{
+    readonly entries: readonly { readonly key: string; readonly value: Uint8Array }[]
+    readonly next: string | undefined
+  }>
+}
+
+export function createInternalKeys(
+  run: (space: string, request: KeyRequest) => Promise<KeyResult>,
+  now: () => number,
+): (space: string) => InternalKeys {
+  const keysOf = createSiteKeys(run, now)
+  return space => ({
+    ...keysOf(space),
+    change: async changes => (await run(space, { kind: 'change', ...changes })).isChanged === true,
+    async entries(range) {
+      const { keys = [], next } = await run(space, { kind: 'list', ...range, withValues: true })
+      return { entries: keys.flatMap(({ key, value }) => (value ? { key, value } : [])), next }
+    },
+  })
+}
+
+export const onlyInternal = (): Fault => new Fault('input/invalid', 'this store does not run such a request')
