@@ -22,6 +22,7 @@ import {
   type Wrangler,
   wranglerFiles,
 } from './wrangler-config.ts'
+import { databaseOptionsOf } from './wrangler-databases.ts'
 
 const exportsHandler =
   /\bexport\s+(?:async\s+)?(?:const|let|var|function)\s+onRequest|\bexport\s*\{[^}]*\bonRequest/
@@ -116,12 +117,13 @@ async function optionsWithSecrets(
   { importsOf }: Built,
   guards: readonly string[],
 ): Promise<object> {
-  const options = functionOptionsOf(config)
+  const options = { ...functionOptionsOf(config), ...databaseOptionsOf(draft.root, config) }
   if (options.secrets !== undefined) return options
   const read = await Promise.all(guards.map(file => valuesOfGuard(importsOf(realpathSync(file)))))
   const { env = {}, previewEnv = env, kv = [] } = options
   const bindings = new Set([
     ...kv,
+    ...Object.keys(options.databases ?? {}),
     ...linkNamesOf(options),
     config?.assets?.binding,
     config?.images?.binding,

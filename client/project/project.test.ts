@@ -54,7 +54,7 @@ test('the usual frameworks are recognised', async t => {
 test('what edges cannot run stops a publication, unless it is skipped on purpose', async t => {
   const pages = 'pages_build_output_dir = "public"\n'
   const rows: [files: Files, says: RegExp][] = [
-    [{ 'wrangler.toml': `${pages}[[d1_databases]]\nbinding = "DB"` }, /DB/],
+    [{ 'wrangler.toml': `${pages}[[queues.producers]]\nbinding = "JOBS"` }, /JOBS/],
     [{ 'netlify.toml': '', 'netlify/functions/old.js': 'exports.handler = () => {}' }, /function old/],
     [{ 'netlify.toml': '', 'netlify/edge-functions/guard.ts': '' }, /guard\.ts/],
     [{ 'netlify.toml': '[[redirects]]\nfrom="/a"\nto="/b"\nconditions={Role=["admin"]}' }, /conditions/],

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { type Infer, recordOf } from '../../base/schema.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
+import { databaseSchemas } from './wrangler-databases.ts'
 import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
 
 /** The order is that of Wrangler. */
@@ -20,6 +21,7 @@ const environment = {
   compatibility_date: v.optional(v.string('must be a date in quotes')),
   compatibility_flags: texts,
   ...linkSchemas,
+  ...databaseSchemas,
 }
 const schema = v.looseObject({
   ...environment,
@@ -65,9 +67,8 @@ const withoutEffect = new Set(
   targetEnvironment legacy_env cache`.split(/\s+/),
 )
 
-const useStore = 'Keep the data in a KV namespace, or in a database that you reach by fetch().'
+const useStore = 'Keep the data in a D1 database or in a KV namespace.'
 const products: Readonly<Record<string, readonly [name: string, advice: string]>> = {
-  d1_databases: ['D1', useStore],
   durable_objects: ['Durable Objects', useStore],
   queues: ['Queues', 'Do the work in ctx.waitUntil() or in a scheduled handler.'],
   site: ['Workers Sites', 'Name the folder in "assets" instead.'],
@@ -126,7 +127,7 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
   checkLinks(draft, config)
-  const stores = (config.kv_namespaces ?? []).map(({ binding }) => binding)
+  const stores = [config.kv_namespaces ?? [], config.d1_databases ?? []].flat().map(({ binding }) => binding)
   if (stores.length > 0)
     draft.notes.push(`${stores.join(', ')}: values are stored here, and not copied from Cloudflare`)
 }

@@ -12,6 +12,7 @@ import {
   workerName,
 } from '../../edge/sites/function-routes.ts'
 import { parseRoutes, routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
+import { migrationBytesOf } from '../databases/database-options.ts'
 import type { SiteFiles } from '../site-files.ts'
 import {
   type FunctionOptions,
@@ -108,7 +109,7 @@ export class ProgramTable implements FunctionTable {
   }
 
   get bytes(): number {
-    let bytes = 0
+    let bytes = migrationBytesOf(this.program?.options.databases)
     for (const module of this.program?.modules.values() ?? []) bytes += module.length
     return bytes
   }

@@ -6,10 +6,12 @@ import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { type DatabaseBindings, databaseErrors } from '../databases/database-options.ts'
 import { parseCron } from './cron-schedule.ts'
 import { type LinkOptions, linkErrors, linkKeys } from './link-options.ts'
 
-export const optionsBytesMax = 64 * 1024
+/** Most of this is for the migrations of databases. */
+export const optionsBytesMax = 2 * 1024 * 1024
 
 export interface FunctionOptions extends LinkOptions {
   /** The code was written for the behaviour of the runtime at this date, as YYYY-MM-DD. */
@@ -23,6 +25,7 @@ export interface FunctionOptions extends LinkOptions {
   readonly previewEnv: Readonly<Record<string, unknown>> | undefined
   /** Each of these names in `env` is a key-value store with keys of its own. */
   readonly kv: readonly string[]
+  readonly databases?: DatabaseBindings | undefined
   /** The functions do not start without these secrets. */
   readonly secrets: readonly string[]
   /** `inxt publish` writes the remaining members. `RoutingOptions` explains the first two. */
@@ -41,7 +44,16 @@ export interface SecretValues {
 
 export const noSecrets: SecretValues = { version: '', values: {} }
 
-const keys = ['compatibilityDate', 'compatibilityFlags', 'crons', 'env', 'previewEnv', 'kv', 'secrets']
+const keys = [
+  'compatibilityDate',
+  'compatibilityFlags',
+  'crons',
+  'env',
+  'previewEnv',
+  'kv',
+  'databases',
+  'secrets',
+]
 const generatedKeys = ['$schema', 'pages', 'answersRest', 'private']
 const valuesMax = 100
 const cronsMax = 10
@@ -70,6 +82,7 @@ export function parseOptions(text: string): FunctionOptions {
     errors.push('"compatibilityDate" must be a date such as 2026-12-01')
   if (!isFlags(compatibilityFlags)) errors.push('"compatibilityFlags" must be a list of names')
   errors.push(...cronErrors(crons), ...envErrors(env), ...linkErrors(json, isEnvName))
+  errors.push(...databaseErrors(json['databases'], isEnvName))
   if (json['previewEnv'] !== undefined) errors.push(...envErrors(json['previewEnv']))
   if (json['private'] !== undefined && !v.is(privateCode, json['private']))
     errors.push('"private" is malformed')
