@@ -44,9 +44,10 @@ export interface OpenedProject {
 export async function openProject(
   typed: string | undefined,
   hint: string,
-  target: BuildTarget = {},
+  wanted: BuildTarget = {},
 ): Promise<OpenedProject> {
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
+  const target = { ...wanted, env: wanted.env ?? file.env, runsTools: true }
   if (typed !== undefined)
     return { file, project: await Project.around(typed, target), folder: typed, build: undefined }
   const project = await Project.open('.', target)

@@ -6,11 +6,12 @@ import { writeWhole } from '../../base/io/file.ts'
 import { Project } from '../../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../../client/project/project-file.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
 
 interface InitOptions {
   folder?: string
   build?: string
+  env?: string
   network?: string
   force: boolean
   json: boolean
@@ -22,23 +23,28 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
       hint: 'Edit the file, or replace it with --force.',
     })
   }
-  const found = await Project.open('.')
-  const folder = options.folder ?? found.fixedFolder()
+  const found = await Project.open('.', { env: options.env })
+  // The step changes the build and its folder, so neither is written down.
+  const step = options.folder === undefined ? found.missingStep : undefined
+  const folder = options.folder ?? (step === undefined ? found.fixedFolder() : undefined)
   if (folder === undefined && found.kind === undefined && found.build === undefined) {
     throw new Fault('input/invalid', 'this folder contains neither a site nor a known generator', {
       hint: 'Name the folder with the finished pages: inxt init --folder PATH',
     })
   }
-  const build = options.build ?? (options.folder === undefined ? found.build : undefined)
+  const build =
+    options.build ?? (options.folder === undefined && step === undefined ? found.build : undefined)
   const name = typed === undefined ? nameFrom(found.name) : await siteLabel(typed)
   const project: ProjectFile = {
     name,
     ...(folder !== undefined && { folder }),
     ...(build !== undefined && { build }),
+    ...(options.env !== undefined && { env: options.env }),
     ...(folder === '.' && { ignore: [projectFileName] }),
     ...(options.network !== undefined && { network: options.network }),
   }
   await writeWhole(projectFileName, `${JSON.stringify(project, null, 2)}\n`)
+  if (step !== undefined) printNote(noticeTerminal(options), step)
   if (options.json) return printJson(project)
   const terminal = createTerminal()
   terminal.line(`\n  ${found.kind ?? 'Finished pages'}: ${projectFileName} is written`)

@@ -101,6 +101,7 @@ export function addPublishing(program: Command): void {
     .argument('[name]', 'name of the site (default: that of the project)')
     .option('--folder <folder>', 'folder with the finished pages (default: that of the generator)')
     .option('--build <command>', 'command that makes the folder (default: that of the generator)')
+    .option(...envOption)
     .option('--network <name>', 'network of the project')
     .option('--force', 'replace an existing inxt.json', false)
     .action(async (name, options) => (await import('../commands/init.ts')).init(name, options))

@@ -1,8 +1,8 @@
 // Turns a project for Cloudflare into a site: a Worker with its assets, the output of an adapter, or a Pages project.
 
 import { existsSync, globSync, readFileSync, realpathSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { basename, join, relative, resolve } from 'node:path'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import {
   type Built,
   type BundleOptions,
@@ -11,10 +11,15 @@ import {
 } from '../../content/io/bundle-functions.ts'
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
-import { linkNamesOf } from '../../services/functions/link-options.ts'
 import { firstExisting } from './config-files.ts'
+import { openNextBuild } from './detect-framework.ts'
 import { valuesOfGuard } from './guard-secrets.ts'
+import { readExports } from './module-exports.ts'
+import { withNodeModules } from './node-module-flags.ts'
+import { addOpenNext, pagesPattern } from './open-next.ts'
+import { findWrangler, runWrangler } from './run-wrangler.ts'
 import type { SiteDraft } from './site-draft.ts'
+import { type EntryOptions, entryOf } from './worker-entry.ts'
 import {
   checkWrangler,
   functionOptionsOf,
@@ -23,9 +28,13 @@ import {
   wranglerFiles,
 } from './wrangler-config.ts'
 import { databaseOptionsOf } from './wrangler-databases.ts'
+import { modulesOf } from './wrangler-modules.ts'
 
 const exportsHandler =
   /\bexport\s+(?:async\s+)?(?:const|let|var|function)\s+onRequest|\bexport\s*\{[^}]*\bonRequest/
+const uncalledHandlers = ['email', 'queue', 'tail', 'tailStream', 'trace', 'connect']
+/** Edges load 500 modules, and two are generated. */
+const modulesMax = 498
 const everything = { include: ['/*'] }
 
 /** Returns the paths of the modules in `functions/` that export handlers of Cloudflare Pages, within that folder. */
@@ -46,11 +55,15 @@ export function pagesFunctionsOf(root: string): string[] {
 }
 
 /** Faults: config/invalid, config/unreadable, tool/missing. */
-export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefined): Promise<void> {
+export async function addCloudflare(
+  draft: SiteDraft,
+  config: Wrangler | undefined,
+  runsTools = false,
+): Promise<void> {
   if (config !== undefined) checkWrangler(draft, config)
   for (const path of [...wranglerFiles, redirectFile, config?.file ?? []].flat()) draft.omit(path)
   await draft.omitByFile('.assetsignore')
-  if (config?.main !== undefined) return addWorker(draft, config, resolve(config.base, config.main))
+  if (config?.main !== undefined) return addWorker(draft, config, runsTools)
   if (config?.assets?.not_found_handling === 'single-page-application') draft.addFallback()
   const worker = draft.folder && firstExisting(draft.folder, [`${workerName}/index.js`, workerName])
   if (worker) {
@@ -78,27 +91,89 @@ export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefin
   if (isPages && !draft.has('404.html')) draft.addFallback()
 }
 
-async function addWorker(draft: SiteDraft, config: Wrangler, main: string): Promise<void> {
+async function addWorker(draft: SiteDraft, config: Wrangler, runsTools: boolean): Promise<void> {
+  const main = resolve(config.base, config.main!)
   if (!existsSync(main))
     throw new Fault('config/invalid', `${config.file}: "main" names ${config.main}, which does not exist`, {
-      hint: 'Build the project first, or correct the path.',
+      hint: main.includes('.open-next')
+        ? `Build the project with \`${openNextBuild}\`: \`inxt init --force\` chooses this command.`
+        : 'Build the project first, or correct the path.',
     })
   const { images, assets } = config
-  if (images !== undefined)
+  if (images?.binding !== undefined)
     draft.notes.push(`${images.binding} returns images as they are: edges do not resize them`)
-  const code = await bundleWorker(draft.root, entryOf(main, config), bundleOptionsOf(config))
+  const entry = { before: await addOpenNext(draft, config) }
+  const program = runsTools ? findWrangler(draft.root) : undefined
+  const code =
+    (program && (await bundleByWrangler(draft, config, program, entry))) ||
+    (await bundleWithoutWrangler(draft, config, main, entry))
+  await noteHandlers(draft, main)
   draft.omit(main)
   draft.omitted.push(`/${workerName}`, `/${routesFile}`)
   const first = assets?.run_worker_first
   const coversFiles = (path: string): boolean => path.startsWith('/') && draft.has(path.split('*', 1)[0]!)
   const isGuard = Array.isArray(first) ? first.some(coversFiles) : first === true
   const options = await optionsWithSecrets(draft, config, code, isGuard ? [main] : [])
+  const own = entry.before === undefined ? [] : [pagesPattern]
+  if (!first && own.length > 0)
+    return draft.setFunctions({ ...options, answersRest: true }, code, { include: own })
   if (!Array.isArray(first)) return draft.setFunctions(options, code, first ? everything : undefined)
   const exclude = first.filter(path => path.startsWith('!')).map(path => path.slice(1))
   const isApplication = assets?.not_found_handling === 'single-page-application'
   if (isApplication) draft.addFallback()
-  const include = first.filter(path => !path.startsWith('!'))
+  const include = [...first.filter(path => !path.startsWith('!')), ...own]
+  if (own.length > 0 && exclude.some(path => pagesPattern.startsWith(path.split('*', 1)[0]!)))
+    throw new Fault('config/invalid', `${config.file}: "run_worker_first" must not exclude ${pagesPattern}`)
   draft.setFunctions({ ...options, answersRest: !isApplication }, code, { include, exclude })
+}
+
+/** Returns undefined if the upload has more modules than edges load. The other bundler joins them. */
+async function bundleByWrangler(
+  draft: SiteDraft,
+  config: Wrangler,
+  program: string,
+  entry: EntryOptions,
+): Promise<Built | undefined> {
+  const upload = await runWrangler(program, draft.root, config)
+  // A later Wrangler may read the configuration differently. What is refused already needs no second line.
+  const known = new Set([...bindingsOf(config), ...Object.keys(config.vars ?? {}), 'KV'])
+  const others = upload.bindings.filter(
+    ({ name, type, part }) => !(known.has(name) || part || type === 'inherit'),
+  )
+  for (const { name, type } of draft.unsupported.length === 0 ? others : [])
+    draft.refuse(`the binding ${name} (${type})`, `Remove it from ${config.file}.`)
+  return upload.parts.size > modulesMax ? undefined : modulesOf(draft, config, upload, entry)
+}
+
+async function bundleWithoutWrangler(
+  draft: SiteDraft,
+  config: Wrangler,
+  main: string,
+  entry: EntryOptions,
+): Promise<Built> {
+  if (config.find_additional_modules && !config.no_bundle)
+    draft.refuse(`${config.file}: "find_additional_modules"`, 'Install Wrangler: npm install -D wrangler')
+  const isListener =
+    !/\bexport\s+default\b|\bas default\b|\bexports\b/.test(readFileSync(main, 'utf8')) &&
+    !(await readExports(main, relative(draft.root, main))).names.has('default')
+  return bundleWorker(draft.root, entryOf(main, config, { ...entry, isListener }), bundleOptionsOf(config))
+}
+
+async function noteHandlers(draft: SiteDraft, main: string): Promise<void> {
+  const text = /\.[cm]?[jt]sx?$/.test(main) ? readFileSync(main, 'utf8') : ''
+  if (!uncalledHandlers.some(name => text.includes(name))) return
+  // The bundler has accepted the module, so an error here only means that its syntax is newer.
+  const exports = await readExports(main, main).catch(withoutFault)
+  for (const name of uncalledHandlers.filter(one => exports?.defaultMembers.includes(one)))
+    draft.notes.push(`the handler "${name}" is never called: edges call only fetch and scheduled`)
+}
+
+function bindingsOf(config: Wrangler | undefined): (string | undefined)[] {
+  const { kv_namespaces, d1_databases, r2_buckets, services, hyperdrive } = config ?? {}
+  const single = [config?.assets, config?.images, config?.version_metadata]
+  return [kv_namespaces, d1_databases, r2_buckets, services, hyperdrive, single]
+    .flat()
+    .map(one => one?.binding)
 }
 
 /** A function for all paths of a folder acts as middleware if it passes requests on. */
@@ -114,21 +189,18 @@ function mayGuard(file: string): boolean {
 async function optionsWithSecrets(
   draft: SiteDraft,
   config: Wrangler | undefined,
-  { importsOf }: Built,
+  { importsOf, builtIns }: Built,
   guards: readonly string[],
 ): Promise<object> {
-  const options = { ...functionOptionsOf(config), ...databaseOptionsOf(draft.root, config) }
+  const options = {
+    ...functionOptionsOf(config),
+    ...databaseOptionsOf(draft.root, config),
+    compatibilityFlags: withNodeModules(config?.compatibility_flags, builtIns),
+  }
   if (options.secrets !== undefined) return options
   const read = await Promise.all(guards.map(file => valuesOfGuard(importsOf(realpathSync(file)))))
-  const { env = {}, previewEnv = env, kv = [] } = options
-  const bindings = new Set([
-    ...kv,
-    ...Object.keys(options.databases ?? {}),
-    ...linkNamesOf(options),
-    config?.assets?.binding,
-    config?.images?.binding,
-    config?.version_metadata?.binding,
-  ])
+  const { env = {}, previewEnv = env } = options
+  const bindings = new Set(bindingsOf(config))
   const isSet = (name: string): boolean => bindings.has(name) || (name in env && name in previewEnv)
   const secrets = [...new Set(read.flat())].filter(name => !isSet(name))
   if (secrets.length === 0) return options
@@ -138,42 +210,6 @@ async function optionsWithSecrets(
       'If one is optional, list the others as secrets.required in wrangler.toml',
   )
   return { ...options, secrets }
-}
-
-/** Returns a program that adds the bindings that edges lack to `env`, and then runs the module `main`. */
-function entryOf(main: string, config: Wrangler | undefined): { prelude: string; main: string } {
-  const { assets, images, version_metadata: metadata } = config ?? {}
-  const isApplication = assets?.not_found_handling === 'single-page-application'
-  const binding = (name: string | undefined, value: string): string =>
-    name === undefined ? '' : `env[${JSON.stringify(name)}] = ${value}\n`
-  const prelude = `import { env } from 'cloudflare:workers'
-const files = env.ASSETS
-const withFallback = async (input, init) => {
-  const request = new Request(input, init)
-  const response = await files.fetch(request)
-  return response.status === 404 ? files.fetch(new URL('/', request.url), request) : response
-}
-${isApplication ? 'env.ASSETS = { fetch: withFallback }' : ''}
-const unchanged = image => ({
-  transform: () => unchanged(image),
-  output: async () => ({ image: () => image, response: () => new Response(image) }),
-})
-${binding(assets?.binding, 'env.ASSETS')}${binding(images?.binding, '{ input: unchanged }')}\
-${binding(metadata?.binding, "{ id: '', tag: '', timestamp: '' }")}`
-  const path = JSON.stringify(main)
-  if (!isApplication || assets?.run_worker_first) return { prelude, main: `export { default } from ${path}` }
-  return {
-    prelude,
-    main: `import worker from ${path}
-const handlers = (env, ctx) => (typeof worker === 'function' ? new worker(ctx, env) : worker)
-export default {
-  fetch: (request, env, ctx) =>
-    request.method === 'GET' && request.headers.get('sec-fetch-mode') === 'navigate'
-      ? env.ASSETS.fetch(request)
-      : handlers(env, ctx).fetch(request, env, ctx),
-  scheduled: (controller, env, ctx) => handlers(env, ctx).scheduled(controller, env, ctx),
-}`,
-  }
 }
 
 const loaders: Readonly<Record<string, 'text' | 'binary' | undefined>> = { Text: 'text', Data: 'binary' }
@@ -189,6 +225,7 @@ function bundleOptionsOf(config: Wrangler | undefined): BundleOptions {
   )
   return {
     loader: Object.fromEntries(endings),
+    prefersPackages: !config.compatibility_flags?.some(flag => flag.startsWith('nodejs_compat')),
     ...(define && { define }),
     ...(alias && { alias }),
     ...(tsconfig && { tsconfig: resolve(config.base, tsconfig) }),

@@ -1,6 +1,6 @@
 // Recognises the framework of a project, with the library that Netlify uses for this.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { firstExisting, readConfig } from './config-files.ts'
@@ -14,8 +14,14 @@ export interface Framework {
   readonly folder: string | undefined
   readonly packageName: string | undefined
   readonly packages: ReadonlySet<string>
+  /** The author must do this before the project can be published. */
+  readonly missingStep: string | undefined
 }
 
+export const openNextBuild = 'opennextjs-cloudflare build'
+export const openNextStep =
+  'Next.js needs the adapter OpenNext for its server. Add it: npx @opennextjs/cloudflare migrate'
+const nextFiles = ['js', 'mjs', 'ts', 'mts'].map(ending => `next.config.${ending}`)
 const names = v.optional(v.record(v.string(), v.unknown()), {})
 const packageJson = v.object({
   name: v.optional(v.string()),
@@ -63,12 +69,25 @@ export async function detectFramework(root: string): Promise<Framework> {
   const script = project.getNpmScriptCommand('build')
   // A library for servers, such as Hono, has no build of its own.
   const hasBuild = framework !== undefined && ![script, 'npm run build'].includes(framework.build.command)
+  const text = `${own.scripts['build']}`
+  const hasOpenNext = packages.has('@opennextjs/cloudflare')
+  const usual = 'build' in own.scripts ? script : hasBuild ? framework.build.command : undefined
+  // Wrangler runs later in any case, and then without a network.
+  const isOnlyWrangler = /^wrangler (build|deploy)[\w -]*$/.test(text)
+  const needsAdapter = framework?.id === 'next' && !hasOpenNext && !isNextExport(root, text)
   return {
+    missingStep: needsAdapter && !packages.has('@cloudflare/next-on-pages') ? openNextStep : undefined,
     id: framework?.id,
     name: framework?.name,
-    build: 'build' in own.scripts ? script : hasBuild ? framework.build.command : undefined,
+    build: hasOpenNext && !text.includes(openNextBuild) ? openNextBuild : isOnlyWrangler ? undefined : usual,
     folder: hasBuild ? framework.build.directory.replace(/\/$/, '') : undefined,
     packageName: own.name,
     packages,
   }
+}
+
+function isNextExport(root: string, buildScript: string): boolean {
+  const file = firstExisting(root, nextFiles)
+  const config = file === undefined ? '' : readFileSync(join(root, file), 'utf8')
+  return /["'`]export["'`]/.test(config) || buildScript.includes('next export')
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { bundleWorker } from '../../content/io/bundle-functions.ts'
 import { isHashed, viteName } from '../../edge/sites/file-cache-control.ts'
 import { firstExisting } from './config-files.ts'
-import type { Framework } from './detect-framework.ts'
+import { type Framework, openNextStep } from './detect-framework.ts'
 import type { SiteDraft } from './site-draft.ts'
 
 /** Builds for Node.js and for other hosts write their server to one of these paths. */
@@ -22,7 +22,7 @@ const adapters: Readonly<Record<string, string>> = {
   'svelte-kit': 'Use @sveltejs/adapter-cloudflare or @sveltejs/adapter-static.',
   nuxt: "Set nitro: { preset: 'cloudflare_pages' }, or build with `nuxt generate`.",
   hono: 'Name the file that exports the application in wrangler.toml, such as main = "src/index.ts".',
-  next: "Set output: 'export' in the configuration of Next.js.",
+  next: `${openNextStep}. For static pages only, set output: 'export' instead.`,
 }
 /** These route in the browser. */
 const applications = new Set(

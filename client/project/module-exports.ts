@@ -9,6 +9,8 @@ export interface ModuleExports {
   readonly names: ReadonlySet<string>
   readonly imports: readonly string[]
   readonly isDefaultFunction: boolean
+  /** The default export has these members, as far as its text shows. */
+  readonly defaultMembers: readonly string[]
   /** Returns the value of an export that is a literal. The parts that are computed are `computed`. */
   valueOf(name: string): unknown
 }
@@ -29,7 +31,7 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
     const declarations =
       node?.type === 'VariableDeclaration'
         ? node.declarations.map(({ id, init }) => [id, init] as const)
-        : node?.type === 'FunctionDeclaration'
+        : node?.type === 'FunctionDeclaration' || node?.type === 'ClassDeclaration'
           ? [[node.id, node] as const]
           : []
     for (const [id, value] of declarations) {
@@ -55,7 +57,19 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
     )
     return entries.includes(undefined) ? computed : Object.fromEntries(entries as [string, unknown][])
   }
+  const membersOf = (given: AnyNode | null | undefined, depth = 0): string[] => {
+    const node = depth < 8 ? definitionOf(given) : undefined
+    const within = (nodes: readonly AnyNode[]): string[] => nodes.flatMap(one => membersOf(one, depth + 1))
+    if (node?.type === 'ObjectExpression') return within(node.properties)
+    if (node?.type === 'ClassDeclaration' || node?.type === 'ClassExpression') return within(node.body.body)
+    // Libraries wrap the handlers, and bundlers add a fallback for them.
+    if (node?.type === 'CallExpression') return within(node.arguments)
+    if (node?.type === 'LogicalExpression') return within([node.left])
+    if (node?.type === 'SpreadElement') return within([node.argument])
+    return node && 'key' in node && 'computed' in node && !node.computed ? [keyOf(node.key)] : []
+  }
   return {
+    defaultMembers: membersOf(exported.get('default')),
     names: new Set(exported.keys()),
     imports,
     isDefaultFunction: /Function/.test(definitionOf(exported.get('default'))?.type ?? ''),

@@ -9,6 +9,8 @@ export interface ProjectFile {
   readonly name?: string
   /** A shell runs this command to create the folder. */
   readonly build?: string
+  /** It is the default of --env. */
+  readonly env?: string
   /** The patterns have the syntax of .gitignore. */
   readonly ignore?: readonly string[]
   /** The values with these names in `.env` may be in public files. */
@@ -22,7 +24,7 @@ export interface ProjectFile {
 }
 
 export const projectFileName = 'inxt.json'
-const texts = ['folder', 'name', 'build', 'network', 'suffix'] as const
+const texts = ['folder', 'name', 'build', 'env', 'network', 'suffix'] as const
 const patternsMax = 1000
 
 /** `source` is the path, for errors. Fault config/invalid with a line for each error. */

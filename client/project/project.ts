@@ -35,6 +35,8 @@ export interface BuildTarget {
   /** It names an environment of Wrangler or Vercel, or a context of Netlify. */
   readonly env?: string | undefined
   readonly isPreview?: boolean | undefined
+  /** Programs that the project has installed may run. Never set it for a folder of somebody else. */
+  readonly runsTools?: boolean | undefined
 }
 
 interface Hosts {
@@ -72,7 +74,7 @@ export class Project {
   /** A project with files for several hosts is read as one for the first. Faults: config/invalid, config/unreadable. */
   static async open(folder: string, target: BuildTarget = {}): Promise<Project> {
     const root = requireFolder(folder)
-    const wrangler = await readWrangler(root, { isBuilt: false })
+    const wrangler = await readWrangler(root, { isBuilt: false, env: target.env })
     const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
     const netlify = isForCloudflare ? undefined : await readNetlify(root)
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
@@ -108,6 +110,11 @@ export class Project {
     const host = wrangler ? 'Cloudflare' : netlify ? 'Netlify' : vercel ? 'Vercel' : undefined
     const { name = host && 'A project' } = this.#framework
     return host === undefined ? name : `${name} for ${host}`
+  }
+
+  /** The author must do this before the project can be published. */
+  get missingStep(): string | undefined {
+    return this.#framework.missingStep
   }
 
   get name(): string {
@@ -146,14 +153,14 @@ export class Project {
    */
   async site(named?: string): Promise<ProjectSite> {
     const { root } = this
-    const wrangler = await readWrangler(root)
+    const wrangler = await readWrangler(root, this.target)
     const folder = await this.#folderOf(wrangler, named)
     const draft = await SiteDraft.open(root, folder)
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
     if (netlify !== undefined) await addNetlify(draft, netlify)
     if (vercel !== undefined) await addVercel(draft, vercel, this.build !== undefined)
-    if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler)
+    if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler, this.target.runsTools)
     if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
       addApplicationFallback(draft, this.#framework)

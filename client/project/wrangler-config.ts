@@ -3,10 +3,12 @@
 import { existsSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import * as v from 'valibot'
-import { type Infer, recordOf } from '../../base/schema.ts'
+import { Fault } from '../../base/fault.ts'
+import { type Infer, parse, recordOf } from '../../base/schema.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
 import { databaseSchemas } from './wrangler-databases.ts'
+import { checkKeys } from './wrangler-keys.ts'
 import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
 
 /** The order is that of Wrangler. */
@@ -37,12 +39,15 @@ const schema = v.looseObject({
       run_worker_first: v.optional(v.union([v.boolean(), v.array(v.string())])),
     }),
   ),
-  build: v.optional(v.object({ command: v.optional(v.string()) })),
+  build: v.optional(v.object({ command: v.optional(v.string()), cwd: v.optional(v.string()) })),
   triggers: v.optional(v.object({ crons: texts })),
   secrets: v.optional(v.object({ required: texts })),
-  images: v.optional(v.object({ binding: v.string() })),
+  images: v.optional(v.object({ binding: v.optional(v.string()) })),
   version_metadata: v.optional(v.object({ binding: v.string() })),
   rules: v.optional(v.array(v.object({ type: v.string(), globs: v.array(v.string()) }))),
+  no_bundle: v.optional(v.boolean()),
+  find_additional_modules: v.optional(v.boolean()),
+  base_dir: v.optional(v.string()),
   define: textsByName,
   alias: textsByName,
   tsconfig: v.optional(v.string()),
@@ -57,34 +62,73 @@ export type Wrangler = Infer<typeof schema> & {
   readonly file: string
   /** Paths in the file are relative to this folder. */
   readonly base: string
+  /** This section of `env` in the file applies. */
+  readonly section: string | undefined
+  /** It has the keys that apply as they are written, also those that the schema drops. */
+  readonly written: object
 }
 
-/** These keys concern the account, Wrangler's own commands, or what Cloudflare measures. */
-const withoutEffect = new Set(
-  `$schema account_id workers_dev preview_urls observability logpush placement limits dev minify no_bundle keep_vars
-  keep_names upload_source_maps send_metrics find_additional_modules preserve_file_names base_dir python_modules
-  usage_model compliance_region migrations route routes topLevelName configPath userConfigPath definedEnvironments
-  targetEnvironment legacy_env cache`.split(/\s+/),
+/** An environment has these keys of the top level, unless it sets them. Variables and bindings are not among them. */
+const inherited = new Set(
+  `$schema account_id compatibility_date compatibility_flags main find_additional_modules preserve_file_names base_dir
+  workers_dev preview_urls route routes tsconfig jsx_factory jsx_fragment migrations exports triggers limits rules build
+  no_bundle minify keep_names logfwdr logpush upload_source_maps placement assets observability access cache previews
+  compliance_region site alias wasm_modules text_blobs data_blobs addresses env`.split(/\s+/),
 )
+const sections = v.looseObject({
+  vars: environment.vars,
+  env: v.optional(v.record(v.string(), v.looseObject({}))),
+  targetEnvironment: v.optional(v.string()),
+})
 
-const useStore = 'Keep the data in a D1 database or in a KV namespace.'
-const products: Readonly<Record<string, readonly [name: string, advice: string]>> = {
-  durable_objects: ['Durable Objects', useStore],
-  queues: ['Queues', 'Do the work in ctx.waitUntil() or in a scheduled handler.'],
-  site: ['Workers Sites', 'Name the folder in "assets" instead.'],
+/** Returns undefined if the project has none. Faults: config/invalid, config/unreadable, input/invalid. */
+export async function readWrangler(
+  root: string,
+  { isBuilt = true, env }: { readonly isBuilt?: boolean; readonly env?: string | undefined } = {},
+): Promise<Wrangler | undefined> {
+  const generated = isBuilt ? await generatedFile(root) : undefined
+  const file = generated ?? firstExisting(root, wranglerFiles)
+  if (file === undefined) return undefined
+  const top = await readConfig(root, file, sections)
+  const isPages = top['pages_build_output_dir'] !== undefined
+  const section = generated === undefined ? env : undefined
+  if (generated !== undefined && env !== undefined && !isPages && top.targetEnvironment !== env)
+    throw new Fault('input/invalid', `${file} was not built for the environment ${env}`, {
+      hint: `Build the project again, with the variable CLOUDFLARE_ENV=${env}.`,
+    })
+  const names = [...Object.keys(top.env ?? {}), ...(isPages ? ['production', 'preview'] : [])]
+  if (section !== undefined && !names.includes(section))
+    throw new Fault('input/invalid', `${file} has no environment ${section}`, {
+      hint: names.length === 0 ? 'Leave out --env.' : `It has ${[...new Set(names)].join(', ')}.`,
+    })
+  // Pages applies its section by itself. A Worker uses one only if its command line says so.
+  const chosen = isPages ? (env ?? 'production') : section
+  const own = chosen === undefined ? undefined : top.env?.[chosen]
+  const base = own === undefined || isPages ? top : inheritedBy(chosen!, top)
+  const written = { ...base, ...own }
+  const config = parse(schema, written, 'config/invalid', file)
+  const named = isEmpty(config.previews?.vars) ? undefined : config.previews?.vars
+  const usual = config.env?.['preview']?.vars ?? named
+  // Previews must not get the values of production. Those of another environment are chosen on purpose.
+  const vars =
+    chosen === 'production'
+      ? (usual ?? (own?.['vars'] ? (top.vars ?? {}) : undefined))
+      : chosen
+        ? named
+        : usual
+  return {
+    ...config,
+    previews: { vars },
+    file,
+    base: dirname(join(root, file)),
+    section,
+    written,
+  } as Wrangler
 }
 
-/** Returns undefined if the project has none. Faults: config/invalid, config/unreadable. */
-export async function readWrangler(root: string, { isBuilt = true } = {}): Promise<Wrangler | undefined> {
-  const file = (isBuilt ? await generatedFile(root) : undefined) ?? firstExisting(root, wranglerFiles)
-  if (file === undefined) return undefined
-  const config = await readConfig(root, file, schema)
-  // Pages applies these sections by itself. A Worker uses one only if its command line says so.
-  const production = config.pages_build_output_dir === undefined ? undefined : config.env?.['production']
-  const own = isEmpty(config.previews?.vars) ? undefined : config.previews?.vars
-  // Previews must not get the values of production.
-  const previews = { vars: own ?? (production?.vars && (config.vars ?? {})) }
-  return { ...config, ...production, previews, file, base: dirname(join(root, file)) } as Wrangler
+function inheritedBy(section: string, top: Record<string, unknown>): object {
+  const name = typeof top['name'] === 'string' ? `${top['name']}-${section}` : undefined
+  return { ...Object.fromEntries(Object.entries(top).filter(([key]) => inherited.has(key))), name }
 }
 
 async function generatedFile(root: string): Promise<string | undefined> {
@@ -104,25 +148,19 @@ export function assetsFolderOf({
   return folder === undefined ? undefined : resolve(base, folder)
 }
 
-/** Every key that is neither applied nor known to be harmless is refused, so a new kind of binding is too. */
+/** It needs neither packages nor a build. */
 export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
-  const { file, base: _, ...keys } = config
-  for (const [key, value] of Object.entries(keys)) {
-    if (Object.hasOwn(schema.entries, key) || withoutEffect.has(key) || isEmpty(value)) continue
-    const [name, advice] = products[key] ?? [undefined, 'Remove the key, or reach the service by fetch().']
-    const bindings = [...JSON.stringify(value).matchAll(/"(?:binding|name)":"(\w+)"/g)].map(
-      ([, name]) => name,
+  const { file, section } = config
+  checkKeys(draft, file, config.written)
+  if (config['workers_dev'] === false)
+    draft.notes.push(
+      `${file}: "workers_dev" has no effect; the site also answers under its name in the network`,
     )
-    const details = [name, ...bindings].filter(Boolean).join(': ')
-    draft.refuse(`${file}: "${key}"${details === '' ? '' : ` (${details})`}`, advice)
-  }
-  if (!isEmpty([config['route'], config['routes']]))
-    draft.notes.push(`${file}: routes have no effect; \`inxt domain\` serves the site under your domain`)
   const unused = Object.keys(config.env ?? {}).filter(
     name => name !== 'preview' && (name !== 'production' || config.pages_build_output_dir === undefined),
   )
-  if (unused.length > 0)
-    draft.notes.push(`${file}: the top-level settings apply, not those of ${unused.join(', ')}`)
+  if (section === undefined && unused.length > 0)
+    draft.notes.push(`${file}: the top-level settings apply; --env chooses those of ${unused.join(', ')}`)
   const handling = config.assets?.html_handling
   if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
@@ -139,7 +177,7 @@ export function functionOptionsOf(config: Wrangler | undefined) {
     compatibilityFlags: config?.compatibility_flags,
     crons: config?.triggers?.crons?.map(withSundayAsZero),
     env: config?.vars,
-    previewEnv: config?.env?.['preview']?.vars ?? config?.previews?.vars,
+    previewEnv: config?.previews?.vars,
     // Every function has the store KV already.
     kv: config?.kv_namespaces?.map(({ binding }) => binding).filter(name => name !== 'KV'),
     secrets: config?.secrets?.required,

@@ -5,11 +5,12 @@
 
 import { readFile } from 'node:fs/promises'
 import { builtinModules, createRequire } from 'node:module'
-import { dirname, join, posix, sep } from 'node:path'
-import type { BuildOptions, BuildResult, Message, Plugin } from 'esbuild'
+import { dirname, join, posix, relative, resolve, sep } from 'node:path'
+import type { BuildOptions, BuildResult, Message, OutputFile, Plugin } from 'esbuild'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
+import { type SourceMap, unescaped, withSourceLines } from '../source-lines.ts'
 import { confinedBuild, withoutNamespace } from './confined-build.ts'
 import type { SelectionOptions } from './excluded-files.ts'
 
@@ -34,13 +35,18 @@ type Esbuild = typeof import('esbuild')
 export interface Built extends Omit<FunctionBundle, 'replaces'> {
   /** Returns a source, and the sources that it imports directly or through others. */
   readonly importsOf: (source: string) => string[]
+  /** The runtime must have these modules, such as `node:fs`. */
+  readonly builtIns?: readonly string[]
 }
 
 export type BundleOptions = Pick<
   BuildOptions,
   'define' | 'alias' | 'loader' | 'tsconfig' | 'jsxFactory' | 'jsxFragment' | 'platform' | 'conditions'
 > &
-  Pick<SelectionOptions, 'isConfined'>
+  Pick<SelectionOptions, 'isConfined'> & {
+    /** An installed package such as `events` precedes the module of Node.js with that name. */
+    readonly prefersPackages?: boolean
+  }
 
 export interface FunctionBundle {
   /** The keys are paths within the site. */
@@ -172,7 +178,8 @@ function withShortName(files: Built['files']): Built['files'] {
   return files.size === 1 ? new Map([[worker, [...files.values()][0]!]]) : files
 }
 
-async function build(top: string, { isConfined, ...options }: BuildOptions & BundleOptions): Promise<Built> {
+async function build(top: string, given: BuildOptions & BundleOptions): Promise<Built> {
+  const { isConfined, prefersPackages = false, ...options } = given
   const esbuild = await loadEsbuild()
   const outdir = join(top, '.inxt-functions')
   const all: BuildOptions = {
@@ -189,7 +196,14 @@ async function build(top: string, { isConfined, ...options }: BuildOptions & Bun
     target: 'es2024',
     logLevel: 'silent',
     external: ['cloudflare:*', 'workerd:*'],
-    plugins: [nodeModules, ...(options.plugins ?? [])],
+    plugins: [
+      nodeModules(prefersPackages && !isConfined),
+      ...(isConfined ? [] : [wasmSuffix]),
+      ...(options.plugins ?? []),
+    ],
+    // A source can name any file of this machine as its map.
+    sourcemap: !isConfined && 'external',
+    sourcesContent: false,
     keepNames: true,
     define: { 'process.env.NODE_ENV': '"production"', ...options.define },
     loader: {
@@ -209,9 +223,15 @@ async function build(top: string, { isConfined, ...options }: BuildOptions & Bun
   const result = await esbuild
     .build(isConfined ? confinedBuild(top, all) : all)
     .catch(error => throwErrors(error, isConfined ? confinedHint : undefined))
-  const files = (result.outputFiles ?? []).map(({ path, contents }) => {
-    return [path.slice(outdir.length + 1).replaceAll('\\', '/'), contents] as const
-  })
+  const files = new Map<string, Uint8Array>()
+  const maps = new Map<string, SourceMap>()
+  for (const file of result.outputFiles ?? []) {
+    const path = file.path.slice(outdir.length + 1).replaceAll('\\', '/')
+    if (!path.endsWith('.js.map')) files.set(path, file.contents)
+    else maps.set(path.slice(0, -'.map'.length), mapOf(top, file))
+  }
+  const imports = Object.values(result.metafile?.outputs ?? {}).flatMap(output => output.imports)
+  const builtIns = imports.flatMap(({ path }) => (path.startsWith('node:') ? path : []))
   // Modules of plugins begin with their namespace and a colon.
   const graph = new Map<string, string[]>()
   for (const [name, { imports }] of Object.entries(result.metafile?.inputs ?? {})) {
@@ -229,7 +249,16 @@ async function build(top: string, { isConfined, ...options }: BuildOptions & Bun
   }
   const sources = [...graph.keys()]
   const sourcesElsewhere = sources.filter(path => !path.startsWith(join(top, sep)))
-  return { files: new Map(files), sources, sourcesElsewhere, importsOf }
+  return { files: withSourceLines(files, maps), sources, sourcesElsewhere, importsOf, builtIns }
+}
+
+function mapOf(top: string, { path, text }: OutputFile): SourceMap {
+  const { sources, mappings } = JSON.parse(text) as SourceMap
+  const nameOf = (source: string): string =>
+    /^\w{2,}:/.test(source)
+      ? source
+      : relative(top, resolve(dirname(path), unescaped(source))).replaceAll(sep, '/')
+  return { sources: sources.map(nameOf), mappings }
 }
 
 function throwErrors(
@@ -249,16 +278,33 @@ function errorText({ text, location }: Message): string {
 }
 
 /** The runtime has these modules of Node.js. Packages in CommonJS require them, which ES modules cannot. */
-const nodeModules: Plugin = {
+const nodeModules = (prefersPackages: boolean): Plugin => ({
   name: 'modules of Node.js',
-  setup({ onResolve, onLoad }) {
+  setup({ onResolve, onLoad, resolve }) {
     const names = new RegExp(`^(node:.+|${builtinModules.filter(name => !name.startsWith('_')).join('|')})$`)
-    onResolve({ filter: names }, ({ path, kind }) => {
+    onResolve({ filter: names }, async ({ path, kind, resolveDir, pluginData }) => {
+      if (pluginData === 'package') return undefined
+      if (prefersPackages && !path.startsWith('node:')) {
+        const found = await resolve(path, { kind, resolveDir, pluginData: 'package' })
+        if (found.errors.length === 0 && found.namespace === 'file' && !found.external)
+          return { path: found.path }
+      }
       const name = path.startsWith('node:') ? path : `node:${path}`
       return kind === 'require-call' ? { path: name, namespace: 'required' } : { path: name, external: true }
     })
     onLoad({ filter: /^node:/, namespace: 'required' }, ({ path }) => {
       return { contents: `import all from '${path}'; module.exports = all`, loader: 'js' }
+    })
+  },
+})
+
+/** Frameworks mark an import of WebAssembly with `?module`, which is no part of the file's name. */
+const wasmSuffix: Plugin = {
+  name: 'suffix of WebAssembly',
+  setup({ onResolve, resolve }) {
+    onResolve({ filter: /\.wasm\?module$/ }, async ({ path, kind, resolveDir }) => {
+      const found = await resolve(path.slice(0, -'?module'.length), { kind, resolveDir })
+      return found.errors.length > 0 ? { errors: found.errors } : { path: found.path }
     })
   },
 }

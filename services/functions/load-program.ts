@@ -37,7 +37,7 @@ export interface Program {
 
 /** Loading the code may take this much CPU time. */
 export const startCpuMs = 2000
-export const codeLimits = { bytesMax: 10 * 1024 * 1024, filesMax: 500 }
+export const codeLimits = { bytesMax: 32 * 1024 * 1024, filesMax: 500 }
 
 /**
  * Undefined if the site does not say that it has functions. Faults: config/invalid for errors of its author, and those

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
+import { nextServer } from './next-project.ts'
 import { type SampleProject, shows } from './sample-project.ts'
 
 const react = { react: '19.3.1', 'react-dom': '19.3.1' }
@@ -220,6 +221,7 @@ export const frameworkProjects: readonly SampleProject[] = [
   astroStatic,
   astroServer,
   nextExport,
+  nextServer,
   viteApplication,
   svelteKit,
   nuxt,

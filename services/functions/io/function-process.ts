@@ -10,6 +10,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { runtimeVersion } from '../../../base/io/optional-packages.ts'
+import { stackTranslator } from '../../../content/source-lines.ts'
 import { bubblewrap } from '../../io/bubblewrap.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
@@ -91,7 +92,9 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     : spawnIn(sandbox, folder, config))
   const { child } = started
   const errors: string[] = []
-  const note = (line: LogLine): void => {
+  const withSources = stackTranslator(program.modules)
+  const note = (printed: LogLine): void => {
+    const line = { ...printed, text: withSources(printed.text) }
     if (line.level === 'error' || line.level === 'fatal') errors.push(line.text)
     if (errors.length > errorsMax) errors.shift()
     options.onLog(line)

@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { writeWhole } from '../../base/io/file.ts'
+import { stackTranslator } from '../../content/source-lines.ts'
+import { type BuildTarget, Project, type ProjectSite } from './project.ts'
+import { SiteDraft } from './site-draft.ts'
+import { checkKeys, verdictOf } from './wrangler-keys.ts'
+
+type Files = Readonly<Record<string, string | object>>
+
+async function projectOf(t: TestContext, files: Files, target?: BuildTarget): Promise<Project> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-wrangler-test-'))
+  t.after(() => rm(folder, { recursive: true }))
+  for (const [path, content] of Object.entries(files))
+    await writeWhole(join(folder, path), typeof content === 'string' ? content : JSON.stringify(content))
+  return Project.open(folder, target)
+}
+
+const worker = (config: object, code = 'export default { fetch() {} }'): Files => ({
+  'wrangler.json': { name: 'shop', main: 'src/main.ts', ...config },
+  'src/main.ts': code,
+})
+const optionsOf = ({ generated }: ProjectSite) => JSON.parse(fromUtf8(generated!.get('_functions.json')!)!)
+
+test("every key of Wrangler's schema is applied, harmless or named", async () => {
+  const list = join(dirname(dirname(import.meta.dirname)), 'test/frameworks/wrangler-keys.txt')
+  const paths = readFileSync(list, 'utf8').trim().split('\n')
+  assert.ok(paths.length > 200)
+  for (const path of [...paths, 'later_binding', 'assets.later_key']) {
+    const names = path.split('.')
+    const own = names.map((_, i) => names.slice(0, i + 1).join('.')).find(one => verdictOf(one) !== 'parent')!
+    const verdict = verdictOf(own)
+    assert.equal(typeof verdict === 'object', paths.includes(path), `${path} needs a verdict`)
+    const draft = await SiteDraft.open('.', undefined)
+    checkKeys(
+      draft,
+      'file',
+      names.reduceRight<unknown>((value, name) => ({ [name]: value }), 'set') as object,
+    )
+    const said = [...draft.notes, ...draft.unsupported.map(({ what }) => what)].join()
+    const isSilent = typeof verdict === 'object' && ['applied', 'harmless'].includes(verdict.kind)
+    assert.ok(isSilent ? said === '' : said.includes(`"${own}"`), `${path}: ${said}`)
+  }
+})
+
+test('an environment inherits settings, but neither variables nor bindings', async t => {
+  const files = worker({
+    compatibility_date: '2025-01-01',
+    vars: { API: 'test', ONLY_TOP: '1' },
+    kv_namespaces: [{ binding: 'TOP' }],
+    env: {
+      production: { vars: { API: 'live' } },
+      staging: { vars: { API: 'stage' }, ai: { binding: 'AI' } },
+    },
+  })
+  const production = await projectOf(t, files, { env: 'production' })
+  assert.equal(production.name, 'shop-production')
+  assert.deepEqual(optionsOf(await production.site()), {
+    compatibilityDate: '2025-01-01',
+    env: { API: 'live' },
+    previewEnv: { API: 'test', ONLY_TOP: '1' },
+  })
+  const staging = await (await projectOf(t, files, { env: 'staging' })).site()
+  assert.match(staging.unsupported[0]!.what, /Workers AI: AI/)
+  await assert.rejects(projectOf(t, files, { env: 'prod' }), { hint: 'It has production, staging.' })
+  const built = { '.wrangler/deploy/config.json': { configPath: '../../dist/a.json' }, 'dist/a.json': {} }
+  const stale = await projectOf(t, { ...files, ...built }, { env: 'production' })
+  await assert.rejects(stale.site(), /not built for the environment production/)
+})
+
+test('handlers that edges never call are named', async t => {
+  for (const code of [
+    'export default { fetch() {}, async email() {} } satisfies object',
+    'class Worker { fetch() {} email() {} }; export default Worker',
+    'const more = { email() {} }; export default Object.freeze({ ...more, fetch() {} })',
+  ])
+    assert.match((await (await projectOf(t, worker({}, code))).site()).notes.join(), /handler "email"/, code)
+  const other = worker({}, 'export default { fetch: () => Response.json({ email: 1 }) }')
+  assert.deepEqual((await (await projectOf(t, other)).site()).notes, [])
+})
+
+test('a stack trace names the line of the author', async t => {
+  const files = {
+    ...worker({}, "import { fail } from './ü b.ts'\nexport default { fetch: fail }"),
+    'src/ü b.ts': 'type A = 1\n\nexport function fail(): A {\n  throw new Error("here")\n}',
+  }
+  const { generated } = await (await projectOf(t, files)).site()
+  const line =
+    fromUtf8(generated!.get('_worker.js')!)!
+      .split('\n')
+      .findIndex(text => text.includes('"here"')) + 1
+  const stack = `at fail (_worker.js:${line}:9)\n at other.js:1:1`
+  assert.equal(stackTranslator(generated!)(stack), 'at fail (src/ü b.ts:4)\n at other.js:1:1')
+  for (const odd of ['', 'zzzzzzzzzz', '\n//# sourceLines=-0001-0001'])
+    assert.equal(stackTranslator(new Map([['_worker.js', utf8(odd)]]))(stack), stack)
+})
+
+test('only a caller that allows it runs a program of the project, which gets no credentials', async t => {
+  const files = {
+    ...worker({}),
+    'node_modules/wrangler/package.json': { version: '4.0.0' },
+    'node_modules/wrangler/index.js':
+      "console.error('token', process.env.CLOUDFLARE_API_TOKEN); process.exit(1)",
+  }
+  process.env['CLOUDFLARE_API_TOKEN'] = 'of-the-test'
+  t.after(() => delete process.env['CLOUDFLARE_API_TOKEN'])
+  assert.ok((await (await projectOf(t, files)).site()).generated!.has('_worker.js'))
+  await assert.rejects(
+    (await projectOf(t, files, { runsTools: true })).site(),
+    /Wrangler says: token undefined/,
+  )
+})
+
+test('Next.js is built with OpenNext, or is told to add it', async t => {
+  const next = (more: object): Files => ({
+    'package.json': { scripts: { build: 'next build' }, dependencies: { next: '16.0.0', ...more } },
+  })
+  const adapted = await projectOf(t, next({ '@opennextjs/cloudflare': '1.0.0' }))
+  assert.deepEqual([adapted.build, adapted.missingStep], ['opennextjs-cloudflare build', undefined])
+  assert.match((await projectOf(t, { ...next({}), 'vercel.json': {} })).missingStep!, /cloudflare migrate/)
+  const pages = await projectOf(t, { ...next({}), 'next.config.js': "module.exports = { output: 'export' }" })
+  assert.equal(pages.missingStep, undefined)
+})
