@@ -11,6 +11,10 @@ export interface FunctionLogLine {
   readonly at: number
   readonly level: string
   readonly text: string
+  /** It is the method and the path, or a schedule. Lines outside a request, and those of release 0.3.0, lack it. */
+  readonly request?: string | undefined
+  /** All lines of one request have the same id. */
+  readonly requestId?: string | undefined
 }
 
 /** Each call of the result returns the lines since the last one, in the order of time. Fault if no edge answers. */
@@ -20,7 +24,7 @@ export function openFunctionLog(request: LogRequest): () => Promise<FunctionLogL
     const { lines } = await callEdge(edge, publisherApi.logs, { ...call, params, query: { after } })
     return {
       last: lines.at(-1)?.id ?? after,
-      lines: lines.map(({ at, level, text }) => ({ at, level, text })),
+      lines: lines.map(({ id: _, ...line }) => line),
     }
   })
 }

@@ -10,6 +10,9 @@ export interface SiteLogLine {
   /** Examples are `log`, `warn` and `error`. */
   readonly level: string
   readonly text: string
+  /** A line that a function prints during a request has both. */
+  readonly request?: string
+  readonly requestId?: string
 }
 
 const sitesMax = 1000
@@ -17,14 +20,16 @@ const linesMax = 200
 /** The limit applies to all lines of a site, so that logs take at most 64 MB. */
 const charactersMax = 32_000
 
+const lengthOf = ({ text, request = '' }: SiteLogLine): number => text.length + request.length
+
 export class SiteLogs {
   readonly #linesOf = new LRUCache<string, readonly SiteLogLine[]>({ max: sitesMax })
   #id = 0
 
   add(tenure: string, line: Omit<SiteLogLine, 'id'>): void {
     const lines = [...(this.#linesOf.get(tenure) ?? []), { id: ++this.#id, ...line }].slice(-linesMax)
-    let characters = lines.reduce((sum, { text }) => sum + text.length, 0)
-    while (characters > charactersMax && lines.length > 1) characters -= lines.shift()!.text.length
+    let characters = lines.reduce((sum, one) => sum + lengthOf(one), 0)
+    while (characters > charactersMax && lines.length > 1) characters -= lengthOf(lines.shift()!)
     this.#linesOf.set(tenure, lines)
   }
 

@@ -47,10 +47,12 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
   await using stack = new AsyncDisposableStack()
   const [meter, log] = [createMeter(), silentLog]
   const terminal = createTerminal()
-  const onFunctionLog = ({ level, text }: LogLine): void =>
-    terminal.line(
-      `  ${terminal.paint(level === 'log' ? 'dim' : 'red', level.padEnd(5))} ${printableLines(text)}`,
-    )
+  const onFunctionLog = ({ level, text, request, requestId }: LogLine): void => {
+    const head = terminal.paint(level === 'log' ? 'dim' : 'red', level.padEnd(5))
+    const name =
+      request === undefined ? '' : terminal.paint('dim', printableLines(`${request} ${requestId}  `))
+    terminal.line(`  ${head} ${name}${printableLines(text)}`)
+  }
   const shown = new Set<string>()
   const onNotes = (notes: readonly string[]): void => {
     for (const note of notes.filter(one => !shown.has(one))) {

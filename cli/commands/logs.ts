@@ -55,8 +55,8 @@ async function showOutput(request: LogRequest, options: LogOptions): Promise<voi
   const read = openFunctionLog(request)
   const lines = await read()
   if (options.json && !options.follow) return printJson({ name, lines })
-  const print = printer<(typeof lines)[number]>(options, ({ level, text }) => [
-    `  ${printableText(level).padEnd(5)}`,
+  const print = printer<(typeof lines)[number]>(options, ({ level, text, request, requestId }) => [
+    printableText(`  ${level.padEnd(5)}${request === undefined ? '' : `  ${request} ${requestId}`}`),
     printableLines(text),
   ])
   lines.forEach(print)

@@ -36,7 +36,7 @@ const views = {
   output: {
     note: 'This is what your code has printed.',
     empty: 'Nothing was printed yet',
-    heads: ['Time', 'Level', 'Text'],
+    heads: ['Time', 'Level', 'Request:optional', 'Text'],
   },
 }
 const linesMax = 300
@@ -93,7 +93,7 @@ function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
   const textOf = (line: Line): string =>
     'url' in line
       ? [line.method, line.url, line.status, line.cache, line.client].join(' ')
-      : `${line.level} ${line.text}`
+      : [line.level, line.request, line.requestId, line.text].join(' ')
   const shown = lines.filter(line => textOf(line).toLowerCase().includes(search))
   const isLive = wanted && isReady
   const { note, empty, heads } = views[kind]
@@ -149,6 +149,9 @@ function Row({ line }: { readonly line: Line }) {
         {time}
         <td class={line.level === 'error' ? 'bad' : line.level === 'warn' ? 'warning' : 'soft'}>
           {line.level}
+        </td>
+        <td class="optional text">
+          {line.request} <span class="soft">{line.requestId}</span>
         </td>
         <td class="text">{line.text}</td>
       </tr>

@@ -2,13 +2,15 @@
 // `request.cf`.
 
 import type { Program } from './load-program.ts'
+import { namesModuleName } from './request-names.ts'
 
 /** If a function threw an error, this field of the response has its text, percent-encoded. */
 export const errorField = 'inxt-function-error'
 
 export function entryModule(program: Program): string {
   const { worker } = program.routes
-  return worker === undefined ? folderEntry(program) : workerEntry(worker, program.options)
+  const entry = worker === undefined ? folderEntry(program) : workerEntry(worker, program.options)
+  return `import { named } from '${namesModuleName}'\n${entry}`
 }
 
 /**
@@ -40,7 +42,7 @@ function workerEntry(worker: string, { crons }: Program['options']): string {
   return `import * as worker from ${name}
 export * from ${name}${common}
 export default {
-  async fetch(request, env, ctx) {
+  fetch: named(async (request, env, ctx) => {
     const schedule = ${crons.length > 0 ? 'request.cf?.schedule' : undefined}
     try {
       const main = handlersOf(worker.default, env, ctx)
@@ -51,7 +53,7 @@ export default {
     } catch (error) {
       return failed(error)
     }
-  },
+  }),
 }
 `
 }
@@ -140,7 +142,7 @@ async function answer(request, env, ctx) {
   })
 }
 export default {
-  fetch: (request, env, ctx) => answer(request, env, ctx).catch(failed),
+  fetch: named((request, env, ctx) => answer(request, env, ctx).catch(failed)),
 }
 `
 }

@@ -6,6 +6,7 @@
 import { utf8 } from '../../base/bytes.ts'
 import { entryModule } from './entry-module.ts'
 import type { Program } from './load-program.ts'
+import { namesModule, namesModuleName, withNamesFlag } from './request-names.ts'
 
 /** This field names the member of `Bindings` that a request of the process belongs to. */
 export const bindingField = 'inxt-binding'
@@ -45,6 +46,7 @@ export function runtimeInput(program: Program, options: RuntimeOptions): Runtime
   }
   // workerd runs the first module.
   add('inxt-entry.js', utf8(entryModule(program)))
+  add(namesModuleName, utf8(namesModule))
   for (const [path, bytes] of program.modules) add(path, bytes)
   return { config: utf8(configText(program, modules, options)), code: files }
 }
@@ -68,7 +70,7 @@ const config :Workerd.Config = (
     (name = "site", worker = (
       modules = [${modules.join(', ')}],
       compatibilityDate = ${quoted(site.compatibilityDate ?? options.compatibilityDate)},
-      compatibilityFlags = [${site.compatibilityFlags.map(quoted).join(', ')}],
+      compatibilityFlags = [${withNamesFlag(site.compatibilityFlags).map(quoted).join(', ')}],
       bindings = [${[...ownBindings, ...keys, ...values].join(', ')}],
       globalOutbound = "internet",
       cacheApiOutbound = "cache",

@@ -14,6 +14,7 @@ import { stackTranslator } from '../../../content/source-lines.ts'
 import { bubblewrap } from '../../io/bubblewrap.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
+import { type NamedRequest, splitName } from '../request-names.ts'
 import { runtimeInput } from '../runtime-config.ts'
 import { serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
@@ -21,7 +22,7 @@ import { setRelativePriority } from './process-priority.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
 import { requireRuntime, type Sandbox } from './sandbox.ts'
 
-export interface LogLine {
+export interface LogLine extends Partial<NamedRequest> {
   readonly level: string
   readonly text: string
 }
@@ -234,17 +235,23 @@ async function awaitLimit(pid: Promise<number>, cpuMs: number, done: AbortSignal
   return ''
 }
 
-/** Matches the stack lines of our own module, and the folder in all other lines. */
-const notOfSite = /\n +at [^\n]*inxt-entry\.js[^\n]*|file:\/\/\/bundle\//g
+/** Matches the stack lines of our own modules, and the folder in all other lines. */
+const notOfSite = /\n +at [^\n]*inxt-(entry|request-names)\.js[^\n]*|file:\/\/\/bundle\//g
 
 /** workerd writes one JSON object a line; what V8 prints before it gives up is plain text. */
 function logLine(text: string): LogLine {
   try {
-    const { level, message } = JSON.parse(text)
-    return { level: `${level}`, text: plainText(`${message}`) }
+    const { level, message } = JSON.parse(closed(text))
+    return { level: `${level}`, ...splitName(plainText(`${message}`)) }
   } catch {
     return { level: 'error', text }
   }
+}
+
+/** Completes the object of a long line that was cut within its message. */
+function closed(text: string): string {
+  const start = /^\{.{0,200}?"message":"(?:[^"\\]|\\u[0-9a-fA-F]{4}|\\[^u])*/.exec(text)?.[0]
+  return start === undefined || text[start.length] === '"' ? text : `${start}"}`
 }
 
 /** Frameworks colour their lines for terminals. */

@@ -70,7 +70,11 @@ export async function openLocalFunctions(
     showsErrors: true,
     onLog(_, line) {
       if (context.onFunctionLog) context.onFunctionLog(line)
-      else log[line.level === 'error' ? 'error' : 'info']({ function: line.level }, line.text)
+      else
+        log[line.level === 'error' ? 'error' : 'info'](
+          { function: line.level, request: line.request, requestId: line.requestId },
+          line.text,
+        )
     },
   })
 }

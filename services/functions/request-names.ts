@@ -1,0 +1,53 @@
+// Names the request in each line that a function prints. The runtime prints the lines of all requests to one pipe, so
+// a module in the process puts the name before the text, and the edge takes it off again.
+
+export interface NamedRequest {
+  /** It is the method and the path, or the expression of a schedule. A query may be confidential, and is left out. */
+  readonly request: string
+  /** It tells the lines of two requests for the same path apart. */
+  readonly requestId: string
+}
+
+const mark = 'inxt-request:'
+const lengthMax = 200
+
+export const namesModuleName = 'inxt-request-names.js'
+
+/** It must run before the modules of the site, which may keep the functions of `console`. */
+export const namesModule = `import { AsyncLocalStorage } from 'node:async_hooks'
+const current = new AsyncLocalStorage()
+function nameOf(request) {
+  const cron = request.cf?.schedule?.cron
+  const text = cron ? 'schedule ' + cron : request.method + ' ' + new URL(request.url).pathname
+  const id = Math.random().toString(16).slice(2, 10).padEnd(8, '0')
+  // The first argument of console.log is a format, in which % has a meaning. No path has < or >.
+  return '${mark}' + id + text.slice(0, ${lengthMax}).replaceAll('%', '<') + '>'
+}
+for (const level of ['debug', 'error', 'info', 'log', 'warn']) {
+  const print = console[level].bind(console)
+  console[level] = (...values) => {
+    const visit = current.getStore()
+    if (visit === undefined) return print(...values)
+    visit.name ??= nameOf(visit.request)
+    return typeof values[0] === 'string' ? print(visit.name + values.shift(), ...values) : print(visit.name, ...values)
+  }
+}
+export const named = fetch => (request, env, ctx) => current.run({ request }, fetch, request, env, ctx)
+`
+
+/** Returns the compatibility flags of a site with the one that `namesModule` needs. */
+export function withNamesFlag(flags: readonly string[]): string[] {
+  return [...flags.filter(flag => !/^(no_)?nodejs_als$/.test(flag)), 'nodejs_als']
+}
+
+const namePattern = new RegExp(`^${mark}([0-9a-f]{8})([^>]{1,${lengthMax}})>`)
+
+export function splitName(line: string): { readonly text: string } & Partial<NamedRequest> {
+  const [name, requestId, request] = namePattern.exec(line) ?? []
+  if (name === undefined) return { text: line }
+  return {
+    text: line.slice(name.length).trim(),
+    request: request!.replaceAll('<', '%'),
+    requestId: requestId!,
+  }
+}
