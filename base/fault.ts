@@ -169,6 +169,10 @@ export const faultCodes = {
     'The present links and passphrases would not open this version, so nothing was sent.',
     'Use the key or passphrase of the last version, or change it on purpose with --new-key.',
   ],
+  'publish/broken': [
+    'The start page of the live version works, so the site stays as it is.',
+    'Correct the error that `inxt logs` shows, or make the version live anyway with --skip-trial.',
+  ],
   'publish/timeout': [
     'The network did not confirm in time.',
     'Run the same command again. It continues where it stopped.',
@@ -203,6 +207,7 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'publish/unsupported': [undefined, 'Change the project as described above.'],
   'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
   'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],
+  'publish/broken': [undefined, 'Correct the error that the log of the site shows.'],
   'publish/too-few-copies': [undefined, 'Try again when more edges work.'],
 }
 

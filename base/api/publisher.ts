@@ -36,6 +36,12 @@ const versionNote = v.object({
   signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
 })
 
+const triedPage = v.object({
+  status: wholeNumber,
+  cause: about(v.optional(v.string()), 'Why the functions gave no response.'),
+})
+
+export type TriedPage = Infer<typeof triedPage>
 export type VersionNote = Infer<typeof versionNote>
 export type NotedVersion = VersionNote['versions'][number]
 
@@ -112,6 +118,17 @@ export const publisherApi = defineRoutes({
     refusal: 'publish/refused',
     response: v.object({ isStored: v.boolean() }),
   },
+  tryVersion: {
+    method: 'POST',
+    path: '/inxt/uploads/trial/<root>',
+    summary:
+      'Requests the start pages of the live version and of this one. The root of the grant is `trial` and the CID.',
+    caller: 'publisher',
+    action: 'publish',
+    refusal: 'publish/refused',
+    bytesMax: 1024,
+    response: v.object({ tried: triedPage, live: v.optional(triedPage) }),
+  },
   keepVersions: {
     method: 'POST',
     path: '/inxt/versions/<name>',
@@ -176,7 +193,19 @@ export const publisherApi = defineRoutes({
       ),
     }),
     response: v.object({
-      lines: v.array(v.object({ id: wholeNumber, at: nonNegative, level: v.string(), text: v.string() })),
+      lines: v.array(
+        v.object({
+          id: wholeNumber,
+          at: nonNegative,
+          level: v.string(),
+          text: v.string(),
+          request: about(
+            v.optional(v.string()),
+            'The method and the path of the request that printed the line.',
+          ),
+          requestId: about(v.optional(v.string()), 'All lines of one request have the same id.'),
+        }),
+      ),
     }),
   },
   secretNames: {

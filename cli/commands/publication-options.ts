@@ -19,6 +19,7 @@ export interface PublishingOptions extends AccountOptions {
   makePublic?: boolean
   dropEarlier?: boolean
   allowEarlierEdges?: boolean
+  skipTrial?: boolean
 }
 
 export function sessionOptions(
@@ -36,6 +37,7 @@ export function sessionOptions(
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
     allowEarlierEdges: options.allowEarlierEdges,
+    skipTrial: options.skipTrial,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
   }
 }

@@ -118,7 +118,14 @@ export async function rollback(
 ): Promise<void> {
   const name = await siteLabel(typed)
   const network = await findEdges(options)
-  const request = { network, name, options, done: 'is live again', undo: `inxt rollback ${name} 1` }
+  // A rollback is urgent, and its version has been live.
+  const request = {
+    network,
+    name,
+    options: { ...options, skipTrial: true },
+    done: 'is live again',
+    undo: `inxt rollback ${name} 1`,
+  }
   if (version !== undefined && !/^\d{1,4}$/.test(version)) {
     const root = (await versionAt(version, network, options))?.root ?? requireVersion(version)
     return change({ ...request, root })

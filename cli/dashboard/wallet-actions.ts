@@ -59,6 +59,7 @@ export const actions: Readonly<Record<string, Action>> = {
       ...sessionOf(context),
       name: await siteLabel(textOf(name)),
       root: requireVersion(textOf(version)),
+      skipTrial: true,
     }
     const { root, urls } = await switchVersion(request)
     return { root, urls: openable(context, urls) }
@@ -137,7 +138,7 @@ type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promis
 /** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
-  { name: typed, folder: id, isEncrypted, makePublic, message }: Fields,
+  { name: typed, folder: id, isEncrypted, makePublic, skipTrial, message }: Fields,
   run: FolderAction,
 ): Promise<unknown> {
   const name = await siteLabel(textOf(typed))
@@ -155,6 +156,7 @@ async function withFolder(
       name,
       ...sent,
       makePublic: makePublic === true,
+      skipTrial: skipTrial === true,
       ...(note !== '' && { source: { message: note } }),
     }
     if (isEncrypted !== true) return run(request, undefined)

@@ -45,6 +45,11 @@ function selecting(command: Command): Command {
     .option(...repeatable('--include <path>', 'publish this file or folder in any case'))
 }
 
+const skipTrialOption = [
+  '--skip-trial',
+  'go live even if the start page fails where the live one works',
+  false,
+] as const
 const envOption = ['--env <name>', 'environment of Wrangler or Vercel, or context of Netlify'] as const
 
 export function addPublishing(program: Command): void {
@@ -66,6 +71,7 @@ export function addPublishing(program: Command): void {
     )
     .option('-m, --message <text>', 'note on this version, for `inxt history`; public except in a team')
     .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
+    .option(...skipTrialOption)
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
     .option(
       '--gateway <url>',
@@ -130,6 +136,7 @@ function addVersions(program: Command): void {
   const folder = ['--folder <folder>', 'folder with the files, in case no edge stores them any more'] as const
 
   example(selecting(publishing(program.command('promote'))).option(...folder), 'inxt promote mysite')
+    .option(...skipTrialOption)
     .description('make a preview the live version of its site')
     .argument('[name]', 'name of the site, or the address of a preview')
     .argument('[version]', 'CID or address of the preview (default: the last one from this machine)')

@@ -17,6 +17,7 @@ import { hashFiles, type Imported } from './hash-folder.ts'
 import { type LiveVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { sealPrivateFiles } from './seal-private-files.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
+import { goLiveIfWorking } from './try-version.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
@@ -48,8 +49,12 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
-  await version.ensureCodeKey()
-  const live = await session.goLive(owned, cid, { dropEarlier: request.dropEarlier })
+  using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
+  const { keyId, hasFunctions } = await readAccess(blocks.get, cid)
+  if (keyId !== undefined) await version.ensureCodeKey(keyId)
+  const live = await goLiveIfWorking(session, { ...stored, name: owned, root, hasFunctions }, request, () =>
+    session.goLive(owned, cid, { dropEarlier: request.dropEarlier }),
+  )
   return { name, root, ...stored, ...live }
 }
 
@@ -99,11 +104,8 @@ class StoredVersion {
   }
 
   /** A version whose key the edges of this name lack would answer with errors only. */
-  async ensureCodeKey(): Promise<void> {
+  async ensureCodeKey(keyId: string): Promise<void> {
     const { name, folder } = this.#request
-    using blocks = readBlocksFrom(this.#session.monitor.live(), this.#session.account.chain)
-    const { keyId } = await readAccess(blocks.get, parseCid(this.#root))
-    if (keyId === undefined) return
     const { hasCodeKey, sendCodeKey } = await import('./code-key.ts')
     if (await hasCodeKey(this.#session, this.#grant, keyId)) return
     const key = folder === undefined ? undefined : (await this.#import(folder)).key

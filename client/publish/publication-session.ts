@@ -23,9 +23,10 @@ import {
 import { collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesNeeded, type Delivery } from './store-copies.ts'
+import type { TrialOptions } from './try-version.ts'
 import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
 
-export interface SessionOptions {
+export interface SessionOptions extends TrialOptions {
   readonly network: Network
   /** The limit applies to each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { publisherApi } from '../../base/api/publisher.ts'
 import type { GrantAction } from '../../base/api/route.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -17,6 +18,7 @@ import {
   secretsRoot,
   signerOf,
   statisticsRoot,
+  trialRoot,
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
@@ -84,9 +86,11 @@ const fixedRoots = {
 /** Returns the root of the grant if it fits the action of the route. Quotas count by the canonical form of a CID. */
 async function requiredRoot(
   action: GrantAction,
-  { bytes }: UncheckedRequest,
+  { bytes, route, params }: UncheckedRequest,
   { root }: Grant,
 ): Promise<string | undefined> {
+  if (route.path === publisherApi.tryVersion.path)
+    return root === trialRoot + params['root'] ? root : undefined
   if (action === 'publish') return formatCid(parseCid(root))
   const required =
     action === 'command'

@@ -5,6 +5,7 @@ import { useNetwork } from '../network/network-state.tsx'
 export interface SiteSettings {
   readonly isEncrypted: boolean
   readonly makePublic: boolean
+  readonly skipTrial: boolean
   /** The two-letter codes are separated by spaces. */
   readonly countries: string
   readonly preferred: string
@@ -15,6 +16,7 @@ export interface SiteSettings {
 export const noSettings: SiteSettings = {
   isEncrypted: false,
   makePublic: false,
+  skipTrial: false,
   countries: '',
   preferred: '',
   priceMax: '',
@@ -57,7 +59,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
   )
   return (
     <details>
-      <summary>Encryption and places</summary>
+      <summary>More settings</summary>
       <label class="check">
         <input
           type="checkbox"
@@ -75,6 +77,14 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
           onChange={event => change({ ...settings, makePublic: event.currentTarget.checked })}
         />
         Make the site public if it is encrypted now
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={settings.skipTrial}
+          onChange={event => change({ ...settings, skipTrial: event.currentTarget.checked })}
+        />
+        Skip the trial: go live even if the start page fails
       </label>
       <div class="fields">
         {text('countries', 'Only edges in', 'Countries, separated by spaces. Empty: everywhere.', 'DE AT CH')}

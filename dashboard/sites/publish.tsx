@@ -42,7 +42,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
   const [state, setState] = useState('')
   const [problem, setProblem] = useState('')
 
-  const { isEncrypted, makePublic } = settings
+  const { isEncrypted, makePublic, skipTrial } = settings
   const choose = (chosen: readonly SiteFile[]): void => {
     setFiles(chosen)
     setPlan(undefined)
@@ -111,7 +111,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
       {plan && (
         <Plan
           plan={plan}
-          fields={{ name: plan.name, folder: plan.folder, isEncrypted, makePublic, message }}
+          fields={{ name: plan.name, folder: plan.folder, isEncrypted, makePublic, skipTrial, message }}
         />
       )}
     </div>

@@ -46,6 +46,8 @@ export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
 export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
+/** This precedes a CID. That version may answer a request with the secrets of the live site. */
+export const trialRoot = 'trial'
 /** An hour, so that a stolen grant soon expires. */
 export const grantLifeMsMax = 60 * 60 * 1000
 const headerLengthMax = 4500
@@ -68,11 +70,13 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   if (grant.root === notificationsRoot) return `INXT notifications\nname: ${grant.name}\nuntil: ${until}`
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
+  if (grant.root.startsWith(trialRoot))
+    return `INXT trial\nname: ${grant.name}\nroot: ${grant.root.slice(trialRoot.length)}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
 }
 
 export function isGrantText(text: string): boolean {
-  const kinds = 'upload|statistics|logs|secret names|stored values|use of keys|read versions|command'
+  const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
   return new RegExp(`^INXT (${kinds}|notifications|statements of use)\n`).test(text)
 }
 

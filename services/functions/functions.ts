@@ -17,6 +17,7 @@ import { scheduleStore } from './schedule-store.ts'
 import { secretRoutes } from './secret-routes.ts'
 import { keysOf } from './site-key-values.ts'
 import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
+import { trialRoute } from './trial-route.ts'
 
 /** An edge without functions considers this many others for a request. */
 const edgesMax = 8
@@ -80,6 +81,10 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
       secretsOf: secrets.of,
       connect: handler => checked.connect((ingress = handler)),
     },
-    routes: { ...secretRoutes(host, secrets), ...codeKeyRoutes(host, values) },
+    routes: {
+      ...secretRoutes(host, secrets),
+      ...codeKeyRoutes(host, values),
+      ...trialRoute(host, { functions, pipeline, rereadSecrets: secrets.reread }),
+    },
   }
 }

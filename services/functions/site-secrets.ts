@@ -169,6 +169,8 @@ export function jsonOf(bytes: Uint8Array): unknown {
 class OutdatedSecrets extends Fault {}
 
 export interface SiteSecrets {
+  /** Reads the secrets of the live site, however fresh the known ones are. */
+  reread(label: string): Promise<SecretValues>
   /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
   of(label: string, isPreview?: boolean): SecretValues | Promise<SecretValues>
   /** Names, dates and signers. */
@@ -189,6 +191,7 @@ export function cacheSecrets(
   eraOf = (): number => 0,
 ): {
   readonly of: (label: string) => SecretValues | Promise<SecretValues>
+  readonly reread: (label: string) => Promise<SecretValues>
   readonly forget: (label: string) => void
 } {
   const known = new LRUCache<
@@ -221,6 +224,7 @@ export function cacheSecrets(
       if (last?.era === eraOf() && Math.abs(now() - last.readAt) < freshMs) return last.secrets
       return reads.join(label, () => refresh(label))
     },
+    reread: label => reads.join(label, () => refresh(label)),
     forget: label => known.delete(label),
   }
 }
@@ -261,9 +265,10 @@ export function createSiteSecrets(
     const isPreview = id.endsWith(previewMark)
     return valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
   }
-  const { of, forget } = cacheSecrets(readValues, now, freshMs, () => values.returns)
+  const { of, reread, forget } = cacheSecrets(readValues, now, freshMs, () => values.returns)
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
+    reread: label => reread(idOf(label)),
     list: async label =>
       (await read(tenures.keyOf(label))).map(one => ({
         key: one.key,

@@ -3,10 +3,15 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { Project } from '../../client/project/project.ts'
 import { type Preview, previewFolder } from '../../client/publish/preview.ts'
+import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
+import { openSession } from '../../client/publish/publication-session.ts'
 import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { signGrant } from '../../client/publish/upload-missing-blocks.ts'
 import { hostProjects } from '../frameworks/host-projects.ts'
 import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
 import { toolsMissing } from '../tools.ts'
@@ -82,6 +87,32 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     assert.equal(await read('http://club.inxt/count'), '200 one  ++')
     await succeed(`promote ${previews[1]!.url}`)
     assert.equal(await read('http://club.inxt/count'), '200 b  +++')
+  })
+
+  test('a version whose start page fails does not replace one that works', async () => {
+    const shop = (code: string, more: Files = {}): Promise<PublishRequest> =>
+      requestFor('shop', {
+        'wrangler.toml': 'main = "main.js"\ncompatibility_date = "2025-01-01"',
+        'main.js': `export default { async fetch(request, env) { ${code} } }`,
+        ...more,
+      })
+    await publishFolder(await shop('return new Response("one")', { '.dev.vars': 'KEY=key-of-the-live-shop' }))
+    const broken = await shop('console.log("%d%%", 5); throw new Error("no database")')
+    await assert.rejects(publishFolder(broken), { code: 'publish/broken', message: /answers 500/ })
+    const { cid: root } = await previewFolder(broken)
+    await assert.rejects(switchVersion({ ...broken, root }), { code: 'publish/broken' })
+    assert.equal(await read('http://shop.inxt/'), '200 one')
+    assert.match(await succeed('logs shop'), /GET \/ (\w{8}) +5%\n.*GET \/ \1 +Error: no database/s)
+    await using session = await openSession(broken, shared.network.edges)
+    const authorization = await signGrant(session.account.wallet, 'shop', root)
+    await assert.rejects(
+      callEdge(shared.network.edges[0]!, publisherApi.tryVersion, { authorization, params: { root } }),
+      /another name or purpose/,
+    )
+    await succeed('secret import ../shop/.dev.vars shop')
+    await publishFolder(await shop('return new Response(env.KEY.slice(-4))'))
+    await publishFolder({ ...broken, skipTrial: true })
+    assert.match(await read('http://shop.inxt/'), /^500/)
   })
 
   test('versions keep their addresses and hashed files, and each rollback goes further back', async () => {

@@ -34,7 +34,7 @@ import { keysBinding, routeField } from '../runtime-config.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
 import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
-import { type FunctionProcess, removeLeftovers, startProcess } from './function-process.ts'
+import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
 import { openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 
@@ -64,7 +64,7 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   /** Whether visitors see the errors of functions. It is true on the author's own machine. */
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
-  readonly onLog: (tenure: string, line: { level: string; text: string }) => void
+  readonly onLog: (tenure: string, line: LogLine) => void
 }
 
 export interface FunctionUsage {
@@ -91,6 +91,7 @@ const clientField = 'cf-connecting-ip'
 const countryField = 'cf-ipcountry'
 /** A devnet names the host at which the browser has opened a site in this field (cli/devnet/localhost.ts). */
 export const localHostField = 'inxt-local-host'
+const anywhere = { isOnlyHere: false }
 const neverAborted = { signal: new AbortController().signal }
 
 export class FunctionRunner implements SiteFunctions {
@@ -166,7 +167,13 @@ export class FunctionRunner implements SiteFunctions {
     })
   }
 
-  async request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer> {
+  /** Another edge would answer with the version that the host names. `isOnlyHere` prevents that. */
+  async request(
+    site: FunctionVersion,
+    route: string,
+    request: OriginRequest,
+    { isOnlyHere } = anywhere,
+  ): Promise<OriginAnswer> {
     const { meter, use, elsewhere, showsErrors = false } = this.#sources
     const { label } = site
     const table = this.#tableOf(site.root, request)
@@ -178,7 +185,8 @@ export class FunctionRunner implements SiteFunctions {
     try {
       return withoutError(await this.#send(site, withChanges(request, { fields })), label, showsErrors)
     } catch (error) {
-      const other = isFault(error, 'function/unavailable') && (await elsewhere?.(label, request))
+      const other =
+        !isOnlyHere && isFault(error, 'function/unavailable') && (await elsewhere?.(label, request))
       if (other) return other
       if (isFault(error)) {
         meter.count('functions.failed')

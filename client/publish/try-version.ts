@@ -1,0 +1,102 @@
+// Tries a version with functions before it goes live. An edge requests its start page, and that of the live version.
+
+import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { type Account, cidOf, type OwnedName } from './point-name.ts'
+import { requestStartPage } from './start-page.ts'
+import type { Delivery } from './store-copies.ts'
+import { signGrant } from './upload-missing-blocks.ts'
+
+export interface TrialOptions {
+  /** A version with functions goes live without a trial of its start page. */
+  readonly skipTrial?: boolean | undefined
+}
+
+interface NextVersion {
+  readonly name: OwnedName
+  readonly root: string
+  readonly hasFunctions: boolean
+  /** The edges at these addresses store the version. */
+  readonly holders: readonly string[]
+}
+
+type TrialSession = Delivery & { readonly account: Account }
+
+/** A version is refused after this many failures, because an edge may be busy. */
+const failuresMax = 2
+const edgesAsked = 8
+const timeoutMs = 120_000
+
+const works = ({ status }: { readonly status: number | null }): boolean => status !== null && status < 500
+
+/**
+ * Calls `goLive`, unless the start page of the version fails where the live one works. If no edge can try the version,
+ * its start page is requested when it is live. Faults: publish/broken, wallet/*, and those of `goLive`.
+ */
+export async function goLiveIfWorking<Live>(
+  session: TrialSession,
+  version: NextVersion,
+  { skipTrial }: TrialOptions,
+  goLive: () => Promise<Live>,
+): Promise<Live> {
+  const { name, root, hasFunctions, holders } = version
+  if (skipTrial || !hasFunctions || name.contenthash === '0x' || cidOf(name.contenthash) === root)
+    return goLive()
+  const stores = ({ address }: NetworkEdge): number => Number(holders.includes(address))
+  const edges = session.monitor.live().toSorted((a, b) => stores(b) - stores(a))
+  const isTried = await session.steps.step('the new version is tried', async rename => {
+    const isTried = await tryVersion(session, edges.slice(0, edgesAsked), name.label, root)
+    if (!isTried) rename('note: no edge can try the version, so its start page is checked when it is live')
+    return isTried
+  })
+  const [edge] = edges
+  if (isTried || edge === undefined) return goLive()
+  const host = `${name.label}.${session.account.chain.addresses.suffix}`
+  const before = await requestStartPage(edge, host)
+  const live = await goLive()
+  if (!works(before)) return live
+  const { status, about } = await requestStartPage(edge, host)
+  if (status === null || works({ status })) return live
+  throw new Fault('publish/broken', failureText({ status, cause: about }), {
+    meaning: 'This version is live now, because no edge could try it before. The last one worked.',
+    hint: `Return to the last version: inxt rollback ${name.label}`,
+  })
+}
+
+/** Returns false if no edge could try the version. Those of release 0.3.0 cannot. Fault publish/broken. */
+async function tryVersion(
+  { account: { wallet }, monitor }: TrialSession,
+  edges: readonly NetworkEdge[],
+  label: string,
+  root: string,
+): Promise<boolean> {
+  const authorization = await signGrant(wallet, label, trialRoot + root).catch(error => {
+    // A contract may be unable to sign.
+    if (!wallet.print || !isFault(error, 'wallet/refused')) throw error
+  })
+  if (!authorization) return false
+  const failures: TriedPage[] = []
+  let liveWorks = false
+  const waiting = [...edges]
+  while (waiting.length > 0 && failures.length < failuresMax) {
+    const edge = waiting.shift()!
+    const call = { authorization, params: { root }, timeoutMs, signal: monitor.signalOf(edge) }
+    const answer = await callEdge(edge, publisherApi.tryVersion, call).catch(withoutFault)
+    if (answer === undefined) continue
+    if (works(answer.tried)) return true
+    liveWorks ||= answer.live !== undefined && works(answer.live)
+    failures.push(answer.tried)
+    waiting.push(edge)
+  }
+  if (!liveWorks) return failures.length > 0
+  throw new Fault('publish/broken', failureText(failures[0]!), {
+    hint: `\`inxt logs ${label}\` shows its errors. To make it live anyway, use --skip-trial.`,
+  })
+}
+
+function failureText({ status, cause }: TriedPage): string {
+  return `the start page of the new version answers ${status}${cause ? `: ${cause.slice(0, 1000)}` : ''}`
+}

@@ -1,0 +1,84 @@
+// Requests the start page of a version that is about to go live, with the secrets and the data of the live site.
+//
+// Whoever may publish can make any code live, so a trial gives no new right. It has a grant of its own, because edges
+// pass on the grants of uploads, and the code of a preview must not run with these secrets.
+
+import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
+import { isFault } from '../../base/fault.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { discard, noBody } from '../../edge/semantics/body.ts'
+import type { Field, Handler } from '../../edge/semantics/message.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { Host } from '../host.ts'
+import type { FunctionRunner } from './io/run-functions.ts'
+import { requireAdmitted } from './secret-routes.ts'
+
+interface TrialSources {
+  readonly functions: Pick<FunctionRunner, 'find' | 'request'>
+  readonly pipeline: () => Handler | undefined
+  /** A secret that was set a moment ago must count. */
+  readonly rereadSecrets: (label: string) => Promise<unknown>
+}
+
+export function trialRoute(host: Host, { functions, pipeline, rereadSecrets }: TrialSources): Routes {
+  const { settings, sites, tenures, date } = host
+
+  async function statusOf(label: string, root: string): Promise<number> {
+    const fields: Field[] = [
+      ['Host', `${label}.${settings['edge.suffix']}`],
+      ['Accept', 'text/html,*/*'],
+      ['User-Agent', 'inxt'],
+      ['X-Forwarded-Proto', 'https'],
+    ]
+    const { signal } = new AbortController()
+    const visit = { method: 'GET', fields, client: '127.0.0.1', signal }
+    const table = await functions.find({ label, root }, visit)
+    const match = table?.match([])
+    if (typeof match !== 'object') {
+      const file = await pipeline()!({
+        ...visit,
+        target: '/',
+        version: '1.1',
+        secure: true,
+        body: noBody,
+        receivedAt: date(),
+        isForFiles: true,
+        filesOf: { label, root, filesRoot: root },
+      })
+      discard(file.body)
+      if (file.status !== 404 || !table?.answersRest) return file.status
+    }
+    const route = typeof match === 'object' ? match.route : '{}'
+    const request = { ...visit, path: '/', body: undefined, upgrade: undefined }
+    const answer = await functions.request({ label, root }, route, request, { isOnlyHere: true })
+    discard(answer.body)
+    return answer.status
+  }
+
+  /** The result says no more than the error page that visitors would get. */
+  async function pageOf(label: string, root: string): Promise<TriedPage> {
+    try {
+      return { status: await statusOf(label, root) }
+    } catch (error) {
+      if (!isFault(error) || !['function/failed', 'function/limited'].includes(error.code)) throw error
+      return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
+    }
+  }
+
+  return serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
+    const label = grant.name
+    requireAdmitted(host, label)
+    const root = formatCid(parseCid(params.root))
+    const liveRoot = sites.rootOf(label)
+    await rereadSecrets(label)
+    // The live version is first, because the other one may use up the CPU time of the site.
+    const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
+    const tried = await pageOf(label, root)
+    if (tried.status >= 500) {
+      const text = `the trial of version ${root} ended with status ${tried.status}`
+      sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
+    }
+    return { tried, ...(live && { live }) }
+  })
+}
