@@ -39,6 +39,22 @@ globalThis[Symbol.for('inxt.listeners')] = {
   },
 }`
 
+/** The result has the format of the original, whichever one was requested. */
+const unchangedImages = `const signatures = {
+  png: /^.PNG/, jpeg: /^\\xff\\xd8/, gif: /^GIF/, webp: /^.{8}WEBP/s, avif: /^.{4}ftypavi/s,
+}
+const unchanged = image => ({
+  transform: () => unchanged(image),
+  async output() {
+    const bytes = new Uint8Array(await new Response(image).arrayBuffer())
+    const start = String.fromCharCode(...bytes.subarray(0, 12))
+    const format = Object.keys(signatures).find(name => signatures[name].test(start))
+    const type = format === undefined ? 'application/octet-stream' : 'image/' + format
+    const response = () => new Response(bytes, { headers: { 'content-type': type } })
+    return { response, image: () => response().body, contentType: () => type }
+  },
+})`
+
 const navigation = `const before = (request, env) =>
   request.method === 'GET' && request.headers.get('sec-fetch-mode') === 'navigate' && env.ASSETS.fetch(request)`
 
@@ -68,10 +84,7 @@ const withFallback = async (input, init) => {
   return response.status === 404 ? files.fetch(new URL('/', request.url), request) : response
 }
 ${isApplication ? 'env.ASSETS = { fetch: withFallback }' : ''}
-const unchanged = image => ({
-  transform: () => unchanged(image),
-  output: async () => ({ image: () => image, response: () => new Response(image) }),
-})
+${images?.binding === undefined ? '' : unchangedImages}
 ${binding(assets?.binding, 'env.ASSETS')}${binding(images?.binding, '{ input: unchanged }')}\
 ${binding(metadata?.binding, "{ id: '', tag: '', timestamp: '' }")}${imported.join('')}${isListener ? listeners : ''}`
   const path = JSON.stringify(specifier)

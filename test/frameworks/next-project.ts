@@ -25,7 +25,8 @@ export const nextServer: SampleProject = {
       scripts: { build: 'next build' },
       dependencies: {
         '@opennextjs/cloudflare': '1.20.18',
-        next: '16.5.3',
+        // With 16.5.3, this OpenNext answers 500, under `wrangler dev` too.
+        next: '16.4.6',
         react: '19.3.1',
         'react-dom': '19.3.1',
         wrangler: '4.173.1',
