@@ -52,10 +52,24 @@ async function publish(name: string): Promise<Ran> {
   const cwd = join(folder, name)
   const started = await inxt(['init', name, '--force'], { cwd })
   if (started.code !== 0) return started
+  await publishPartners(join(cwd, 'e2e'))
   const words = ['publish', ...data, ...(values['no-build'] ? ['--no-build'] : [])]
   const published = await inxt(words, { cwd, timeoutMs })
   if (published.code !== 0 || !existsSync(join(cwd, '.dev.vars.example'))) return published
   return inxt(['secret', 'import', '.dev.vars.example', ...data], { cwd })
+}
+
+/** The tests of a template may need other Workers, which its service bindings call. */
+async function publishPartners(partners: string): Promise<void> {
+  for (const file of existsSync(partners) ? await readdir(partners) : []) {
+    const [, name] = /^(.+)\.wrangler\.jsonc$/.exec(file) ?? []
+    if (name === undefined) continue
+    const copy = join(place.folder, name)
+    await cp(partners, copy, { recursive: true })
+    await cp(join(partners, file), join(copy, 'wrangler.jsonc'))
+    const { code, stderr } = await inxt(['publish', '.', name, ...data], { cwd: copy })
+    if (code !== 0) console.log(`${name} is not published: ${stderr}`)
+  }
 }
 
 function runTests(name: string): Promise<Ran> {
