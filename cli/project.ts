@@ -2,11 +2,12 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { delimiter, resolve } from 'node:path'
+import { delimiter } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
-import type { BuildTarget, Project } from '../client/project/project.ts'
+import type { Deployment } from '../client/project/build-variables.ts'
+import type { BuildStep, BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
@@ -37,7 +38,7 @@ export interface OpenedProject {
   /** It is undefined if the project decides after its build. */
   readonly folder: string | undefined
   /** It is undefined if there is nothing to build. Fault build/failed. */
-  readonly build: (() => Promise<void>) | undefined
+  readonly build: ((deployment?: Deployment) => Promise<void>) | undefined
 }
 
 /** A typed folder is taken as it is, without a build. Faults: input/invalid with `hint`, config/*. */
@@ -49,19 +50,32 @@ export async function openProject(
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
   const target = { ...wanted, env: wanted.env ?? file.env, runsTools: true }
   if (typed !== undefined)
-    return { file, project: await Project.around(typed, target), folder: typed, build: undefined }
-  const project = await Project.open('.', target)
+    return {
+      file,
+      project: withEnvironment(await Project.around(typed, target), wanted),
+      folder: typed,
+      build: undefined,
+    }
+  const project = withEnvironment(await Project.open('.', target), wanted)
   if (file.folder === undefined && file.name === undefined && project.kind === undefined)
     throw new Fault('input/invalid', 'the folder of the site is missing', {
       hint: `${hint}. Or describe the project once: inxt init`,
     })
-  const command = file.build ?? (file.folder === undefined ? project.build : undefined)
-  const build = command === undefined ? undefined : () => runBuild(command, project.buildVariables)
+  const found = file.folder === undefined ? project.build : undefined
+  const command = file.build === undefined ? found : await project.commandFor(file.build)
+  const build =
+    command === undefined ? undefined : (at?: Deployment) => runBuild(project.buildStep(command, at))
   return { file, project, folder: file.folder, build }
 }
 
+/** Fault input/invalid if `--env` would have no effect. */
+function withEnvironment<Found extends Project | undefined>(project: Found, { env }: BuildTarget): Found {
+  if (env === undefined || project?.hasHost) return project
+  throw new Fault('input/invalid', '--env is only for projects of Cloudflare, Netlify and Vercel')
+}
+
 /** The output goes to standard error, because standard output may be JSON. */
-async function runBuild(command: string, variables: Record<string, string>): Promise<void> {
+async function runBuild({ command, variables, toolFolders }: BuildStep): Promise<void> {
   process.stderr.write(`\n  $ ${command}\n`)
   // Windows spells the name in any case.
   const path = Object.keys(process.env).find(name => name.toUpperCase() === 'PATH') ?? 'PATH'
@@ -70,7 +84,7 @@ async function runBuild(command: string, variables: Record<string, string>): Pro
     ...process.env,
     // A bundler could copy the key into the site.
     [keyVariable]: undefined,
-    [path]: resolve('node_modules', '.bin') + delimiter + process.env[path],
+    [path]: [...toolFolders, process.env[path]].join(delimiter),
   }
   const child = spawn(command, { shell: true, env, stdio: ['ignore', process.stderr, process.stderr] })
   const [code, signal] = await once(child, 'exit')

@@ -40,7 +40,9 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     folder: named,
     build,
   } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env })
-  const rebuild = options.build ? build : undefined
+  const url = `http://localhost:${options.port ?? firstPort}`
+  const deployment = project?.hasHost ? { url, siteUrl: url } : undefined
+  const rebuild = options.build && build ? () => build(deployment) : undefined
   const sources = project && (await ProjectSources.open(project.root, rebuild))
   const { settings } = await readSettings({ set: ['functions.sandbox=optional'] })
   const stopped = shutdownSignal()

@@ -11,14 +11,17 @@ import { readerLinks } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
+import { type Project, requireSupported } from '../../client/project/project.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { siteUrls } from '../../client/publish/site-urls.ts'
 import { requestStartPage, type StartPage } from '../../client/publish/start-page.ts'
+import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
 import { markFailed } from '../command-caller.ts'
-import { findEdges } from '../open-chain.ts'
-import { openProject, siteLabel } from '../project.ts'
+import { findEdges, findNetwork } from '../open-chain.ts'
+import { type OpenedProject, openProject, siteLabel } from '../project.ts'
 import {
   durationText,
   noticeTerminal,
@@ -55,6 +58,8 @@ interface PublishOptions extends PublishingOptions, ImportOptions {
   message?: string
   branch?: string
   env?: string
+  /** It is no flag: the build of the preview has had the values of this environment. */
+  builtFor?: string | undefined
 }
 
 /** The names of ENS belong to another registry, which this command does not change. Fault input/invalid. */
@@ -92,18 +97,19 @@ async function siteOf(
     if (options.encrypt)
       throw new Fault('input/invalid', '--encrypt would change the CID: publish the folder')
     const name = await siteLabel(typedName)
-    return { folder: typedFolder!, name, encrypt: false, notes: [], source: typedSource }
+    return { folder: typedFolder!, name, builtFor: undefined, encrypt: false, notes: [], source: typedSource }
   }
   const { file, project, folder, build } = await openProject(
     typedFolder,
     'Name it with the site: inxt publish ./site mysite',
-    { env: options.env, isPreview: options.preview },
+    { env: options.env, isPreview: options.preview, branch },
   )
   const name = await siteLabel(typedName)
   const encrypt =
     options.encrypt ||
     (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
-  if (options.build) await build?.()
+  const built =
+    options.build && build && project ? await buildFor({ name, encrypt, project, build }, options) : undefined
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
     // Everybody can read the name of a branch.
@@ -115,8 +121,36 @@ async function siteOf(
     encrypt,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
-    source: { ...git, ...typedSource },
+    source: { ...git, ...built?.source, ...typedSource },
+    builtFor: built?.builtFor,
   }
+}
+
+interface SiteBuild {
+  readonly name: string
+  readonly encrypt: boolean
+  readonly project: Project
+  readonly build: NonNullable<OpenedProject['build']>
+}
+
+/** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
+async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
+  if (!project.hasHost) return void (await build())
+  if (!options.skipUnsupported) requireSupported(await project.refusals())
+  const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
+  const urlOf = (host: string): string =>
+    new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
+  const siteUrl = urlOf(`${name}.${network.suffix}`)
+  const branch = options.branch || (encrypt ? undefined : git.branch) || 'preview'
+  const host = options.preview ? branchHost(branch, name, network.suffix) : undefined
+  await build({
+    ...git,
+    ...(options.branch && { branch }),
+    siteUrl,
+    url: host === undefined ? siteUrl : urlOf(host),
+  })
+  const builtFor = project.target.env ?? 'previews'
+  return options.preview ? { source: { branch }, builtFor } : undefined
 }
 
 export async function publish(
@@ -125,7 +159,7 @@ export async function publish(
   options: PublishOptions,
 ): Promise<void> {
   const startedAt = performance.now()
-  const { encrypt, notes, ...site } = await siteOf(typedFolder, typedName, options)
+  const { encrypt, notes, builtFor, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && options.makePublic)
     throw new Fault(
       'input/invalid',
@@ -157,13 +191,13 @@ export async function publish(
   }
   if (!encrypt) {
     await tryFunctions(request, terminal)
-    return await new PublishCommand(request, options, terminal).run(startedAt)
+    return await new PublishCommand(request, { ...options, builtFor }, terminal).run(startedAt)
   }
   const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')
   const key = await readSiteKey(`${site.name}.${network.suffix}`, readerPassphraseFile, newKey)
   await withEncryptedFolder(request, key, (encrypted, notes) => {
     for (const note of notes) printNote(noticeTerminal(options), note)
-    return new PublishCommand(encrypted, options, terminal).run(startedAt)
+    return new PublishCommand(encrypted, { ...options, builtFor }, terminal).run(startedAt)
   })
 }
 
@@ -229,7 +263,8 @@ class PublishCommand {
     const preview = await previewFolder(this.#request)
     const urls = readerLinks(preview.urls, siteKey)
     const { name, cid, expiresAt } = preview
-    await rememberPreview({ suffix: network.suffix, name, cid, publishedAt: Date.now() })
+    const { builtFor } = this.#options
+    await rememberPreview({ suffix: network.suffix, name, cid, publishedAt: Date.now(), builtFor })
     const pages = await requestPages(this.#request, preview)
     if (this.#options.json)
       return printJson({ ...preview, urls, ...(siteKey && { url: urls[0]! }), ...pages })
@@ -243,6 +278,10 @@ class PublishCommand {
       line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
     this.#printPages(pages, name)
     this.#printAddresses(urls, 'this branch', readerLinks(preview.branchUrls, siteKey))
+    if (builtFor !== undefined && builtFor !== 'production')
+      return line(
+        `\n  ${name} is unchanged. This build is for ${builtFor}; \`inxt publish\` builds the live version.\n`,
+      )
     line(`\n  ${name} is unchanged. To make the preview its live version:`)
     line(`  inxt promote ${name}\n`)
   }

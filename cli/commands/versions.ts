@@ -177,6 +177,11 @@ async function change(request: {
   const { network, name, root, options, done, undo } = request
   const terminal = resultTerminal(options)
   await (await import('./app/app.ts')).refuseVolumeMove(network, name, root)
+  const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
+  if (builtFor !== 'production')
+    printWarning(
+      `This version was built for ${builtFor}, and keeps those values. \`inxt publish\` builds it anew.`,
+    )
   terminal.line()
   const changed = await switchVersion({
     ...sessionOptions(options, network, terminal),

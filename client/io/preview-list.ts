@@ -16,6 +16,8 @@ const knownPreview = v.object({
   name: v.string(),
   cid: v.string(),
   publishedAt: v.number(),
+  /** The build has had the values of this environment. */
+  builtFor: v.optional(v.string()),
 })
 const previewList = v.object({ version: v.literal(formatVersion), previews: v.array(knownPreview) })
 

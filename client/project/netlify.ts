@@ -1,19 +1,30 @@
 // Turns a project for Netlify into a site: the rules of `netlify.toml`, and functions that take a Request.
 
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join, matchesGlob, resolve } from 'node:path'
 import * as v from 'valibot'
-import { type Infer, recordOf } from '../../base/schema.ts'
-import { firstExisting, isEmpty, readConfig } from './config-files.ts'
+import { type Infer, parse, recordOf } from '../../base/schema.ts'
+import { firstExisting, readConfig } from './config-files.ts'
+import { hasRefusedKey, nameKeys } from './config-keys.ts'
+import { netlifyCodeKeys, netlifyKeys, netlifyRedirectKeys } from './host-keys.ts'
 import { readExports } from './module-exports.ts'
+import { withContext } from './netlify-contexts.ts'
 import type { SiteDraft } from './site-draft.ts'
-import { addWebFunctions, type FunctionRewrite, type Schedule, type WebFunction } from './web-functions.ts'
+import {
+  type FunctionRewrite,
+  prefixOf,
+  type Schedule,
+  type WebFunction,
+  type WebFunctions,
+} from './web-functions.ts'
 
 export const netlifyFile = 'netlify.toml'
 export const netlifyFolder = 'netlify'
 
 const text = v.optional(v.string())
 const scalar = v.union([v.string(), v.number(), v.boolean()])
+const globs = v.optional(v.array(v.string()), [])
+const functionSettings = v.object({ schedule: text, included_files: globs })
 const build = v.object({
   base: text,
   publish: text,
@@ -24,20 +35,16 @@ const build = v.object({
 })
 const schema = v.object({
   build: v.optional(build, {}),
-  context: v.optional(v.object({ production: v.optional(build) })),
-  functions: v.optional(v.looseObject({ directory: text })),
+  functions: v.optional(v.looseObject({ directory: text, ...functionSettings.entries })),
   plugins: v.optional(v.array(v.object({ package: v.string() })), []),
   redirects: v.optional(
     v.array(
-      v.object({
+      v.looseObject({
         from: v.string(),
         to: v.string(),
         status: v.optional(v.union([v.number(), v.string()]), 301),
         force: v.optional(v.boolean()),
         query: v.optional(recordOf(v.string(), v.string()), {}),
-        conditions: v.optional(v.unknown()),
-        headers: v.optional(v.unknown()),
-        signed: v.optional(v.unknown()),
       }),
     ),
     [],
@@ -54,7 +61,8 @@ const schema = v.object({
 })
 const paths = v.optional(v.union([v.string(), v.array(v.string())]))
 const functionConfig = v.optional(
-  v.object({
+  v.looseObject({
+    includedFiles: globs,
     path: paths,
     excludedPath: paths,
     method: paths,
@@ -64,24 +72,33 @@ const functionConfig = v.optional(
   {},
 )
 
-export type Netlify = Infer<typeof schema>
+export type Netlify = Infer<typeof schema> & {
+  readonly context: string
+  /** These sections of `[context]` apply. */
+  readonly sections: readonly string[]
+  /** It has the keys that the schema lacks, too. */
+  readonly whole: object
+}
 
 const functionsPath = '/.netlify/functions/'
 const modules = ['mts', 'ts', 'tsx', 'mjs', 'js', 'jsx', 'cts', 'cjs']
 const webForm = 'Export a default function that takes a Request and returns a Response.'
 
-/** Returns undefined if the project is not for Netlify. Faults: config/invalid, config/unreadable. */
-export async function readNetlify(root: string): Promise<Netlify | undefined> {
-  if (!existsSync(join(root, netlifyFile)))
-    return existsSync(join(root, netlifyFolder)) ? v.parse(schema, {}) : undefined
-  const config = await readConfig(root, netlifyFile, schema)
-  const production = config.context?.production
-  const environment = { ...config.build.environment, ...production?.environment }
-  return { ...config, build: { ...config.build, ...production, environment } }
+/** Returns undefined if the project is not for Netlify. Faults: config/invalid, config/unreadable, input/invalid. */
+export async function readNetlify(
+  root: string,
+  context: string,
+  branch?: string,
+): Promise<Netlify | undefined> {
+  const hasFile = existsSync(join(root, netlifyFile))
+  if (!hasFile && !existsSync(join(root, netlifyFolder))) return undefined
+  const written = hasFile ? await readConfig(root, netlifyFile, v.looseObject({})) : {}
+  const { config, sections } = withContext(written, context, branch)
+  return { ...parse(schema, config, 'config/invalid', netlifyFile), context, sections, whole: config }
 }
 
-/** Faults: config/invalid, config/unreadable, tool/missing. */
-export async function addNetlify(draft: SiteDraft, config: Netlify): Promise<void> {
+/** Adds the rules, and returns the functions. Faults: config/invalid, config/unreadable, tool/missing. */
+export async function addNetlify(draft: SiteDraft, config: Netlify, isBuilt: boolean): Promise<WebFunctions> {
   const base = resolve(draft.root, `./${config.build.base ?? ''}`)
   const folder = resolve(
     base,
@@ -94,40 +111,79 @@ export async function addNetlify(draft: SiteDraft, config: Netlify): Promise<voi
       draft.refuse(`the Edge Function ${name}`, 'Move it to netlify/functions, with its path in `config`.')
   for (const plugin of config.plugins)
     draft.notes.push(`${netlifyFile}: the plugin ${plugin.package} does not run`)
-  refuseForms(draft)
+  nameKeys(draft, netlifyFile, netlifyKeys, config.whole)
+  if (config.sections.length > 0)
+    draft.notes.push(
+      `${netlifyFile}: ${config.sections.map(name => `[context.${name}]`).join(' and ')} applied`,
+    )
+  if (base !== draft.root && existsSync(join(base, netlifyFile)))
+    draft.notes.push(`${netlifyFile} in ${config.build.base} is not read: its rules have no effect`)
+  nameServices(draft)
   const rewrites = addRules(draft, config)
-  const { functions, schedules } = await readFunctions(draft, folder, config)
-  await addWebFunctions(draft, { host: 'netlify', functions, rewrites, schedules })
+  // The build may write a folder of functions that has another name.
+  const isSource = isBuilt || folder === resolve(base, netlifyFolder, 'functions')
+  const { functions, schedules, globs } = isSource
+    ? await readFunctions(draft, folder, config)
+    : { functions: [], schedules: [], globs: [] }
+  const included = globs.map(patterns => ({ source: `${netlifyFile}: "included_files"`, base, patterns }))
+  return { host: 'netlify', functions, rewrites, schedules, included }
 }
 
-function refuseForms(draft: SiteDraft): void {
+/** Finds pages that use services of Netlify. */
+function nameServices(draft: SiteDraft): void {
   const { folder } = draft
   if (folder === undefined) return
-  const pages = globSync('**/*.html', { cwd: folder, exclude: ['**/node_modules'], withFileTypes: true })
-  const page = pages.find(
-    entry =>
-      entry.isFile() &&
-      /<form\b[^>]*\s(data-)?netlify[\s=>]/i.test(readFileSync(join(entry.parentPath, entry.name), 'utf8')),
+  const files = globSync('**/*.{html,css,js,mjs}', {
+    cwd: folder,
+    exclude: ['**/node_modules'],
+    withFileTypes: true,
+  })
+  let [form, image, script]: (string | undefined)[] = []
+  for (const { parentPath, name } of files.filter(entry => entry.isFile())) {
+    const text = readFileSync(join(parentPath, name), 'utf8')
+    if (name.endsWith('.html') && /<form\b[^>]*\s(data-)?netlify[\s=>]/i.test(text)) form ??= name
+    if (!text.includes('/.netlify/images')) continue
+    // A library or an article may contain the path without using it.
+    if (!/js$/.test(name) && /(src(set)?=["']?|url\(["']?)\/\.netlify\/images/.test(text)) image ??= name
+    else script ??= name
+  }
+  if (form !== undefined) draft.refuse(`the Netlify form in ${form}`, 'Send the form to a function.')
+  if (image !== undefined)
+    draft.refuse(`/.netlify/images, which ${image} uses`, 'Resize the images in the build.')
+  else if (script !== undefined)
+    draft.notes.push(`${script} names /.netlify/images, which exists only at Netlify`)
+}
+
+/** Returns undefined if the path has another form than segments, placeholders and a final star. */
+function rewriteOf(from: string, to: string): FunctionRewrite | undefined {
+  if (/\*./.test(from)) return undefined
+  const names: string[] = []
+  const source = from.replace(/(.)\/$/, '$1').replace(/\/:(\w+)|\/?\*|[^\w/]/g, (part, name) => {
+    if (name === undefined && !part.endsWith('*')) return `\\${part}`
+    names.push(name ?? 'splat')
+    return name !== undefined ? '/([^/]+)' : part === '*' ? '(.*)' : '(?:/(.*))?'
+  })
+  const numbered = to.replace(/:(\w+)/g, (whole, name) =>
+    names.includes(name) ? `$${names.indexOf(name) + 1}` : whole,
   )
-  if (page !== undefined) draft.refuse(`the Netlify form in ${page.name}`, 'Send the form to a function.')
+  return { source: `^${source}$`, to: numbered, prefix: prefixOf(from) }
 }
 
 /** Returns the rules that lead to functions. */
 function addRules(draft: SiteDraft, { redirects, headers }: Netlify): FunctionRewrite[] {
   const rewrites: FunctionRewrite[] = []
   const add = (line: string, source: string): void => {
-    const [from = '', to = '', status = ''] = line.trim().split(/\s+/)
-    if (to.startsWith(functionsPath) && from.startsWith('/') && /^200!?$/.test(status))
-      rewrites.push({ from: from.replace(/\/\*$/, '/:splat*').replace(/(?<!:splat)\*/, ':splat(.*)'), to })
+    const [from = '', to = '', status = '', ...more] = line.replace(/\s#.*/, '').trim().split(/\s+/)
+    const isToFunction =
+      to.startsWith(functionsPath) && from.startsWith('/') && /^200!?$/.test(status) && more.length === 0
+    const rewrite = isToFunction ? rewriteOf(from, to) : undefined
+    if (rewrite !== undefined) rewrites.push(rewrite)
     else draft.addRedirect(line, source)
   }
   for (const [i, line] of draft.redirects.splice(0).entries()) add(line, `_redirects:${i + 1}`)
-  for (const { from, to, status, force, query, conditions, headers, signed } of redirects) {
+  for (const redirect of redirects.filter(one => !hasRefusedKey(netlifyRedirectKeys, one))) {
+    const { from, to, status, force, query } = redirect
     const source = `${netlifyFile}: the redirect from ${from}`
-    if (!isEmpty([conditions, headers, signed])) {
-      draft.refuse(`${source}, which has conditions, headers or a signature`, 'Use a function for this path.')
-      continue
-    }
     const words = [
       from,
       ...Object.entries(query).map(entry => entry.join('=')),
@@ -150,6 +206,7 @@ function addRules(draft: SiteDraft, { redirects, headers }: Netlify): FunctionRe
 async function readFunctions(draft: SiteDraft, folder: string, config: Netlify) {
   const functions: WebFunction[] = []
   const schedules: Schedule[] = []
+  const globs: string[][] = []
   for (const entry of existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : []) {
     const name = entry.isDirectory() ? entry.name : entry.name.replace(/\.\w+$/, '')
     const mains = entry.isDirectory() ? [`${name}/${name}`, `${name}/index`] : [name]
@@ -182,7 +239,10 @@ async function readFunctions(draft: SiteDraft, folder: string, config: Netlify) 
         schedule,
         preferStatic = false,
       } = own.output
-      const cron = schedule ?? (config.functions?.[name] as { schedule?: string } | undefined)?.schedule
+      nameKeys(draft, `\`config\` of ${what}`, netlifyCodeKeys, own.output)
+      const settings = settingsOf(name, config)
+      globs.push([...settings.flatMap(one => one.included_files), ...own.output.includedFiles])
+      const cron = schedule ?? settings.findLast(one => one.schedule !== undefined)?.schedule
       if (cron !== undefined) schedules.push({ cron, file })
       const below = own.output.path === undefined ? [`${path}/*`] : []
       functions.push({
@@ -194,5 +254,16 @@ async function readFunctions(draft: SiteDraft, folder: string, config: Netlify) 
       })
     }
   }
-  return { functions, schedules }
+  return { functions, schedules, globs: [...new Map(globs.map(list => [list.join(), list])).values()] }
+}
+
+/** Returns the tables of `[functions]` that apply to a function, the most general first. Fault config/invalid. */
+function settingsOf(name: string, { functions }: Netlify): Infer<typeof functionSettings>[] {
+  const named = Object.entries(functions ?? {})
+    .filter(([glob, table]) => typeof table === 'object' && !Array.isArray(table) && matchesGlob(name, glob))
+    .sort(([a], [b]) => Number(a === name) - Number(b === name))
+    .map(([, table]) => table)
+  return [functions ?? {}, ...named].map(table =>
+    parse(functionSettings, table, 'config/invalid', netlifyFile),
+  )
 }

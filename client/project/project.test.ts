@@ -7,7 +7,7 @@ import { isFault } from '../../base/fault.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { refusePrivateValues } from '../publish/private-values.ts'
 import { prepareFolder } from './folder-request.ts'
-import { Project } from './project.ts'
+import { type BuildTarget, Project } from './project.ts'
 import { parseProject } from './project-file.ts'
 import { ProjectSources } from './project-sources.ts'
 
@@ -61,6 +61,12 @@ test('what edges cannot run stops a publication, unless it is skipped on purpose
     [{ 'vercel.json': {}, 'api/a.js': 'export default function (request, response) {}' }, /api\/a\.js/],
     [{ 'vercel.json': {}, 'middleware.ts': '' }, /middleware\.ts/],
     [{ 'vercel.json': { routes: [{ src: '/a' }] } }, /"routes"/],
+    [{ 'vercel.json': { redirects: [{ source: '/:id(\\d+)', destination: '/a' }] } }, /cannot match exactly/],
+    [
+      { 'vercel.json': { rewrites: [{ source: '/a', destination: '/b', statusCode: 404 }] } },
+      /rewrites\.statusCode/,
+    ],
+    [{ 'netlify.toml': '', 'public/a.html': '<img src="/.netlify/images?url=a.png">' }, /netlify\/images/],
   ]
   for (const [files, says] of rows) {
     const project = await projectOf(t, { 'public/index.html': '', ...files })
@@ -297,4 +303,48 @@ test('previews of a Pages project do not get the variables of production', async
     `${Buffer.from((await project.site()).generated!.get('_functions.json')!)}`,
   )
   assert.deepEqual([env.API, previewEnv.API], ['live', 'test'])
+})
+
+test('a build has the context of its target, the variables of its host, and the tools above it', async t => {
+  const { root } = await projectOf(t, {
+    'web/index.html': '',
+    'netlify.toml': `build = { base = "web", command = "make", environment = { API = "top", KEEP = 1 } }
+      context.production.environment.API = "live"
+      context.deploy-preview = { command = "make drafts", environment.API = "test" }
+      context."fix/*".environment.API = "fix"`,
+  })
+  const at = { siteUrl: 'https://shop.inxt', url: 'https://a--shop.ipfs.inxt' }
+  const rows: [target: BuildTarget, expected: string][] = [
+    [{}, 'make,live,1,production'],
+    [{ isPreview: true }, 'make drafts,test,1,deploy-preview'],
+    [{ isPreview: true, branch: 'production' }, 'make drafts,test,1,deploy-preview'],
+    [{ isPreview: true, branch: 'fix/a' }, 'make drafts,fix,1,deploy-preview'],
+    [{ isPreview: true, env: 'branch-deploy' }, 'make,top,1,branch-deploy'],
+  ]
+  for (const [target, expected] of rows) {
+    const project = await Project.open(root, target)
+    const { command, variables, toolFolders } = project.buildStep(
+      (await project.commandFor('cd "web" && make'))!,
+      at,
+    )
+    const { API, KEEP, CONTEXT, URL, DEPLOY_PRIME_URL } = variables
+    assert.equal([command, API, KEEP, CONTEXT].join(), `cd "web" && ${expected}`)
+    assert.deepEqual([URL, DEPLOY_PRIME_URL], [at.siteUrl, at.url])
+    assert.deepEqual(
+      toolFolders.slice(0, 2),
+      ['web', ''].map(path => join(root, path, 'node_modules', '.bin')),
+    )
+  }
+  await assert.rejects(Project.open(root, { env: 'stagin' }), /no context stagin/)
+  const vercel = await projectOf(t, {
+    'package.json': { scripts: { build: 'a', 'vercel-build': 'b' } },
+    'vercel.json': { routes: [{ src: '/a' }], build: { env: { A: 'a' } } },
+  })
+  assert.equal(await vercel.commandFor('npm run build'), 'npm run vercel-build')
+  const { VERCEL_ENV, VERCEL_URL, A } = (await Project.open(vercel.root, { isPreview: true })).buildStep(
+    '',
+    at,
+  ).variables
+  assert.deepEqual([VERCEL_ENV, VERCEL_URL, A], ['preview', 'a--shop.ipfs.inxt', 'a'])
+  assert.match((await vercel.refusals()).unsupported[0]!.what, /"routes"/)
 })

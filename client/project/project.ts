@@ -8,16 +8,26 @@ import { Fault } from '../../base/fault.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { requireFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import {
+  type Deployment,
+  netlifyVariables,
+  pagesVariables,
+  vercelVariables,
+  workerVariables,
+} from './build-variables.ts'
 import { addCloudflare, pagesFunctionsOf } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
 import { addApplicationFallback, addHashedNames, addServer, adviceFor } from './framework-output.ts'
+import { gitSource } from './git-source.ts'
 import { addNetlify, type Netlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
 import { projectFileName } from './project-file.ts'
 import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
-import { addVercel, readVercel, type Vercel, vercelFiles } from './vercel.ts'
+import { addVercel, readVercel, type Vercel, vercelFiles, vercelScript } from './vercel.ts'
+import { addWebFunctions, type WebFunctions } from './web-functions.ts'
 import {
   assetsFolderOf,
+  checkWrangler,
   readWrangler,
   redirectFile,
   type Wrangler,
@@ -35,11 +45,24 @@ export interface BuildTarget {
   /** It names an environment of Wrangler or Vercel, or a context of Netlify. */
   readonly env?: string | undefined
   readonly isPreview?: boolean | undefined
+  /** Netlify has a context for each branch. The default is the branch of git. */
+  readonly branch?: string | undefined
   /** Programs that the project has installed may run. Never set it for a folder of somebody else. */
   readonly runsTools?: boolean | undefined
 }
 
+export interface BuildStep {
+  /** A shell runs it in the root of the project. */
+  readonly command: string
+  /** The build runs with these variables, unless they are set already. */
+  readonly variables: Readonly<Record<string, string>>
+  /** These folders have the programs of packages, the nearest first. */
+  readonly toolFolders: readonly string[]
+}
+
 interface Hosts {
+  /** This script of `package.json` replaces `build`. */
+  readonly script?: string | undefined
   readonly wrangler?: Wrangler | undefined
   readonly netlify?: Netlify | undefined
   readonly vercel?: Vercel | undefined
@@ -76,13 +99,18 @@ export class Project {
     const root = requireFolder(folder)
     const wrangler = await readWrangler(root, { isBuilt: false, env: target.env })
     const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
-    const netlify = isForCloudflare ? undefined : await readNetlify(root)
+    const context = target.env ?? (target.isPreview ? 'deploy-preview' : 'production')
+    const hasContexts = !isForCloudflare && existsSync(join(root, netlifyFile))
+    const branch = hasContexts ? (target.branch ?? (await gitSource(root)).branch) : undefined
+    const netlify = isForCloudflare ? undefined : await readNetlify(root, context, branch)
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
+    const script = vercel && (await vercelScript(root))
     const base = resolve(root, `./${netlify?.build.base ?? ''}`)
     return new Project(root, target, await detectFramework(requireFolder(base)), {
       wrangler,
       netlify,
       vercel,
+      script,
     })
   }
 
@@ -121,22 +149,66 @@ export class Project {
     return this.#hosts.wrangler?.name ?? this.#framework.packageName ?? basename(this.root)
   }
 
-  get build(): string | undefined {
-    const { wrangler, netlify, vercel } = this.#hosts
-    const { base, command = this.#framework.build } = netlify?.build ?? {}
-    const inBase =
-      command && base && !/^\.?\/?$/.test(base) ? `cd "${base.replace(/^\//, '')}" && ${command}` : command
-    return (wrangler?.build?.command ?? vercel?.buildCommand ?? inBase) || undefined
+  /** Whether the project is for Cloudflare, Netlify or Vercel. */
+  get hasHost(): boolean {
+    return Object.values(this.#hosts).some(Boolean) || pagesFunctionsOf(this.root).length > 0
   }
 
-  /** The build runs with these variables, unless they are set already. */
-  get buildVariables(): Record<string, string> {
-    const own = Object.entries(this.#hosts.netlify?.build.environment ?? {}).map(([name, value]) => [
-      name,
-      `${value}`,
-    ])
-    const isNuxtServer = this.#framework.id === 'nuxt' && this.#hosts.wrangler === undefined
-    return { ...(isNuxtServer && { NITRO_PRESET: 'cloudflare_pages' }), ...Object.fromEntries(own) }
+  get build(): string | undefined {
+    const { wrangler, netlify, vercel, script } = this.#hosts
+    const usual = this.#framework.build
+    const runner = /^(pnpm|yarn|bun) /.exec(usual ?? '')?.[1] ?? 'npm'
+    const own = wrangler?.build?.command ?? netlify?.build.command ?? vercel?.buildCommand
+    const command = own ?? (script === undefined ? usual : `${runner} run ${script}`)
+    const folder = this.#workingFolder
+    return (command && folder !== undefined ? `cd "${folder}" && ${command}` : command) || undefined
+  }
+
+  /** It is relative to the root, and undefined for the root itself. */
+  get #workingFolder(): string | undefined {
+    const { wrangler, netlify } = this.#hosts
+    const folder = wrangler?.build?.command ? wrangler.build.cwd : netlify?.build.base?.replace(/^\//, '')
+    return folder === undefined || /^\.?\/?$/.test(folder) ? undefined : folder
+  }
+
+  /**
+   * Returns the command for the target. `named` is that of `inxt.json`. It counts unless it only repeats what `inxt
+   * init` has found for production. Faults as those of `open`.
+   */
+  async commandFor(named: string): Promise<string | undefined> {
+    const { netlify, script } = this.#hosts
+    if (script !== undefined && named === this.#framework.build) return this.build
+    if (netlify === undefined || named === this.build) return named
+    const plain = [await Project.open(this.root), await Project.open(this.root, { branch: '' })]
+    return plain.some(({ build }) => build === named) ? this.build : named
+  }
+
+  /** Without `deployment`, the build gets only the variables of the configuration. */
+  buildStep(command: string, deployment?: Deployment): BuildStep {
+    const { wrangler, netlify, vercel } = this.#hosts
+    const isNuxtServer = this.#framework.id === 'nuxt' && wrangler === undefined
+    const all = {
+      ...(isNuxtServer && { NITRO_PRESET: 'cloudflare_pages' }),
+      ...(deployment && this.#hostVariables(deployment)),
+      ...(netlify?.build.environment ?? vercel?.build?.env),
+    }
+    const given = Object.entries(all).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, `${value}`]],
+    )
+    const toolFolders: string[] = []
+    for (let folder = resolve(this.root, this.#workingFolder ?? ''); ; folder = dirname(folder)) {
+      toolFolders.push(join(folder, 'node_modules', '.bin'))
+      if (folder === dirname(folder)) return { command, variables: Object.fromEntries(given), toolFolders }
+    }
+  }
+
+  #hostVariables(at: Deployment): Record<string, string | undefined> {
+    const { wrangler, netlify, vercel } = this.#hosts
+    const { env, isPreview } = this.target
+    if (netlify) return netlifyVariables(netlify.context, at, this.#framework)
+    if (vercel) return vercelVariables(env ?? (isPreview ? 'preview' : 'production'), at, this.#framework)
+    const isWorker = wrangler !== undefined && wrangler.pages_build_output_dir === undefined
+    return isWorker ? workerVariables(env, at) : pagesVariables(at)
   }
 
   /** Returns the folder of the site if no configuration of a host or adapter decides it, and it is known by now. */
@@ -158,8 +230,8 @@ export class Project {
     const draft = await SiteDraft.open(root, folder)
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
-    if (netlify !== undefined) await addNetlify(draft, netlify)
-    if (vercel !== undefined) await addVercel(draft, vercel, this.build !== undefined)
+    const functions = await this.#addRules(draft, true)
+    if (functions !== undefined) await addWebFunctions(draft, functions)
     if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler, this.target.runsTools)
     if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
@@ -180,6 +252,20 @@ export class Project {
     await draft.finish()
     const { generated, omitted, bundled, notes, unsupported } = draft
     return { folder: relative('.', folder ?? root) || '.', generated, omitted, bundled, notes, unsupported }
+  }
+
+  /** Returns what the configuration shows before the build. Faults: config/invalid, config/unreadable, tool/missing. */
+  async refusals(): Promise<Pick<ProjectSite, 'unsupported'>> {
+    const draft = await SiteDraft.open(this.root, undefined)
+    await this.#addRules(draft, false)
+    if (this.#hosts.wrangler !== undefined) checkWrangler(draft, this.#hosts.wrangler)
+    return draft
+  }
+
+  async #addRules(draft: SiteDraft, isBuilt: boolean): Promise<WebFunctions | undefined> {
+    const { netlify, vercel } = this.#hosts
+    if (netlify !== undefined) return await addNetlify(draft, netlify, isBuilt)
+    return vercel && (await addVercel(draft, vercel, this.build !== undefined))
   }
 
   async #folderOf(wrangler: Wrangler | undefined, named: string | undefined): Promise<string | undefined> {

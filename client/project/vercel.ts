@@ -6,44 +6,38 @@ import * as v from 'valibot'
 import { readOptionalText } from '../../base/io/file.ts'
 import { type Infer, recordOf } from '../../base/schema.ts'
 import { createSelection } from '../../content/io/excluded-files.ts'
-import { firstExisting, isEmpty, readConfig } from './config-files.ts'
+import { firstExisting, readConfig } from './config-files.ts'
+import { nameKeys } from './config-keys.ts'
+import { vercelKeys } from './host-keys.ts'
 import { readExports } from './module-exports.ts'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
-import {
-  addWebFunctions,
-  type FunctionHeaders,
-  type FunctionRewrite,
-  type WebFunction,
-} from './web-functions.ts'
+import { addVercelRules, ruleSchemas } from './vercel-rules.ts'
+import type { WebFunction, WebFunctions } from './web-functions.ts'
 
 export const vercelFiles = ['vercel.json', 'vercel.ts']
 
-const rule = { source: v.string(), has: v.optional(v.unknown()), missing: v.optional(v.unknown()) }
-const rules = <Entries extends v.ObjectEntries>(more: Entries) =>
-  v.optional(v.array(v.object({ ...rule, ...more })), [])
+const variables = v.optional(recordOf(v.string(), v.string()))
+const globs = v.optional(v.union([v.string(), v.array(v.string())]), [])
 const schema = v.looseObject({
+  ...ruleSchemas,
   buildCommand: v.nullish(v.string()),
   outputDirectory: v.nullish(v.string()),
-  cleanUrls: v.optional(v.boolean()),
   trailingSlash: v.optional(v.boolean()),
-  env: v.optional(recordOf(v.string(), v.string())),
-  redirects: rules({
-    destination: v.string(),
-    permanent: v.optional(v.boolean(), true),
-    statusCode: v.optional(v.number()),
-  }),
-  rewrites: rules({ destination: v.string() }),
-  headers: rules({ headers: v.array(v.object({ key: v.string(), value: v.string() })) }),
-  crons: v.optional(v.array(v.object({ path: v.string(), schedule: v.string() })), []),
+  env: variables,
+  build: v.optional(v.looseObject({ env: variables })),
+  functions: v.optional(
+    recordOf(
+      v.string(),
+      v.looseObject({ includeFiles: globs, excludeFiles: globs, runtime: v.optional(v.string()) }),
+    ),
+    {},
+  ),
+  crons: v.optional(v.array(v.looseObject({ path: v.string(), schedule: v.string() })), []),
 })
+const packageScripts = v.object({ scripts: v.optional(recordOf(v.string(), v.unknown()), {}) })
 
 export type Vercel = Infer<typeof schema>
 
-/** These keys concern the account, the installation, or where functions run. */
-const withoutEffect = new Set(
-  `$schema version name alias scope framework installCommand devCommand ignoreCommand regions functions fluid git github
-  public functionFailoverRegions bunVersion`.split(/\s+/),
-)
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 const webForm = 'Export GET, POST or a default object with fetch, which take a Request and return a Response.'
 
@@ -52,6 +46,13 @@ export async function readVercel(root: string): Promise<Vercel | undefined> {
   if (existsSync(join(root, 'vercel.json'))) return readConfig(root, 'vercel.json', schema)
   const isLinked = firstExisting(root, ['vercel.ts', '.vercel/project.json']) !== undefined
   return isLinked || (await hasFunctions(root)) ? v.parse(schema, {}) : undefined
+}
+
+/** Returns the script of `package.json` that Vercel prefers to `build`. Faults: config/invalid, config/unreadable. */
+export async function vercelScript(root: string): Promise<string | undefined> {
+  if (!existsSync(join(root, 'package.json'))) return undefined
+  const { scripts } = await readConfig(root, 'package.json', packageScripts)
+  return ['vercel-build', 'now-build'].find(name => name in scripts)
 }
 
 /** A folder `api/` may also hold scripts for browsers, which export no handlers. */
@@ -93,13 +94,17 @@ async function applyIgnoreFile(draft: SiteDraft, hasBuild: boolean): Promise<(pa
   return isOmitted
 }
 
-/** Faults: config/invalid, config/unreadable, tool/missing. */
-export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: boolean): Promise<void> {
+/** Adds the rules, and returns the functions. Faults: config/invalid, config/unreadable, tool/missing. */
+export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: boolean): Promise<WebFunctions> {
   for (const path of [...vercelFiles, 'api']) draft.omit(path)
   const isIgnored = await applyIgnoreFile(draft, hasBuild)
-  for (const [key, value] of Object.entries(config))
-    if (!Object.hasOwn(schema.entries, key) && !withoutEffect.has(key) && !isEmpty(value))
-      draft.refuse(`vercel.json: "${key}"`, 'Use "redirects", "rewrites" and "headers", or remove the key.')
+  nameKeys(draft, 'vercel.json', vercelKeys, config, ['refuse', 'The key is unknown. Remove it.'])
+  for (const [glob, { runtime }] of Object.entries(config.functions))
+    if (runtime !== undefined && !/^(@vercel\/node|nodejs|edge)/.test(runtime))
+      draft.refuse(
+        `vercel.json: the runtime ${runtime} of ${glob}`,
+        'Functions are JavaScript or TypeScript.',
+      )
   if (config.trailingSlash !== undefined)
     draft.notes.push(
       'vercel.json: "trailingSlash" has no effect; only the address of a folder ends in a slash',
@@ -117,9 +122,14 @@ export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: bool
     draft,
     functionFiles(draft.root).filter(path => !isIgnored(path)),
   )
-  const forFunctions = addRules(draft, config, functions.length > 0)
+  const forFunctions = await addVercelRules(draft, config, functions.length > 0)
   const schedules = config.crons.map(({ path, schedule }) => ({ path, cron: schedule }))
-  await addWebFunctions(draft, { host: 'vercel', functions, ...forFunctions, schedules, env: config.env })
+  const included = Object.entries(config.functions).map(([glob, { includeFiles = [], excludeFiles = [] }]) => ({
+    source: `vercel.json: "includeFiles" of ${glob}`,
+    base: draft.root,
+    patterns: [includeFiles, [excludeFiles].flat().map(pattern => `!${pattern}`)].flat(),
+  }))
+  return { host: 'vercel', functions, ...forFunctions, schedules, included, env: config.env }
 }
 
 async function readFunctions(draft: SiteDraft, paths: readonly string[]): Promise<WebFunction[]> {
@@ -148,64 +158,4 @@ async function readFunctions(draft: SiteDraft, paths: readonly string[]): Promis
     functions.push({ file, paths: pattern.includes(':') ? [pattern] : [pattern, `/${path}`] })
   }
   return functions
-}
-
-/** Returns the rules that concern functions. */
-function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
-  const rewrites: FunctionRewrite[] = []
-  const headers: FunctionHeaders[] = []
-  const convert = (what: string, one: Vercel['rewrites' | 'headers'][number], source = one.source) => {
-    const converted = isEmpty([one.has, one.missing])
-      ? toRule(source, 'destination' in one ? one.destination : '')
-      : undefined
-    if (converted === undefined)
-      draft.refuse(
-        `${what}, which has a condition or a regular expression`,
-        'Use :name and :name*, or a function.',
-      )
-    return converted
-  }
-  for (const one of config.redirects) {
-    const what = `vercel.json: the redirect for ${one.source}`
-    const rule = convert(what, one)
-    if (rule)
-      draft.addRedirect(`${rule.from} ${rule.to} ${one.statusCode ?? (one.permanent ? 308 : 307)}!`, what)
-  }
-  if (config.cleanUrls)
-    draft.redirects.push('/index.html / 308!', '/*/index.html /:splat/ 308!', '/*.html /:splat 308!')
-  for (const one of config.rewrites) {
-    const what = `vercel.json: the rewrite for ${one.source}`
-    if (hasFunctions && /^\/api(\/|$|\?)/.test(one.destination) && isEmpty([one.has, one.missing])) {
-      let groups = 0
-      const from = one.source.replace(/(?<![\w(]|:\w+)\((?!\?)/g, () => `:group${++groups}(`)
-      rewrites.push({ from, to: one.destination.replace(/\$(\d)/g, ':group$1').replace(/(:\w+)[*+]/g, '$1') })
-      continue
-    }
-    // The usual rewrite of a single-page application excepts paths for which files and functions answer anyway.
-    const isFallback =
-      /^\/(:\w+)?\(\(\?!.*\)\.\*\)$/.test(one.source) && /^\/(index(\.html)?)?$/.test(one.destination)
-    const rule = convert(what, one, isFallback ? '/(.*)' : one.source)
-    if (rule) draft.addRedirect(`${rule.from} ${rule.to} 200`, what)
-  }
-  for (const one of config.headers) {
-    const what = `vercel.json: the headers for ${one.source}`
-    const rule = convert(what, one)
-    if (rule === undefined) continue
-    const fields = one.headers.map(({ key, value }) => [key, value.replace(/\s*\n\s*/g, ' ')] as const)
-    draft.addHeaders(rule.from, fields, what)
-    headers.push({ path: rule.from.replace(/\/\*$/, '{/*}?'), fields })
-  }
-  return { rewrites, headers }
-}
-
-/** Converts a pattern of path-to-regexp and its target. Returns undefined if `_redirects` cannot express it. */
-export function toRule(source: string, destination: string): { from: string; to: string } | undefined {
-  const rest = /:(\w+)(?:[*+]|\(\.[*+]\))|\(\.[*+]\)/g
-  const [first, ...more] = source.matchAll(rest)
-  const from = source.replace(rest, '*').replaceAll('\\.', '.')
-  if (more.length > 0 || /[(){}?+\\|]/.test(from)) return undefined
-  const name = first?.[1]
-  const to =
-    name === undefined ? destination : destination.replace(new RegExp(`:${name}\\b[*+]?`, 'g'), ':splat')
-  return { from, to: first === undefined ? to : to.replaceAll('$1', ':splat') }
 }

@@ -1,6 +1,8 @@
 // Joins the functions of Netlify or Vercel that take a Request and return a Response into one program for the site.
 
 import { bundleWorker } from '../../content/io/bundle-functions.ts'
+import { workerName } from '../../edge/sites/function-routes.ts'
+import { type IncludedFiles, includedFolder, readIncluded } from './included-files.ts'
 import type { SiteDraft } from './site-draft.ts'
 
 export interface WebFunction {
@@ -14,18 +16,21 @@ export interface WebFunction {
   readonly prefersFiles?: boolean
 }
 
-/** `from` has the syntax of URLPattern. `to` is the path of a function, and may contain the names of `from`. */
 export interface FunctionRewrite {
-  readonly from: string
-  readonly to: string
+  /** It is a regular expression for the path. */
+  readonly source: string
+  /** It is a path or a URL, and `$1` stands for the first group. Without it, a rule of `_redirects` answers. */
+  readonly to?: string
+  /** This rule of `_routes.json` covers the paths. Files precede a rewrite that covers the whole site. */
+  readonly prefix?: string
 }
 
 /** At the times of `cron`, a function is called: that of a path, or that in a file. */
 export type Schedule = { readonly cron: string } & ({ readonly path: string } | { readonly file: string })
 
-/** Responses of functions get these fields, unless they have their own. `path` has the syntax of URLPattern. */
+/** Responses of functions get these fields, unless they have their own. `source` is a regular expression. */
 export interface FunctionHeaders {
-  readonly path: string
+  readonly source: string
   readonly fields: readonly (readonly [name: string, value: string])[]
 }
 
@@ -35,6 +40,7 @@ export interface WebFunctions {
   readonly rewrites: readonly FunctionRewrite[]
   readonly headers?: readonly FunctionHeaders[]
   readonly schedules: readonly Schedule[]
+  readonly included: readonly IncludedFiles[]
   readonly env?: Readonly<Record<string, string>> | undefined
 }
 
@@ -48,12 +54,22 @@ const prelude = `globalThis.Netlify = {
 /** Faults: config/invalid, tool/missing. */
 export async function addWebFunctions(draft: SiteDraft, all: WebFunctions): Promise<void> {
   const { functions, rewrites, schedules, env } = all
-  if (functions.length === 0) return
-  const code = await bundleWorker(draft.root, { prelude, main: routerOf(all) })
-  // Files precede a rewrite, which matters if it covers the whole site.
+  if (functions.length === 0 && rewrites.every(({ to }) => to === undefined)) return
+  if (functions.length === 0)
+    draft.notes.push('a function answers the paths without a file, because a rewrite needs it')
+  const included = functions.length === 0 ? new Map() : readIncluded(draft, all.included)
+  const enter = included.size === 0 ? '' : `process.chdir('/bundle/${includedFolder}')`
+  const built = await bundleWorker(draft.root, {
+    prelude: `${prelude}\n${enter}`,
+    main: routerOf(all, enter),
+  })
+  const inFolder = [...built.files].map(
+    ([path, bytes]) => [path === workerName ? `${path}/index.js` : path, bytes] as const,
+  )
+  const code = included.size === 0 ? built : { ...built, files: new Map([...inFolder, ...included]) }
   const patterns = [
     ...functions.flatMap(({ paths, prefersFiles }) => paths.map(path => ({ path, prefersFiles }))),
-    ...rewrites.map(({ from }) => ({ path: from, prefersFiles: prefixOf(from) === '/*' })),
+    ...rewrites.flatMap(({ prefix }) => (prefix ? { path: prefix, prefersFiles: prefix === '/*' } : [])),
   ]
   const include = patterns.flatMap(({ path, prefersFiles }) => (prefersFiles ? [] : prefixOf(path)))
   const options = {
@@ -66,13 +82,17 @@ export async function addWebFunctions(draft: SiteDraft, all: WebFunctions): Prom
 }
 
 /** Returns the rule of `_routes.json` that covers a pattern. */
-function prefixOf(pattern: string): string {
+export function prefixOf(pattern: string): string {
   const start = pattern.split(/[:*({?+\\]/, 1)[0]!
   const path = start.replace(/\/$/, '') || '/'
   return start === pattern ? path : `${path}*`
 }
 
-function routerOf({ host, functions, rewrites, headers = [], schedules }: WebFunctions): string {
+/** `enter` is the statement that sets the working folder, which each request has for itself. */
+function routerOf(
+  { host, functions, rewrites, headers = [], schedules }: WebFunctions,
+  enter: string,
+): string {
   const imports = functions.map(({ file }, i) => `import * as m${i} from ${JSON.stringify(file)}`)
   const table = functions.map(({ paths, excludedPaths = [], methods }) => ({ paths, excludedPaths, methods }))
   const runs = schedules.map(run =>
@@ -85,7 +105,8 @@ const compile = pathname => new URLPattern({ pathname: pathname.replace(/(.)\\/$
 const routes = ${JSON.stringify(table)}.map((route, i) => ({
   ...route, module: modules[i], paths: route.paths.map(compile), excludedPaths: route.excludedPaths.map(compile),
 }))
-const rewrites = ${JSON.stringify(rewrites)}.map(({ from, to }) => ({ from: compile(from), to }))
+const rewrites = ${JSON.stringify(rewrites)}.map(({ source, to }) => ({ source: new RegExp(source), to }))
+const matchOf = (source, path) => source.exec(path) ?? source.exec(path.replace(/(.)\\/$/, '$1'))
 const groupsOf = (pattern, path) => pattern.exec({ pathname: path.replace(/(.)\\/$/, '$1') })?.pathname.groups
 function routeOf(path, method) {
   for (const { module, paths, excludedPaths, methods } of routes) {
@@ -97,12 +118,20 @@ function routeOf(path, method) {
 function find(url, method) {
   const route = routeOf(url.pathname, method)
   if (route) return route
-  for (const { from, to } of rewrites) {
-    const groups = groupsOf(from, url.pathname)
-    const fill = (text, name) => name in groups ? groups[name] ?? '' : text
-    const target = groups && new URL(to.replace(/:([A-Za-z]\\w*)/g, fill), url)
-    const route = target && routeOf(target.pathname, method)
+  for (const { source, to } of rewrites) {
+    const groups = matchOf(source, url.pathname)
+    if (!groups) continue
+    if (to === undefined) return
+    const text = to.replace(/\\$(\\d+)/g, (_, number) => groups[number] ?? '')
+    // A visitor must not turn a path into another host.
+    const isOwn = !/^https?:/.test(to)
+    const target = new URL(isOwn ? url.origin + '/' + text.replace(/^\\/+/, '') : text)
+    const route = isOwn && routeOf(target.pathname, method)
     if (route) return { ...route, query: target.searchParams }
+    if (!isVercel) continue
+    // With cleanUrls, these names redirect.
+    if (isOwn) target.pathname = target.pathname.replace(/(?<=\\/)index\\.html$|\\.html$/, '')
+    return { target, isOwn }
   }
 }
 function cookiesOf(request, changes) {
@@ -123,6 +152,7 @@ function cookiesOf(request, changes) {
   }
 }
 async function call({ module, params = {}, query = [] }, sent, ctx) {
+  ${enter}
   const url = new URL(sent.url)
   for (const [name, value] of query) url.searchParams.set(name, value)
   const decoded = Object.entries(params).map(([name, value]) => [name, value && decodeURIComponent(value)])
@@ -147,9 +177,9 @@ async function call({ module, params = {}, query = [] }, sent, ctx) {
   for (const parts of changes) changed.headers.append('Set-Cookie', parts.join('; '))
   return changed
 }
-const headerRules = ${JSON.stringify(headers)}.map(({ path, fields }) => ({ path: compile(path), fields }))
+const headerRules = ${JSON.stringify(headers)}.map(rule => ({ ...rule, source: new RegExp(rule.source) }))
 function withHeaders(response, url) {
-  const fields = headerRules.flatMap(({ path, fields }) => (groupsOf(path, url.pathname) ? fields : []))
+  const fields = headerRules.flatMap(({ source, fields }) => (matchOf(source, url.pathname) ? fields : []))
   const added = fields.filter(([name]) => !response.headers.has(name))
   if (added.length === 0) return response
   const changed = new Response(response.body, response)
@@ -160,7 +190,13 @@ export default {
   async fetch(request, env, ctx) {
     const url = new URL(request.url)
     const route = find(url, request.method)
-    return route ? withHeaders(await call(route, request, ctx), url) : env.ASSETS.fetch(request)
+    if (route === undefined) return env.ASSETS.fetch(request)
+    if (route.module) return withHeaders(await call(route, request, ctx), url)
+    const { target, isOwn } = route
+    for (const [name, value] of url.searchParams) target.searchParams.append(name, value)
+    const passed = new Request(target, request)
+    if (!isOwn) passed.headers.delete('host')
+    return withHeaders(await (isOwn ? env.ASSETS.fetch(passed) : fetch(passed, { redirect: 'manual' })), url)
   },
   async scheduled({ cron }, env, ctx) {
     for (const { path, position } of ${JSON.stringify(runs)}.filter(run => run.cron === cron)) {
@@ -168,7 +204,7 @@ export default {
       const headers = env.CRON_SECRET ? { authorization: 'Bearer ' + env.CRON_SECRET } : {}
       const request = new Request(url, path ? { headers } : { method: 'POST', body: '{}' })
       const route = path ? find(url, 'GET') : { module: modules[position] }
-      const { status } = route ? await call(route, request, ctx) : { status: 404 }
+      const { status } = route?.module ? await call(route, request, ctx) : { status: 404 }
       if (status >= 400) throw new Error('the scheduled function answered with status ' + status)
     }
   },

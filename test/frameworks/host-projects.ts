@@ -31,6 +31,8 @@ const worker: SampleProject = {
   requests: [
     { path: '/api/greet', expected: /^200.*\nHello worker!$/s },
     { path: '/api/file', expected: /^200.*\na file$/s },
+    { path: '/api/prices', expected: /^200.*\{"tea":3\}/s },
+    { path: '/_worker.js/files/data/tea/prices.json', expected: /^404/ },
     { path: '/users/7', expected: /^200.*<title>Home/s },
   ],
   hidden: ['the-rule-of-the-shop'],
@@ -186,12 +188,16 @@ const netlify: SampleProject = {
   name: 'netlify',
   files: {
     'netlify.toml': `[build]\npublish = "public"
+      [functions]\nincluded_files = ["data/**"]
       [[redirects]]\nfrom = "/old/*"\nto = "/new/:splat"
       [[redirects]]\nfrom = "/api/*"\nto = "/.netlify/functions/:splat"\nstatus = 200
       [[headers]]\nfor = "/*"\n[headers.values]\nX-Frame-Options = "DENY"`,
     'public/index.html': pageOf('/api/hello'),
     'netlify/functions/hello.mts':
       'export default async (request: Request) => new Response("Hello from " + "Netlify")',
+    'data/tea/prices.json': '{"tea":3}',
+    'netlify/functions/prices.mjs': `import { readFileSync } from 'node:fs'
+      export default () => new Response(readFileSync('data/tea/prices.json'))`,
     'netlify/functions/user.mjs': `export default (request, context) => Response.json(context.params)
       export const config = { path: '/users/:id' }`,
   },
@@ -212,7 +218,10 @@ const vercel: SampleProject = {
     'vercel.json': {
       cleanUrls: true,
       redirects: [{ source: '/old/:path*', destination: '/new/:path*' }],
-      rewrites: [{ source: '/hello', destination: '/api/hello' }],
+      rewrites: [
+        { source: '/hello', destination: '/api/hello' },
+        { source: '/((?!api/|.*\\.).*)', destination: '/docs/start.html' },
+      ],
       headers: [{ source: '/(.*)', headers: [{ key: 'X-Frame-Options', value: 'DENY' }] }],
     },
     'index.html': pageOf('/api/hello'),
@@ -232,6 +241,8 @@ const vercel: SampleProject = {
     { path: '/docs/index.html', expected: /^308.*location: \/docs\/\n/s },
     { path: '/docs/start.html?a=1', expected: /^308.*location: \/docs\/start\?a=1\n/s },
     { path: '/docs/start', expected: /^200.*the start/s },
+    { path: '/any/page', expected: /^200.*the start/s },
+    { path: '/api/none', expected: /^404/ },
     { path: '/lib/words.js', expected: /^404/ },
     { path: '/api/hello', method: 'POST', expected: /^405/ },
     { path: '/api/users/7', expected: /^200.*\n7$/s },

@@ -1,0 +1,62 @@
+// Merges the sections `[context.NAME]` of `netlify.toml` that apply to a build into its top, as Netlify does.
+
+import { Fault } from '../../base/fault.ts'
+
+type Table = Readonly<Record<string, unknown>>
+
+const builtIn = ['production', 'deploy-preview', 'branch-deploy', 'preview-server', 'dev']
+/** A context has these keys of `[build]` at its own top. */
+const buildKeys = [
+  'base',
+  'command',
+  'edge_functions',
+  'environment',
+  'functions',
+  'ignore',
+  'processing',
+  'publish',
+]
+
+const isTable = (value: unknown): value is Table =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** The section of the branch precedes that of the context. Fault input/invalid for an unknown context. */
+export function withContext(
+  { context: all, ...top }: Table,
+  context: string,
+  branch: string | undefined,
+): { readonly config: Table; readonly sections: readonly string[] } {
+  const tables = isTable(all) ? all : {}
+  const names = Object.keys(tables)
+  const matching = (name: string): string[] =>
+    names.includes(name)
+      ? [name]
+      : names.filter(one => one.endsWith('*') && name.startsWith(one.slice(0, -1)))
+  if (!builtIn.includes(context) && matching(context).length === 0)
+    throw new Fault('input/invalid', `netlify.toml has no context ${context}`, {
+      hint: `Use one of these with --env: ${[...new Set([...builtIn, ...names])].join(', ')}`,
+    })
+  // A preview of a branch named "production" must not get the values of the live site.
+  const ofBranch = branch === undefined || builtIn.includes(branch) ? [] : matching(branch)
+  const sections = [...new Set([...matching(context), ...ofBranch])]
+  const own = sections.map(name => tables[name]).filter(isTable)
+  return { config: own.map(asTop).reduce(merged, top), sections }
+}
+
+function asTop(section: Table): Table {
+  const isOfBuild = ([key, value]: [string, unknown]): boolean =>
+    buildKeys.includes(key) && !(key.endsWith('functions') && typeof value === 'object')
+  const entries = Object.entries(section)
+  const build = Object.fromEntries(entries.filter(isOfBuild))
+  return merged(Object.fromEntries(entries.filter(entry => !isOfBuild(entry))), { build })
+}
+
+/** A list replaces a list, except that plugins add up. */
+function merged(first: Table, second: Table): Table {
+  const changed = Object.entries(second).map(([key, value]) => {
+    const before = Object.hasOwn(first, key) ? first[key] : undefined
+    if (key === 'plugins' && Array.isArray(before)) return [key, before.concat(value)]
+    return [key, isTable(before) && isTable(value) ? merged(before, value) : value]
+  })
+  return { ...first, ...Object.fromEntries(changed) }
+}
