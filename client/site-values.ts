@@ -20,28 +20,48 @@ export type ListedValues = ResponseOf<typeof valuesApi.list>
 const grantMs = 10 * 60_000
 const timeoutMs = 15_000
 
+/** The values and the databases of a site are reached with this. */
+export interface ValueAccess {
+  readonly name: string
+  readonly edges: readonly EdgeEndpoint[]
+  /** Returns a grant that is valid for some minutes. */
+  readonly authorize: () => Promise<string>
+}
+
+/** Only edges that the owner admits get the requests. Faults: chain/*, wallet/*, net/unreachable. */
+export async function openValueAccess(
+  chain: OpenChain,
+  channel: PrivateEdges,
+  live: readonly NetworkEdge[],
+  name: string,
+): Promise<ValueAccess> {
+  const { zonehash } = await readName(chain.reader, chain.addresses, name)
+  const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))
+  const wallet = await chain.openWallet()
+  let grant = { renewAt: 0, text: '' }
+  return {
+    name,
+    edges: edges.map(({ addresses: [address = ''], httpPort }) => channel.encrypted({ address, httpPort })),
+    async authorize() {
+      const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+      if (Date.now() > grant.renewAt)
+        grant = { renewAt: Date.now() + grantMs / 2, text: await signedGrant(wallet, terms) }
+      return grant.text
+    },
+  }
+}
+
 /** All methods throw the Faults of the edges. */
 export class SiteValues {
-  readonly #name: string
-  readonly #edges: readonly EdgeEndpoint[]
-  readonly #authorization: string
+  readonly #access: ValueAccess
 
-  private constructor(name: string, edges: readonly EdgeEndpoint[], authorization: string) {
-    this.#name = name
-    this.#edges = edges
-    this.#authorization = authorization
+  private constructor(access: ValueAccess) {
+    this.#access = access
   }
 
-  /** Only edges that the owner admits get the requests. Faults: chain/*, wallet/*, net/unreachable. */
+  /** Faults as those of `openValueAccess`. */
   static async open(chain: OpenChain, channel: PrivateEdges, live: readonly NetworkEdge[], name: string) {
-    const { zonehash } = await readName(chain.reader, chain.addresses, name)
-    const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))
-    const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
-    const authorization = await signedGrant(await chain.openWallet(), terms)
-    const encrypted = edges.map(({ addresses: [address = ''], httpPort }) =>
-      channel.encrypted({ address, httpPort }),
-    )
-    return new SiteValues(name, encrypted, authorization)
+    return new SiteValues(await openValueAccess(chain, channel, live, name))
   }
 
   list(range: { prefix: string; after: string; countMax: number }): Promise<ListedValues> {
@@ -62,8 +82,9 @@ export class SiteValues {
     await this.#ask(valuesApi.put, { key, value: null })
   }
 
-  #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
-    const call = { params: { name: this.#name }, body, authorization: this.#authorization, timeoutMs }
-    return askInTurn(this.#edges, edge => callEdge(edge, route, ...([call] as never)))
+  async #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
+    const { name, edges, authorize } = this.#access
+    const call = { params: { name }, body, authorization: await authorize(), timeoutMs }
+    return askInTurn(edges, edge => callEdge(edge, route, ...([call] as never)))
   }
 }

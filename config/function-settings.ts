@@ -54,6 +54,14 @@ export const functionSettings = {
       'The same limit applies to their outgoing requests.',
     advice: 'Raise it for functions that wait for slow servers.',
   },
+  'functions.tcpPorts': {
+    default: '3306,5432,6379-6380,6543,26257,27017',
+    unit: 'list',
+    pattern: /^\d{1,5}(-\d{1,5})?(,\d{1,5}(-\d{1,5})?){0,63}$/,
+    expected: 'ports and ranges of ports such as 5432,6379-6380',
+    description: 'Ports of public servers to which functions may open TCP connections, beside origin.ports.',
+    advice: 'Set it to 0 to allow none. Do not allow the ports of mail servers.',
+  },
   'functions.answerMs': {
     default: 30_000,
     unit: 'ms',
@@ -77,6 +85,15 @@ export const functionSettings = {
     max: 4096 * mib,
     description: 'Maximum size of the key-value store (`env.KV`) of one site.',
     advice: 'Each of the three home edges of the site stores a copy on disk.',
+  },
+  'functions.objectBytesMax': {
+    default: gib,
+    unit: 'bytes',
+    min: mib,
+    max: 16 * gib,
+    description:
+      'Maximum size of the objects in all buckets of one site. Each object counts at least 64 KiB.',
+    advice: 'Use the same value on all edges. Objects are part of store.bytesMax.',
   },
   'functions.diskBytesMax': {
     default: gib,

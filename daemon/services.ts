@@ -19,7 +19,7 @@ export async function openServices(host: Host): Promise<Service> {
   const cache = await openCache(host, secretsInStore(host))
   const services: Service[] = [
     cache,
-    openFunctions(host, cache),
+    await openFunctions(host, cache),
     await openDiscovery(host),
     await openHosting(host, cache.acceptClient),
     await openHandover(host),

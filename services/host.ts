@@ -8,6 +8,7 @@ import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import type { Meter } from '../base/meter.ts'
 import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
+import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
 import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
@@ -146,6 +147,8 @@ export interface HostedSites {
 
 /** The versions that the edge stores, and those of sites whose contenthash names a source to follow. */
 export interface HostedContent {
+  /** Stores the blocks of the objects of sites. */
+  readonly objects: ObjectLists
   /** Returns the ENS name, domain or IPNS key that a site follows. */
   sourceOf(label: string): string | undefined
   /** Reads all names of the registry. */

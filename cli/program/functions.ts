@@ -1,6 +1,7 @@
 // `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
+import { addBucket } from './bucket.ts'
 import {
   changeCopiesOption,
   example,
@@ -38,6 +39,8 @@ export function addFunctions(program: Command): void {
 }
 
 function addValues(program: Command): void {
+  addBucket(program)
+
   const kv = program.command('kv').description('read and change the stored values of a site')
   const keyWords = ['<key>', 'key of the value'] as const
   const load = () => import('../commands/kv.ts')

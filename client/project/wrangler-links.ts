@@ -58,9 +58,14 @@ export function checkLinks(draft: SiteDraft, config: Links & { readonly file: st
         )
     if (service === name) continue
     if (isServiceName(service))
-      draft.notes.push(`${binding} calls the site ${service}, which must have the same owner`)
+      draft.notes.push(
+        `${binding} calls the site ${service}, which must have the same owner, and is public like any site`,
+      )
     else draft.refuse(`${file}: "service" of ${binding} (${service})`, 'Write the name of one of your sites.')
   }
   for (const { binding } of hyperdrive)
-    draft.notes.push(`${binding} connects to the URL in a secret, without a pool: inxt secret set ${binding}`)
+    draft.notes.push(
+      `${binding} is the URL in a secret, without a pool, and with TLS only if the driver asks for it: ` +
+        `inxt secret set ${binding}`,
+    )
 }

@@ -53,6 +53,8 @@ const backedUp = [
   'stores.sqlite',
   'former-homes.json',
   'former-values.json',
+  'objects',
+  'former-objects.json',
   // Applications
   'hosting/applications.json',
   'hosting/offer.json',

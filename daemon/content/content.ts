@@ -26,6 +26,7 @@ import { createPeerFetch } from '../../content/fetch/serve-peers.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { createGateway } from '../../content/io/edge-gateway-client.ts'
+import { ObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { startScrubbing } from '../../content/io/run-scrub.ts'
 import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
@@ -67,6 +68,7 @@ export interface ContentPart {
   readonly gateway: Gateway
   readonly suppliers: ReverseConnections
   readonly pinnedSites: PinnedSites
+  readonly objects: ObjectLists
   readonly replication: ReplicationController
   readonly versions: ServedVersions
   readonly denied: DeniedContent
@@ -95,6 +97,7 @@ export async function openContent(
     onLost(roots) {
       log.warn({ roots }, 'the disk lost a block: its sites are fetched again')
       for (const root of roots) pinnedSites.blockLost(parseCid(root))
+      objects.blockLost(roots)
     },
   })
   const store = guardStore(disk, denied)
@@ -138,7 +141,11 @@ export async function openContent(
       return true
     },
   })
+  const objects = new ObjectLists(join(folder, 'objects'), store, fault =>
+    log.warn({ what: fault.message }, 'a list of objects is damaged: the other edges restore it'),
+  )
   await pinnedSites.restore()
+  await objects.restore()
   const isStored = (root: string): boolean => pinnedSites.isComplete(parseCid(root)) && !denied.hasRoot(root)
   const versions = await followVersions(context, network, guarded, isStored)
   enforcer.guard({ store, blocks: unguarded, pinnedSites, versions })
@@ -161,6 +168,7 @@ export async function openContent(
     gateway,
     suppliers,
     pinnedSites,
+    objects,
     replication,
     versions,
     denied,

@@ -28,6 +28,7 @@ export function hostedContent(
   const quota = createUploadQuota({ siteBytesMax: bytesMax, uploadTtlMs: settings['content.uploadTtlMs'] })
   const sourceOf = (label: string) => followedSource(network.follower.registry.lookup(label, 0)?.contenthash)
   return {
+    objects: content.objects,
     sourceOf,
     *followingSites() {
       for (const { label, contenthash } of network.follower.registry.names())

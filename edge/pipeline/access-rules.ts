@@ -47,7 +47,7 @@ const wrongPasswords = { count: 20, periodS: 60 }
 export function accessRules(sources: AccessSources, guard = new AccessGuard(sources)): IngressStep {
   return (context, next) => {
     const { proxy } = required(context, 'rules')
-    if (proxy === undefined || context.request.isForFiles) return next(context)
+    if (proxy === undefined || context.request.isForFiles || context.request.filesOf) return next(context)
     if (proxy.error !== undefined) return closed(`_proxy.json is invalid: ${proxy.error}`)
     const redirect = proxy.file.httpsOnly && !context.request.secure && toHttps(context, sources.httpsPort)
     if (redirect) return redirect

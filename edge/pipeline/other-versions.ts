@@ -31,7 +31,12 @@ export function versionHosts(
   return (context, next) => {
     const own = context.request.filesOf
     if (own !== undefined) {
-      const site = { label: own.label, root: own.filesRoot, sequence: 0 }
+      const site = {
+        label: own.label,
+        root: own.filesRoot,
+        sequence: 0,
+        ...(own.isPreview && { isPreview: true }),
+      }
       return refusal(context, own.label, own.root) ?? next({ ...context, site })
     }
     const { host } = required(context, 'authority')

@@ -17,7 +17,7 @@ export function protectedFiles(
   return (context, next) => {
     const { request, password } = context
     const file = required(context, 'file')
-    if (request.isForFiles || !privacy?.isTeam()) return next(context)
+    if (request.isForFiles || request.filesOf || !privacy?.isTeam()) return next(context)
     const target = required(context, 'target')
     const { proxy } = required(context, 'rules')
     const applied = proxy?.accessRulesFor(target.segments) ?? []

@@ -45,8 +45,13 @@ export interface IngressRequest {
   readonly isFromEdge?: boolean
   /** It is set once `target` is the one at an origin. */
   readonly proxied?: Proxied
-  /** A function wants the files of its own version. `filesRoot` includes the private ones. */
-  readonly filesOf?: { readonly label: string; readonly root: string; readonly filesRoot: string }
+  /** A function asks its own version, so no rules of access apply. `filesRoot` may include the private files. */
+  readonly filesOf?: {
+    readonly label: string
+    readonly root: string
+    readonly filesRoot: string
+    readonly isPreview?: boolean | undefined
+  }
   /** The key of the client, if the request came over the encrypted channel. */
   readonly peer?: string | undefined
 }

@@ -29,6 +29,8 @@ export interface Bindings {
   readonly internet: Binding
   /** Keys with a name of their own (`keysBinding`). */
   readonly [name: `kv:${string}`]: Binding
+  /** Buckets and service bindings, by their names in `env`. */
+  readonly [name: `link:${string}`]: Binding
 }
 
 export function textResponse(status: number, text = '', fields: readonly Field[] = []): BindingResponse {

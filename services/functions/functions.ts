@@ -12,6 +12,8 @@ import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, wayTo } from './io/forwarded-visits.ts'
 import { withResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
+import { objectRoutes } from './objects/object-routes.ts'
+import { openObjects } from './objects/open-objects.ts'
 import { followPublications } from './published-schedules.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { secretRoutes } from './secret-routes.ts'
@@ -23,7 +25,11 @@ import { trialRoute } from './trial-route.ts'
 const edgesMax = 8
 const sitesMax = 10_000
 
-export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: Cache): Service {
+export async function openFunctions(
+  host: Host,
+  { store, values, keysOf: ownKeysOf, internalKeysOf }: Cache,
+): Promise<Service> {
+  const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
     sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
@@ -53,8 +59,11 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
     secretsOf: secrets.of,
     codeKeyOf: (tenure, keyId) => readCodeKey(values, tenure, keyId),
     labelOf: sites.labelOf,
+    refusesCall: (caller, called) =>
+      sites.belongTogether(caller, called) ? undefined : 'it is not registered, or has another owner',
     countryOf: host.countryOfClient,
     keysOf: space => (space === tenureOfSpace(space) ? ownKeysOf(space) : keysOf(values, space)),
+    objectsOf,
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
     rules: host.origins,
@@ -84,6 +93,7 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
     routes: {
       ...secretRoutes(host, secrets),
       ...codeKeyRoutes(host, values),
+      ...objectRoutes(host, objectsOf),
       ...trialRoute(host, { functions, pipeline, rereadSecrets: secrets.reread }),
     },
   }

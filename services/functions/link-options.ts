@@ -1,6 +1,7 @@
 // The members of `_functions.json` that link functions to buckets, other sites and database servers.
 
 import * as v from 'valibot'
+import { bucketNamePattern } from '../../base/api/objects.ts'
 
 export interface LinkOptions {
   /** Maps names in `env` to the names of buckets of the site. */
@@ -19,7 +20,6 @@ export interface ServiceTarget {
 export const linkKeys = ['buckets', 'services', 'hyperdrive'] as const
 const linksMax = 32
 
-export const isBucketName = (name: string): boolean => /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/.test(name)
 export const isServiceName = (name: string): boolean => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)
 
 export function linkErrors(json: Record<string, unknown>, isName: (name: string) => boolean): string[] {
@@ -32,7 +32,7 @@ export function linkErrors(json: Record<string, unknown>, isName: (name: string)
     )
   const site = v.optional(v.pipe(v.string(), v.check(isServiceName)))
   const forms: Record<(typeof linkKeys)[number], [v.GenericSchema, string]> = {
-    buckets: [byName(v.pipe(v.string(), v.check(isBucketName))), '{ "UPLOADS": "uploads" }'],
+    buckets: [byName(v.pipe(v.string(), v.regex(bucketNamePattern))), '{ "UPLOADS": "uploads" }'],
     services: [byName(v.strictObject({ site })), '{ "AUTH": { "site": "auth" } }'],
     hyperdrive: [v.pipe(v.array(name), v.maxLength(linksMax)), '["DATABASE"]'],
   }

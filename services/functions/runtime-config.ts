@@ -5,6 +5,7 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import { entryModule } from './entry-module.ts'
+import { linkModules, withOwnSockets } from './link-modules.ts'
 import type { Program } from './load-program.ts'
 import { namesModule, namesModuleName, withNamesFlag } from './request-names.ts'
 
@@ -19,6 +20,8 @@ export interface RuntimeOptions {
   readonly siteAddress: string
   /** The name of each binding begins with it, so that other programs cannot use the edge's address. */
   readonly token: string
+  /** io/tcp-tunnels.ts explains it. */
+  readonly tlsMarker: string
   readonly heapMb: number
   /** This date applies if the site names none. */
   readonly compatibilityDate: string
@@ -28,6 +31,8 @@ const ownBindings = ['(name = "KV", kvNamespace = "kv")', '(name = "ASSETS", ser
 
 /** Returns the binding of a name in `kv` of the options. */
 export const keysBinding = (name: string): `kv:${string}` => `kv:${name}`
+
+export const linkBinding = (name: string): `link:${string}` => `link:${name}`
 
 export interface RuntimeInput {
   /** Contains secrets, so an edge never writes it to a disk. It belongs beside the folder `code`. */
@@ -45,9 +50,10 @@ export function runtimeInput(program: Program, options: RuntimeOptions): Runtime
     modules.push(`(name = ${quoted(name)}, ${kindOf(name)} = embed ${quoted(`code/${file}`)})`)
   }
   // workerd runs the first module.
+  for (const [name, text] of linkModules(program, 'inxt-entry.js', options.tlsMarker)) add(name, utf8(text))
   add('inxt-entry.js', utf8(entryModule(program)))
   add(namesModuleName, utf8(namesModule))
-  for (const [path, bytes] of program.modules) add(path, bytes)
+  for (const [path, bytes] of program.modules) add(path, withOwnSockets(path, bytes))
   return { config: utf8(configText(program, modules, options)), code: files }
 }
 
@@ -59,6 +65,13 @@ function configText({ options: site }: Program, modules: readonly string[], opti
       : `(name = ${quoted(name)}, json = ${quoted(JSON.stringify(value))})`,
   )
   const keys = site.kv.map(name => `(name = ${quoted(name)}, kvNamespace = ${quoted(keysBinding(name))})`)
+  const links = [
+    ...Object.keys(site.buckets ?? {}).map(name => ({ name, kind: 'r2Bucket', style: 'host' })),
+    ...Object.keys(site.services ?? {}).map(name => ({ name, kind: 'service', style: 'proxy' })),
+  ]
+  keys.push(
+    ...links.map(({ name, kind }) => `(name = ${quoted(name)}, ${kind} = ${quoted(linkBinding(name))})`),
+  )
   const binding = (name: string, style: string): string => {
     const header = `injectRequestHeaders = [(name = "${bindingField}", value = "${token}${name}")]`
     const server = `address = "${edgeAddress}", http = (style = ${style}, ${header})`
@@ -76,6 +89,7 @@ const config :Workerd.Config = (
       cacheApiOutbound = "cache",
     )),
     ${['kv', ...site.kv.map(keysBinding)].map(name => `${binding(name, 'host')},`).join('\n    ')}
+    ${links.map(({ name, style }) => `${binding(linkBinding(name), style)},`).join('\n    ')}
     ${binding('assets', 'host')},
     ${binding('cache', 'proxy')},
     ${binding('internet', 'proxy')},

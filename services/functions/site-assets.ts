@@ -13,7 +13,7 @@ export interface Pipeline {
 
 /** Serves the files of one version as visitors would get them, whatever host a function names. */
 export function assetsOf(pipeline: Pipeline, host: string, filesOf: IngressRequest['filesOf'] & {}): Binding {
-  return request => send(pipeline, request, host, { isForFiles: true, filesOf })
+  return request => sendToPipeline(pipeline, request, host, { isForFiles: true, filesOf })
 }
 
 /** `ownHost` returns the host under which the edge knows a host of the site, and undefined for other hosts. */
@@ -28,11 +28,14 @@ export function withOwnSite(
     const host = ownHost(hostname)
     if (host === undefined) return internet(request)
     const sent = { target: pathname + search, secure: protocol === 'https:', client: '127.0.0.1' }
-    return send(pipeline, request, port === '' ? host : `${host}:${port}`, { ...sent, isFromTeam: isPreview })
+    return sendToPipeline(pipeline, request, port === '' ? host : `${host}:${port}`, {
+      ...sent,
+      isFromTeam: isPreview,
+    })
   }
 }
 
-async function send(
+export async function sendToPipeline(
   { handler, now }: Pipeline,
   { method, url, fields, body, signal }: BindingRequest,
   host: string,

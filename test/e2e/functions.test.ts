@@ -293,8 +293,17 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       ])
     const network = ['--data', join(place.folder, '.inxt')]
     const keyed = await folderOf({
-      '_functions.json': '{ "secrets": ["KEY"] }',
+      '_functions.json': JSON.stringify({
+        secrets: ['KEY'],
+        buckets: { FILES: 'files' },
+        services: { BOOK: { site: 'guestbook' }, NOBODY: { site: 'nobody' } },
+      }),
       '.dev.vars': 'KEY=local',
+      'functions/call.js': `export default { fetch: (request, env) =>
+        env[new URL(request.url).search.slice(1)].fetch('https://book.example/api/entries') }`,
+      'functions/object.js': `export default { async fetch(request, env) {
+        if (request.method === 'POST') await env.FILES.put('a', (await request.text()).padStart(600_000))
+        return new Response((await (await env.FILES.get('a')).text()).trim()) } }`,
       'functions/key.js':
         'export default { fetch(_, env) { console.log("asked"); return new Response(env.KEY) } }',
     })
@@ -317,6 +326,22 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const clients = others.map(({ address }, i) =>
       useCache(urls.find(url => url.includes(`@${address}:`))!, i === 0 ? tls : undefined),
     )
+    await until('a call of another site', 30_000, async () =>
+      (await ask(first!, undefined, 'keyed.inxt/call?BOOK')).stdout.includes('at one edge')
+        ? true
+        : undefined,
+    )
+    assert.match((await ask(first!, undefined, 'keyed.inxt/call?NOBODY')).stdout, /nobody was not called/)
+    const [sent, received] = [join(keyed, '_functions.json'), join(keyed, 'received')]
+    for (const words of [
+      ['put', 'files/b', sent],
+      ['get', 'files/b', received],
+    ]) {
+      const { code, stderr } = await inxt(['bucket', ...words, 'keyed', ...network])
+      assert.equal(code, 0, stderr)
+    }
+    assert.deepEqual(await readFile(received), await readFile(sent))
+    assert.equal((await ask(first!, 'an object', 'keyed.inxt/object')).stdout, 'an object')
     process.kill(first!.pid, 'SIGKILL')
     for (const edge of others)
       assert.match((await ask(edge, '{"name":"Bo","text":"later"}')).stdout, /later.*one edge/)
@@ -324,6 +349,9 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       await until('the secret at every edge', 30_000, async () =>
         (await ask(edge, undefined, 'keyed.inxt/key')).stdout === 'hidden' ? true : undefined,
       )
+    for (const edge of others)
+      assert.equal((await ask(edge, undefined, 'keyed.inxt/object')).stdout, 'an object')
+    assert.equal((await ask(others[0]!, 'later', 'keyed.inxt/object')).stdout, 'later')
     // A third of the edges is gone: their cache loses nothing.
     for (const end of clients) await end(20)
     const stats = await inxt(['stats', 'keyed', ...network])

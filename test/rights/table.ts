@@ -112,7 +112,17 @@ export const rights: readonly Right[] = [
     roles: publishers,
     scopes: ['values'],
     deployKey: 'scope',
-    commands: ['kv put a shop', 'kv get a shop', 'kv list shop', 'kv delete b shop', 'redis shop'],
+    commands: [
+      'kv put a shop',
+      'kv get a shop',
+      'kv list shop',
+      'kv delete b shop',
+      'bucket put files/a compose.yaml shop',
+      'bucket list files shop',
+      'bucket get files/a object.bin shop',
+      'bucket delete files/b shop',
+      'redis shop',
+    ],
     protocols: ['redis'],
   },
   {

@@ -10,6 +10,7 @@ import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
+import { objectActions } from './object-actions.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
 import { serverEvents } from './server-events.ts'
@@ -57,7 +58,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
     origin: await openOrigin(network.bed.hub, stack),
     messages: await Messages.open(network.bed.hub, stack, writeLog),
     random: seededRandom(seed),
-    actions: { ...actions, ...teamActions },
+    actions: { ...actions, ...teamActions, ...objectActions },
     faults: Object.fromEntries(
       Object.entries({ ...faults, ...serverEvents }).filter(([name]) => only.test(name)),
     ),

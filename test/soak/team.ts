@@ -34,6 +34,12 @@ const program = `export default {
 }
 `
 
+const objectProgram = `export default {
+  fetch: async (request, env) =>
+    new Response((await env.FILES.get(new URL(request.url).search.slice(1)))?.body ?? '${absent}'),
+}
+`
+
 /** The data of a version is two blocks, which no other version has. */
 const dataBytes = 300_000
 /** Edges keep ten earlier versions of a site and twenty previews. Others wait for their removal. */
@@ -46,7 +52,11 @@ export function writeVersion(folder: string, kind: SiteKind, version: string): v
   const files = {
     'index.html': version,
     'data.bin': dataOf(version),
-    ...(kind === 'app' && { '_functions.json': '{}', 'functions/state.js': program }),
+    ...(kind === 'app' && {
+      '_functions.json': JSON.stringify({ buckets: { FILES: 'files' } }),
+      'functions/state.js': program,
+      'functions/object.js': objectProgram,
+    }),
   }
   rmSync(folder, { recursive: true, force: true })
   for (const [path, content] of Object.entries(files)) {

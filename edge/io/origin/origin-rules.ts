@@ -28,7 +28,7 @@ export function createOriginRules(
   { suffix, isOurs }: OriginPolicy,
 ): OriginRules {
   const createPolicy = () => {
-    const spans = listed(settings['origin.ports']).map(span => span.split('-').map(Number))
+    const ports = settings['origin.ports']
     return {
       guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs }),
       refuses: memoized((text): string | false => {
@@ -37,9 +37,7 @@ export function createOriginRules(
         if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix)
           return 'it belongs to this network'
         const number = Number(port) || (protocol === 'https:' ? 443 : 80)
-        return (
-          !spans.some(([from, to = from]) => from! <= number && number <= to!) && 'its port is not allowed'
-        )
+        return !hasPort(ports, number) && 'its port is not allowed'
       }),
     }
   }
@@ -65,6 +63,12 @@ export function originTimeouts(
     headMs: settings['origin.headMs'],
     idleMs: settings['origin.idleMs'],
   }
+}
+
+/** `list` has ports and ranges, such as 80,8000-8999. */
+export function hasPort(list: string, port: number): boolean {
+  const spans = listed(list).map(span => span.split('-').map(Number))
+  return spans.some(([from, to = from]) => from! <= port && port <= to!)
 }
 
 function listed(text: string): string[] {

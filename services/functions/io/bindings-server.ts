@@ -10,6 +10,7 @@ import { http } from '../../../base/io/node-http.ts'
 import { fieldsFromRaw, isNamed } from '../../../edge/semantics/message.ts'
 import { type BindingResponse, type Bindings, textResponse } from '../binding-messages.ts'
 import { bindingField } from '../runtime-config.ts'
+import type { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface BindingsServer {
   /** It is 0 for a Unix socket. */
@@ -22,6 +23,7 @@ export async function serveBindings(
   { socket, token }: { readonly socket: string | undefined; readonly token: string },
   bindings: Bindings,
   onBug: (error: unknown) => void,
+  tunnels?: Pick<TcpTunnels, 'accept'>,
 ): Promise<BindingsServer> {
   // Requests in the form for proxies have no Host.
   const server: Server = http.createServer({ requireHostHeader: false }, (request, response) => {
@@ -30,6 +32,8 @@ export async function serveBindings(
       response.destroy()
     })
   })
+  // workerd adds no token to CONNECT. Without a sandbox, local programs can thus open what the guard allows.
+  if (tunnels) server.on('connect', (request, client) => tunnels.accept(request.url!, client))
   await once(
     server.listen(socket === undefined ? { host: '127.0.0.1', port: 0 } : { path: socket }),
     'listening',

@@ -21,6 +21,7 @@ import { readLines } from './log-lines.ts'
 import { setRelativePriority } from './process-priority.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
 import { requireRuntime, type Sandbox } from './sandbox.ts'
+import type { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface LogLine extends Partial<NamedRequest> {
   readonly level: string
@@ -44,6 +45,7 @@ export interface ProcessOptions {
   readonly sandbox: Sandbox | undefined
   readonly program: Program
   readonly bindings: Bindings
+  readonly tunnels?: TcpTunnels
   readonly heapMb: number
   /** The process may use this much CPU time until it listens. On a busy machine that takes much longer. */
   readonly startCpuMs: number
@@ -76,7 +78,8 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
   await mkdir(sockets).catch(unwritten)
   const token = sandbox === undefined ? randomUUID() : ''
   const listener = { socket: sandbox && join(sockets, 'edge'), token }
-  const server = await serveBindings(listener, options.bindings, options.onBug)
+  const server = await serveBindings(listener, options.bindings, options.onBug, options.tunnels)
+  stack.defer(() => options.tunnels?.close())
   stack.defer(server.close)
   const [edgeAddress, siteAddress] =
     sandbox === undefined ? [`127.0.0.1:${server.port}`, '127.0.0.1:0'] : ['unix:/run/edge', 'unix:/run/site']
@@ -84,6 +87,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     edgeAddress,
     siteAddress,
     token,
+    tlsMarker: options.tunnels?.tlsMarker ?? '',
     heapMb,
     compatibilityDate,
   })
@@ -236,7 +240,7 @@ async function awaitLimit(pid: Promise<number>, cpuMs: number, done: AbortSignal
 }
 
 /** Matches the stack lines of our own modules, and the folder in all other lines. */
-const notOfSite = /\n +at [^\n]*inxt-(entry|request-names)\.js[^\n]*|file:\/\/\/bundle\//g
+const notOfSite = /\n +at [^\n]*inxt-(entry|request-names|links|env|sockets)\.js[^\n]*|file:\/\/\/bundle\//g
 
 /** workerd writes one JSON object a line; what V8 prints before it gives up is plain text. */
 function logLine(text: string): LogLine {

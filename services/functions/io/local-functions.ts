@@ -17,6 +17,7 @@ import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
 import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
+import { openLocalObjects } from './local-objects.ts'
 import { FunctionRunner, type FunctionSources } from './run-functions.ts'
 
 const self = 'this'
@@ -56,6 +57,8 @@ export async function openLocalFunctions(
     }),
     ownerOf: () => self,
     tenureOf: label => label,
+    objectsOf: openLocalObjects(context, values),
+    refusesCall: () => 'this server has one site only; a devnet can have several',
     keysOf: label => keysOf(values, label),
     secretsOf: cacheSecrets(() => readSecrets(context.folder), realClock.now, secretsMs).of,
     async codeKeyOf() {

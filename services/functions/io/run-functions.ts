@@ -25,18 +25,22 @@ import { runSchedules } from '../cron-schedule.ts'
 import { errorField } from '../entry-module.ts'
 import { keysBelow, keyValueBinding } from '../key-value-binding.ts'
 import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
+import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
+import { bucketBinding } from '../objects/bucket-binding.ts'
 import type { SecretValues } from '../options-file.ts'
 import { createOutbound } from '../outbound-fetch.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { type FunctionSite, ProcessPool } from '../process-pool.ts'
 import { requestProperties } from '../request-properties.ts'
-import { keysBinding, routeField } from '../runtime-config.ts'
+import { keysBinding, linkBinding, routeField } from '../runtime-config.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
 import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
+import { type CallOptions, callField, depthField, SiteCalls, withCallFields } from '../site-calls.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
 import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
 import { openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
+import { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack'> {
   readonly files: SiteFiles
@@ -49,9 +53,11 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   readonly codeKeyOf: (tenure: string, keyId: string) => Promise<Uint8Array>
   /** Returns the site of a host. Without it, functions reach their own site as any other server. */
   readonly labelOf?: (host: string) => string | undefined
+  readonly refusesCall: CallOptions['refusal']
   readonly countryOf?: (client: string) => string | undefined
   /** Opens a space of the key-value store. */
   readonly keysOf: (space: string) => KeyValues
+  readonly objectsOf: (space: string) => ObjectSpace | Promise<ObjectSpace>
   /** Returns the current version of a site. */
   readonly rootOf: (label: string) => string | undefined
   readonly schedules: ScheduleStore
@@ -103,6 +109,7 @@ export class FunctionRunner implements SiteFunctions {
   readonly #responses = createResponseCache(cachedBytesMax)
   readonly #pipeline: Pipeline = { handler: undefined, now: Date.now }
   readonly #private: PrivateVersions
+  readonly #calls: SiteCalls
   readonly #pool: ProcessPool<Process>
   #sandbox: Promise<Sandbox | undefined> | undefined
   #hasWarned = false
@@ -111,6 +118,12 @@ export class FunctionRunner implements SiteFunctions {
     const { settings, stack, schedules, log, use, onLog, tenureOf } = sources
     this.#sources = sources
     this.#private = new PrivateVersions(sources.files, sources.codeKeyOf)
+    this.#calls = new SiteCalls({
+      pipeline: this.#pipeline,
+      suffix: settings['edge.suffix'],
+      callsMax: settings['functions.requestsMax'],
+      refusal: sources.refusesCall,
+    })
     this.#pool = new ProcessPool({
       start: site => this.#start(site),
       clock: { ...realClock, now: oncePerTurn(realClock.now) },
@@ -181,12 +194,15 @@ export class FunctionRunner implements SiteFunctions {
     if (problem !== undefined) throw new Fault('function/failed', problem.message)
     meter.count('functions.requests')
     use({ site: label, unit: 'requests', amount: 1 })
-    const fields = this.#fieldsOf(request, route)
+    const call = this.#calls.find(label, request.fields)
+    const own = this.#fieldsOf(request, route)
+    const fields = call === undefined ? own : withCallFields(own, call)
     try {
       return withoutError(await this.#send(site, withChanges(request, { fields })), label, showsErrors)
     } catch (error) {
-      const other =
-        !isOnlyHere && isFault(error, 'function/unavailable') && (await elsewhere?.(label, request))
+      // Another edge would take the call of a preview for a visit of the live version.
+      const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
+      const other = mayMove && (await elsewhere?.(label, request))
       if (other) return other
       if (isFault(error)) {
         meter.count('functions.failed')
@@ -359,13 +375,27 @@ export class FunctionRunner implements SiteFunctions {
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
     const keysFor = (name?: string): Binding =>
       counted(keyValueBinding(name === undefined ? keys : keysBelow(keys, `${name}:`), Date.now))
+    const callTo = this.#calls.bindingsOf({ label, root, isPreview })
+    const links = Object.entries(program.options.services ?? {}).map(
+      ([name, to]) => [name, callTo(to)] as const,
+    )
+    for (const [name, bucket] of Object.entries(program.options.buckets ?? {})) {
+      const objects = await this.#sources.objectsOf(
+        spaceOf(tenure, isPreview ? 'preview-objects' : 'objects'),
+      )
+      links.push([name, bucketBinding(new Bucket(objects, bucket))])
+    }
+    const onFailure = (text: string): void =>
+      onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
     const process = await startProcess({
+      tunnels: new TcpTunnels({ settings, rules, onOpen: () => onSent?.(label), onFailure }),
       program: withValues(program, site),
       sandbox,
       startCpuMs,
       heapMb: Math.round(settings['functions.memoryBytesMax'] / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
+        ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), counted(link)])),
         kv: keysFor(),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
         assets: counted(
@@ -393,7 +423,7 @@ export class FunctionRunner implements SiteFunctions {
   }
 }
 
-const ownFields = new Set([clientField, countryField, routeField, localHostField])
+const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField])
 const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
 
 /** Throws Fault function/failed for the response of a function that threw an error. */

@@ -1,0 +1,71 @@
+// The routes for the objects of a site. Keys are in the body, so that no log of URLs contains them.
+
+import * as v from 'valibot'
+import { about, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter } from './route.ts'
+
+export const readBytesMax = 1024 * 1024
+export const putBytesMax = 256 * 1024 * 1024
+export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/
+const headBytesMax = 16 * 1024
+
+const key = v.pipe(v.string(), v.maxBytes(1024, 'must have at most 1024 bytes'))
+const bucket = {
+  bucket: v.pipe(
+    v.string(),
+    v.regex(bucketNamePattern, 'must have 3 to 63 small letters, digits and hyphens'),
+  ),
+  isPreview: about(v.boolean(), 'Previews have buckets of their own.'),
+}
+const forOwners = { method: 'POST', caller: 'publisher', action: 'values', bytesMax: headBytesMax } as const
+
+export const objectHead = v.object({ ...bucket, key, contentType: v.optional(v.string()) })
+
+export const objectsApi = defineRoutes({
+  list: {
+    ...forOwners,
+    path: '/inxt/objects/<name>/list',
+    summary: 'Lists the objects in a bucket of a site, in the order of their keys.',
+    body: v.object({
+      ...bucket,
+      prefix: key,
+      after: about(key, 'The value of `next` in the previous response, or empty.'),
+      countMax: v.pipe(wholeNumber, v.minValue(1), v.maxValue(1000)),
+    }),
+    response: v.object({
+      objects: v.array(v.object({ key: v.string(), sizeBytes: wholeNumber, uploadedAt: v.number() })),
+      next: about(v.optional(v.string()), 'It is missing after the last key.'),
+    }),
+  },
+  read: {
+    ...forOwners,
+    path: '/inxt/objects/<name>/read',
+    summary: 'Returns up to 1 MiB of an object.',
+    body: v.object({ ...bucket, key, offset: wholeNumber }),
+    response: v.object({
+      version: about(v.string(), 'It changes when the object is replaced.'),
+      sizeBytes: wholeNumber,
+      bytes: about(v.string(), 'The bytes from the offset on, in base64.'),
+    }),
+  },
+  put: {
+    ...forOwners,
+    path: '/inxt/objects/<name>/put',
+    summary:
+      'Stores an object. The body has JSON with `bucket`, `isPreview`, `key` and `contentType`, then the bytes.',
+    query: v.object({
+      headBytes: numberParameter(2, headBytesMax),
+      sizeBytes: numberParameter(0, putBytesMax),
+    }),
+    body: 'application/octet-stream',
+    bytesMax: headBytesMax + putBytesMax,
+    response: v.object({}),
+  },
+  delete: {
+    ...forOwners,
+    path: '/inxt/objects/<name>/delete',
+    summary: 'Deletes an object.',
+    body: v.object({ ...bucket, key }),
+    response: v.object({}),
+  },
+})

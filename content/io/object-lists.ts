@@ -1,0 +1,70 @@
+// The pinned objects of all sites. A folder has one list of roots for each space.
+
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { PinnedObjects } from '../replication/pinned-objects.ts'
+import type { BlockStore } from '../store/block-store.ts'
+import { createPinnedRootsFile } from './pinned-roots-file.ts'
+
+export class ObjectLists {
+  readonly #folder: string
+  readonly #store: BlockStore
+  readonly #onDamaged: (fault: Fault) => void
+  readonly #spaces = new Map<string, PinnedObjects>()
+  #findUnshared = (): readonly string[] => this.spaces()
+
+  constructor(folder: string, store: BlockStore, onDamaged: (fault: Fault) => void) {
+    this.#folder = folder
+    this.#store = store
+    this.#onDamaged = onDamaged
+  }
+
+  /** Fault config/unreadable. */
+  async restore(): Promise<void> {
+    const names = await readdir(this.#folder).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === 'ENOENT') return []
+      throw new Fault('config/unreadable', `the folder ${this.#folder}: ${cause.message}`, { cause })
+    })
+    for (const name of names)
+      if (name.endsWith('.json')) await this.of(name.slice(0, -5).replace('.', ' ')).restore()
+  }
+
+  spaces(): string[] {
+    return [...this.#spaces.keys()]
+  }
+
+  /** A space is two words without dots. */
+  of(space: string): PinnedObjects {
+    if (!this.#spaces.has(space)) {
+      const file = createPinnedRootsFile(this.#pathOf(space), this.#onDamaged)
+      this.#spaces.set(space, new PinnedObjects(space, this.#store, file))
+    }
+    return this.#spaces.get(space)!
+  }
+
+  /** Returns the spaces whose objects could be lost with this edge. */
+  unshared(): readonly string[] {
+    return this.#findUnshared()
+  }
+
+  findUnsharedBy(find: () => readonly string[]): void {
+    this.#findUnshared = find
+  }
+
+  blockLost(owners: readonly string[]): void {
+    for (const pins of this.#spaces.values()) pins.blockLost(owners)
+  }
+
+  /** Fault state/unwritten. */
+  async remove(space: string): Promise<void> {
+    const pins = this.of(space)
+    await Promise.all(pins.roots().map(root => pins.release(root)))
+    this.#spaces.delete(space)
+    await rm(this.#pathOf(space), { force: true })
+  }
+
+  #pathOf(space: string): string {
+    return join(this.#folder, `${space.replace(' ', '.')}.json`)
+  }
+}

@@ -1,0 +1,61 @@
+// The buckets of `inxt dev`. They last as long as the command, like its key-value store.
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { startInterval } from '../../../base/io/interval.ts'
+import { openDiskStore } from '../../../content/io/disk-store.ts'
+import { PinnedObjects } from '../../../content/replication/pinned-objects.ts'
+import { runRequest } from '../../cache/embedded/embedded-engine.ts'
+import { createInternalKeys } from '../../cache/internal-stores.ts'
+import type { ReplicatedValues } from '../../cache/replicated-values.ts'
+import type { Host } from '../../host.ts'
+import type { ObjectSpace } from '../objects/bucket.ts'
+import { ObjectCopies } from '../objects/object-copies.ts'
+import { tickMs } from '../objects/open-objects.ts'
+
+const self = 'this'
+
+/** The folder is created when a program has a bucket. */
+export function openLocalObjects(
+  { settings, meter, log, stack }: Pick<Host, 'settings' | 'meter' | 'log' | 'stack'>,
+  values: ReplicatedValues,
+): (space: string) => Promise<ObjectSpace> {
+  const serialise = createKeyedMutex()
+  const keysOf = createInternalKeys(
+    (site, request) => serialise(site, () => runRequest({ values, site }, request)),
+    realClock.now,
+  )
+  const alone = (): Promise<never> => Promise.reject(new Fault('net/unreachable', 'there is no other edge'))
+  const open = async (space: string): Promise<ObjectSpace> => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-objects-'))
+    stack.defer(() => rm(folder, { recursive: true, force: true }))
+    const store = await openDiskStore({ folder, bytesMax: settings['store.bytesMax'], meter })
+    const copies = new ObjectCopies({
+      pins: new PinnedObjects(space, store, { read: async () => [], async write() {} }),
+      keys: keysOf(space),
+      edges: {
+        self,
+        homesMax: 1,
+        ranked: () => [self],
+        sources: () => [],
+        copies: () => 1,
+        ask: alone,
+        download: alone,
+      },
+      bytesMax: settings['functions.objectBytesMax'],
+      clock: realClock,
+      date: Date.now,
+      isClockRight: () => true,
+      onIncomplete: () => log.warn('the temporary folder has lost objects'),
+    })
+    const onBug = (err: unknown): void => log.error({ err }, 'freeing objects failed')
+    stack.defer(startInterval(tickMs, () => copies.tick(), onBug))
+    return copies
+  }
+  let opened: Promise<ObjectSpace> | undefined
+  return space => (opened ??= open(space))
+}

@@ -1,0 +1,159 @@
+// The copies of objects at several edges, on a virtual clock. The edges share one index.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../../base/fault.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
+import { PinnedObjects } from '../../../content/replication/pinned-objects.ts'
+import { createMemoryStore } from '../../../content/store/memory-store.ts'
+import { chunksOf, collect } from '../../../edge/semantics/body.ts'
+import { runRequest } from '../../cache/embedded/embedded-engine.ts'
+import { createInternalKeys } from '../../cache/internal-stores.ts'
+import { openSqliteStore } from '../../cache/io/sqlite-store.ts'
+import { ReplicatedValues } from '../../cache/replicated-values.ts'
+import { TestClock } from '../../testing-clock.ts'
+import { Bucket } from './bucket.ts'
+import { ObjectCopies } from './object-copies.ts'
+
+const kib = 1024
+const contentOf = (text: string, size = 300 * kib) => ({ size, chunks: chunksOf(Buffer.alloc(size, text)) })
+
+async function openNetwork(names: string) {
+  const clock = new TestClock()
+  const limits = { bytesMax: 2 ** 24, siteBytesMax: 2 ** 23, now: Date.now }
+  const index = await openSqliteStore({ path: ':memory:', onBroken() {}, ...limits })
+  const alone = { self: 'a', now: Date.now, edgesOf: () => ['a'], ask: async () => ({}) }
+  const values = new ReplicatedValues({ store: index, ...alone })
+  const serialise = createKeyedMutex()
+  const state = { hasIndex: true, live: new Set<string>() }
+  const keys = createInternalKeys(async (site, request) => {
+    if (!state.hasIndex) throw new Fault('net/unreachable', 'the index has no leader')
+    return serialise(site, () => runRequest({ values, site }, request))
+  }, clock.now)('site')
+  const edges = new Map<string, Awaited<ReturnType<typeof start>>>()
+  const ranked = (): string[] => [...state.live].sort()
+  const reach = (peer: string) => edges.get(peer)!
+  async function start(
+    self: string,
+    disk = { store: createMemoryStore({ bytesMax: 2 ** 24 }), roots: [] as readonly string[] },
+  ) {
+    const write = async (roots: readonly string[]): Promise<void> => void (disk.roots = roots)
+    const pins = new PinnedObjects('site', disk.store, { read: async () => disk.roots, write })
+    await pins.restore()
+    const copies: ObjectCopies = new ObjectCopies({
+      ...{
+        pins,
+        keys,
+        clock,
+        date: clock.now,
+        bytesMax: 1024 * kib,
+        isClockRight: () => true,
+        onIncomplete() {},
+      },
+      edges: {
+        ...{ self, homesMax: 3, ranked, sources: ranked, copies: () => 2 },
+        ask: (peer, request) => reach(peer).copies.answer(request, self),
+        download: async (peer, cid): Promise<Uint8Array> =>
+          (await reach(peer).disk.store.get(cid)) ?? Promise.reject(new Fault('content/missing', 'no block')),
+      },
+    })
+    return { disk, copies, bucket: new Bucket(copies, 'files') }
+  }
+  const join = async (name: string, disk?: Parameters<typeof start>[1]): Promise<void> => {
+    edges.set(name, await start(name, disk))
+    state.live.add(name)
+  }
+  for (const name of names) await join(name)
+  return {
+    state,
+    join,
+    at: reach,
+    holders: (): string =>
+      ranked()
+        .filter(name => reach(name).disk.store.usage().blocks > 0)
+        .join(''),
+    async read(name: string, key: string): Promise<Buffer> {
+      const { bucket } = reach(name)
+      const found = (await bucket.head(key))!
+      const chunks = bucket.read(found, { start: 0, end: found.size }, new AbortController().signal)
+      return Buffer.from(await collect(chunks, found.size))
+    },
+    /** Each edge ticks eight times. */
+    async pass(minutes: number): Promise<void> {
+      for (let i = 0; i < 8; i++) {
+        await clock.pass(minutes * 7500, minutes * 7500)
+        for (const name of ranked()) await reach(name).copies.tick()
+      }
+    },
+    [Symbol.asyncDispose]: async () => void (await index.close()),
+  }
+}
+
+test('a confirmed object is encrypted, survives its edge, and moves to the edges that replace others', async () => {
+  await using network = await openNetwork('bcd')
+  await network.at('b').bucket.put('k', contentOf('secret'), {})
+  network.state.live.delete('b')
+  const { store } = network.at('b').disk
+  for (const key of store.keys())
+    assert.ok(!Buffer.from((await store.get(parseCid(key)))!).includes('secret'))
+  await network.join('e')
+  assert.deepEqual(await network.read('e', 'k'), Buffer.alloc(300 * kib, 'secret'))
+  assert.ok(network.at('c').copies.isUnshared)
+  await network.pass(1)
+  assert.equal(network.holders(), 'cde')
+  assert.ok(!network.at('c').copies.isUnshared)
+  await network.join('a')
+  await network.pass(30)
+  assert.equal(network.holders(), 'acd')
+  for (const name of 'cd') network.state.live.delete(name)
+  assert.deepEqual(await network.read('e', 'k'), Buffer.alloc(300 * kib, 'secret'))
+})
+
+test('one copy confirms nothing', async () => {
+  await using network = await openNetwork('a')
+  await assert.rejects(network.at('a').bucket.put('k', contentOf('x'), {}), /no second edge/)
+  assert.equal(await network.at('a').bucket.head('k'), undefined)
+  await network.pass(30)
+  assert.equal(network.holders(), '')
+})
+
+test('nothing is freed without the index, and a restarted edge frees what was deleted meanwhile', async () => {
+  await using network = await openNetwork('abc')
+  await network.at('a').bucket.put('k', contentOf('x'), {})
+  await network.pass(1)
+  network.state.hasIndex = false
+  await network.pass(600)
+  assert.equal(network.holders(), 'abc')
+  network.state.hasIndex = true
+  network.state.live.delete('c')
+  await network.at('a').bucket.delete(['k'])
+  await network.pass(2)
+  assert.equal(network.holders(), 'ab')
+  await network.join('c', network.at('c').disk)
+  await network.pass(30)
+  assert.equal(network.holders(), '')
+})
+
+test('an abandoned upload is freed after a week', async () => {
+  await using network = await openNetwork('abc')
+  const { bucket } = network.at('a')
+  const id = await bucket.beginUpload('k', {})
+  await bucket.uploadPart('k', id, 1, contentOf('x'))
+  await network.pass(6 * 1440)
+  assert.equal(network.holders(), 'abc')
+  await network.pass(2 * 1440)
+  assert.equal(network.holders(), '')
+  await assert.rejects(bucket.completeUpload('k', id, []), /does not exist/)
+})
+
+test('the quota also holds at an edge that is no home, and a delete makes room at once', async () => {
+  await using network = await openNetwork('abcd')
+  await network.at('a').bucket.put('first', contentOf('x', 900 * kib), {})
+  await network.pass(1)
+  const { bucket } = network.at('d')
+  await assert.rejects(bucket.put('second', contentOf('y'), {}), /exceed their limit/)
+  await bucket.delete(['first'])
+  await bucket.put('second', contentOf('y'), {})
+  assert.deepEqual(await network.read('b', 'second'), Buffer.alloc(300 * kib, 'y'))
+})

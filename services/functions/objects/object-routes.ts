@@ -1,0 +1,57 @@
+// The routes by which the owner of a site lists, reads, writes and deletes its objects.
+
+import { objectHead, objectsApi, readBytesMax } from '../../../base/api/objects.ts'
+import { Fault } from '../../../base/fault.ts'
+import { parseJson } from '../../../base/schema.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { collect } from '../../../edge/semantics/body.ts'
+import { requireValid, serve } from '../../../edge/serve-route.ts'
+import { spaceOf } from '../../cache/value-spaces.ts'
+import type { Host } from '../../host.ts'
+import { Bucket, type ObjectSpace } from './bucket.ts'
+import { withHead } from './bucket-binding.ts'
+
+export function objectRoutes(
+  { publishers, tenures }: Host,
+  objectsOf: (space: string) => ObjectSpace,
+): Routes {
+  const open = (label: string, { bucket, isPreview }: { bucket: string; isPreview: boolean }): Bucket =>
+    new Bucket(objectsOf(spaceOf(tenures.keyOf(label), isPreview ? 'preview-objects' : 'objects')), bucket)
+  return {
+    ...serve(objectsApi.list, publishers, async ({ params, body }) => {
+      const { objects, next } = await open(params.name, body).list({ ...body, delimiter: '' })
+      return {
+        objects: objects.map(({ name, size, uploaded }) => ({
+          key: name,
+          sizeBytes: size,
+          uploadedAt: uploaded,
+        })),
+        next,
+      }
+    }),
+    ...serve(objectsApi.read, publishers, async ({ params, body, signal }) => {
+      const bucket = open(params.name, body)
+      const found = await bucket.head(body.key)
+      if (found === undefined) throw new Fault('input/invalid', `${body.bucket} has no object with this key`)
+      const range = { start: body.offset, end: body.offset + readBytesMax }
+      const bytes = await collect(bucket.read(found, range, signal), readBytesMax)
+      return { version: found.version, sizeBytes: found.size, bytes: Buffer.from(bytes).toString('base64') }
+    }),
+    ...serve(objectsApi.put, publishers, ({ params, query, body, caller }) =>
+      withHead(body, query.headBytes, query.sizeBytes, async (text, { size, chunks }) => {
+        const head = parseJson(objectHead, text, 'bytes/malformed', 'the start of the request')
+        async function* whileValid(): AsyncGenerator<Uint8Array> {
+          yield* chunks
+          requireValid(caller)
+        }
+        const httpFields = { contentType: head.contentType }
+        await open(params.name, head).put(head.key, { size, chunks: whileValid() }, { httpFields })
+        return {}
+      }),
+    ),
+    ...serve(objectsApi.delete, publishers, async ({ params, body }) => {
+      await open(params.name, body).delete([body.key])
+      return {}
+    }),
+  }
+}

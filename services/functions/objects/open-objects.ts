@@ -1,0 +1,125 @@
+// The objects of all sites at an edge: connects their copies to the other edges, and deletes those of ended names.
+
+import * as v from 'valibot'
+import { Fault } from '../../../base/fault.ts'
+import { inSlice } from '../../../base/io/yield.ts'
+import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import { blockBytesMax } from '../../../content/dag/block.ts'
+import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import type { Cache } from '../../cache/cache.ts'
+import { aboutOf, spaceIn } from '../../cache/io/store-exchange.ts'
+import { decode, encode } from '../../cache/leader/store-messages.ts'
+import { createSiteEdges } from '../../cache/site-edges.ts'
+import { isFormerSpace, isSpaceOf, labelOfSpace } from '../../cache/value-spaces.ts'
+import type { Host } from '../../host.ts'
+import type { ObjectSpace } from './bucket.ts'
+import { answerMs, copyReply, copyRequest, ObjectCopies, type SiteEdges } from './object-copies.ts'
+
+const message = v.object({ site: v.string(), owner: v.string(), request: copyRequest })
+const endedFile = v.object({ version: v.literal(1), since: v.array(v.tuple([v.string(), v.number()])) })
+
+export const tickMs = 3000
+/** After a change of the admitted edges, the objects are at others. A small network is searched completely. */
+const sourcesMax = 32
+const dayMs = 86_400_000
+/** The store of a former owner stays as long. An expired name can be renewed for 90 days more. */
+const keptMs = { sold: 30 * dayMs, expired: 120 * dayMs }
+
+/** Returns the objects of a space. */
+export async function openObjects(
+  host: Host,
+  keysOf: Cache['internalKeysOf'],
+): Promise<(space: string) => ObjectSpace> {
+  const { settings, peers, log } = host
+  const { objects } = host.content
+  const edgesOf = createSiteEdges(host)
+  const spaces = new Map<string, ObjectCopies>()
+  const onBug = (err: unknown): void => log.error({ err }, 'copying objects failed because of a bug')
+  const requests = new PeerRequests(peers.channel, {
+    name: 'objects',
+    bytesMax: 4096,
+    timeoutMs: 2 * answerMs,
+    onBug,
+    async answer(bytes, from) {
+      const { request, ...about } = decode(message, bytes)
+      const space = spaceIn(host, about)
+      const { admitted } = edgesOf(space)
+      const isKnown = isSpaceOf('objects', space) || isSpaceOf('preview-objects', space)
+      // An edge that is no longer admitted may ask for a review, by which it hands its copies over.
+      if (!isKnown || !admitted.includes(peers.self) || (request.kind === 'hold' && !admitted.includes(from)))
+        throw new Fault('access/denied', 'one of the two edges does not serve the site')
+      return encode(await copiesOf(space).answer(request, from))
+    },
+  })
+  const siteEdges = (space: string): SiteEdges => {
+    const label = labelOfSpace(space)
+    return {
+      self: peers.self,
+      homesMax: Math.max(2, settings['content.replicas']),
+      ranked: () => edgesOf(space).live.filter(peer => peers.storesValuesOf(peer, label)),
+      sources() {
+        const { live } = edgesOf(space)
+        if (live.length >= sourcesMax) return live.slice(0, sourcesMax)
+        const all = peers.members().map(({ peer }) => peer)
+        return [...live, ...(all.length > live.length ? rendezvous(label, all, sourcesMax) : [])]
+      },
+      copies: () => (edgesOf(space).admitted.length === 1 ? 1 : 2),
+      ask: async (peer, request) =>
+        decode(copyReply, await requests.ask(peer, encode({ ...aboutOf(host, space), request }))),
+      async download(id, cid, signal) {
+        const edge = peers.members().find(({ peer }) => peer === id)
+        if (edge === undefined) throw new Fault('net/unreachable', 'the edge has left')
+        return peers.download(edge, cid, blockBytesMax, signal)
+      },
+    }
+  }
+  const copiesOf = (space: string): ObjectCopies => {
+    const copies =
+      spaces.get(space) ??
+      new ObjectCopies({
+        ...host,
+        pins: objects.of(space),
+        keys: keysOf(space),
+        edges: siteEdges(space),
+        bytesMax: settings['functions.objectBytesMax'],
+        onIncomplete: () => log.warn({ site: space }, 'some objects could not be copied to this edge yet'),
+      })
+    spaces.set(space, copies)
+    return copies
+  }
+  objects.spaces().forEach(copiesOf)
+  objects.findUnsharedBy(() => [...spaces].flatMap(([space, copies]) => (copies.isUnshared ? space : [])))
+  host.every(tickMs, 'copying objects', async () => {
+    for (const copies of spaces.values()) {
+      await inSlice()
+      copies.tick().catch(onBug)
+    }
+  })
+  await removeEnded(host, space => spaces.delete(space))
+  return copiesOf
+}
+
+async function removeEnded(host: Host, onRemoved: (space: string) => void): Promise<void> {
+  const { tenures, sites, date } = host
+  const { objects } = host.content
+  const file = await host.openStateFile('former-objects.json', {
+    parse: json => (v.is(endedFile, json) ? json.since : undefined),
+    text: () => JSON.stringify({ version: 1, since: [...since] }),
+  })
+  let since: ReadonlyMap<string, number> = new Map(file.restored)
+  const keptMsOf = (space: string): number | undefined => {
+    if (isFormerSpace(tenures, space)) return keptMs.sold
+    return sites.ownerOf(labelOfSpace(space)) === undefined ? keptMs.expired : undefined
+  }
+  host.every(3_600_000, 'deleting the objects of ended names', async () => {
+    const ended = objects.spaces().filter(keptMsOf)
+    if (!host.isClockRight() || ended.length + since.size === 0) return
+    since = new Map(ended.map(space => [space, since.get(space) ?? date()]))
+    file.write()
+    for (const [space, at] of since) {
+      if (date() <= at + (keptMsOf(space) ?? Infinity)) continue
+      onRemoved(space)
+      await objects.remove(space)
+    }
+  })
+}
