@@ -19,7 +19,7 @@ const current = new AsyncLocalStorage()
 function nameOf(request) {
   const cron = request.cf?.schedule?.cron
   const text = cron ? 'schedule ' + cron : request.method + ' ' + new URL(request.url).pathname
-  const id = Math.random().toString(16).slice(2, 10).padEnd(8, '0')
+  const id = crypto.randomUUID().slice(0, 8)
   // The first argument of console.log is a format, in which % has a meaning. No path has < or >.
   return '${mark}' + id + text.slice(0, ${lengthMax}).replaceAll('%', '<') + '>'
 }
