@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
-import { isServiceName, type LinkOptions } from '../../services/functions/link-options.ts'
+import { isServiceName, type LinkOptions } from '../../edge/sites/link-options.ts'
 import type { SiteDraft } from './site-draft.ts'
 
 const text = v.optional(v.string())

@@ -2,7 +2,6 @@
 //
 // Other edges name these roots, and could name that of a site. So the pins belong to a hash of the space and the root.
 
-import { randomBytes } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
@@ -32,6 +31,7 @@ export class PinnedObjects {
   readonly #store: BlockStore
   readonly #pinned: PinnedSites
   readonly #owners = new Map<string, CID>()
+  #drafts = 0
   #others: OtherCopies | undefined
 
   constructor(space: string, store: BlockStore, rootsFile: PinnedRootsFile) {
@@ -85,7 +85,7 @@ export class PinnedObjects {
   /** Returns the root when the bytes are on the disk. Faults: store/full, state/unwritten, and those of `chunks`. */
   async add(chunks: AsyncIterable<Uint8Array>): Promise<string> {
     const store = this.#store
-    const draft = cidOf(rawCodec, randomBytes(16))
+    const draft = cidOf(rawCodec, utf8(`${this.#space} draft ${this.#drafts++}`))
     const added: CID[] = []
     const put = async (block: Block): Promise<void> => {
       this.#requireRoom()

@@ -8,6 +8,7 @@ import { depthField } from './site-calls.ts'
 
 /** A connection to a host below this one continues the connection that has asked for TLS with that label. */
 export const tlsHost = 'tls.invalid'
+export const tlsIdLength = 12
 const socketsModule = 'inxt-sockets.js'
 const builtInSockets = 'cloudflare:sockets'
 const signsOfTls = [builtInSockets, 'tls"', "tls'"]
@@ -101,10 +102,11 @@ for (const name of ${JSON.stringify(hyperdrive)}) {
 
 function sockets(tlsMarker: string): string {
   return `import { connect as open } from '${builtInSockets}'
+let lastId = 0
 function startTls(options) {
   if (this.secureTransport !== 'starttls' || this.upgraded)
     throw new TypeError('startTls() works once, on a socket whose secureTransport is "starttls"')
-  const id = crypto.randomUUID()
+  const id = String(++lastId).padStart(${tlsIdLength}, '0')
   const writer = this.writable.getWriter()
   const request = ${JSON.stringify(tlsMarker)} + id + (options?.expectedServerHostname ?? '')
   Object.defineProperty(this, 'upgraded', { value: true })

@@ -6,9 +6,9 @@ import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
 import { type DatabaseBindings, databaseErrors } from '../databases/database-options.ts'
 import { parseCron } from './cron-schedule.ts'
-import { type LinkOptions, linkErrors, linkKeys } from './link-options.ts'
 
 /** Most of this is for the migrations of databases. */
 export const optionsBytesMax = 2 * 1024 * 1024

@@ -3,11 +3,10 @@
 // A call goes through the pipeline of this edge, under the host of the called site. A random token in a header field
 // lets the runner give the called function the address that the caller used.
 
-import { randomUUID } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
+import type { ServiceTarget } from '../../edge/sites/link-options.ts'
 import type { Binding } from './binding-messages.ts'
-import type { ServiceTarget } from './link-options.ts'
 import type { FunctionSite } from './process-pool.ts'
 import { type Pipeline, sendToPipeline } from './site-assets.ts'
 
@@ -19,6 +18,7 @@ const depthMax = 16
 export interface CallOptions {
   readonly pipeline: Pipeline
   readonly suffix: string
+  readonly newToken: () => string
   /** A process may wait for this many calls. Unlike the depth, its code cannot change this count. */
   readonly callsMax: number
   /** Returns why the first site may not call the second one. */
@@ -67,7 +67,7 @@ export class SiteCalls {
           [depthField, `${depth}`],
         ]
         if (visitor !== undefined) fields.push(['cf-connecting-ip', visitor])
-        const token = randomUUID()
+        const token = this.#options.newToken()
         this.#running.set(token, { label, isOwn, fields })
         active++
         try {

@@ -1,5 +1,6 @@
 // The buckets of `inxt dev`. They last as long as the command, like its key-value store.
 
+import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +16,7 @@ import type { ReplicatedValues } from '../../cache/replicated-values.ts'
 import type { Host } from '../../host.ts'
 import type { ObjectSpace } from '../objects/bucket.ts'
 import { ObjectCopies } from '../objects/object-copies.ts'
-import { tickMs } from '../objects/open-objects.ts'
+import { tickMs } from './open-objects.ts'
 
 const self = 'this'
 
@@ -47,6 +48,7 @@ export function openLocalObjects(
         download: alone,
       },
       bytesMax: settings['functions.objectBytesMax'],
+      secretBytes: randomBytes,
       clock: realClock,
       date: Date.now,
       isClockRight: () => true,

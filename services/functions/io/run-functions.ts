@@ -1,5 +1,6 @@
 // Runs the functions of sites for the HTTP pipeline: finds their code, starts their processes, and passes requests on.
 
+import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
@@ -122,6 +123,7 @@ export class FunctionRunner implements SiteFunctions {
       pipeline: this.#pipeline,
       suffix: settings['edge.suffix'],
       callsMax: settings['functions.requestsMax'],
+      newToken: randomUUID,
       refusal: sources.refusesCall,
     })
     this.#pool = new ProcessPool({

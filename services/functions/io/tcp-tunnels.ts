@@ -11,7 +11,7 @@ import { connect as connectTls } from 'node:tls'
 import { createGuard, type Guard, literalOf, lookupBy, NotPublic } from '../../../base/io/public-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { hasPort, type OriginRules } from '../../../edge/io/origin/origin-rules.ts'
-import { tlsHost } from '../link-modules.ts'
+import { tlsIdLength as idLength, tlsHost } from '../link-modules.ts'
 
 export interface TunnelOptions {
   readonly settings: Pick<
@@ -29,7 +29,6 @@ interface Server {
   readonly name: string
 }
 
-const idLength = 36
 const publicOnly = createGuard({ allowed: [], isOurs: () => false })
 
 /** Serves one process. */

@@ -1,6 +1,6 @@
 // One bucket of a site. The bytes of an object are stored first, and one step in the index then makes it visible.
 
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
@@ -29,6 +29,8 @@ export interface ObjectSpace {
   read(part: Part, range: ByteRange, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Call it after each change of the index. */
   changed(): void
+  /** Returns a text that nobody can guess. */
+  newId(): string
   date(): number
   /** This clock is monotonic. */
   now(): number
@@ -58,8 +60,6 @@ const deletedAtOnce = 50
 const pageKeys = 200
 /** It sorts after all other characters. */
 const lastCharacter = '\u{10ffff}'
-
-const newId = (): string => randomBytes(16).toString('hex')
 
 /** The methods throw BucketFaults, and the Faults of the space. */
 export class Bucket {
@@ -161,7 +161,7 @@ export class Bucket {
 
   /** Returns the id of the upload. */
   async beginUpload(key: string, options: Metadata): Promise<string> {
-    const id = newId()
+    const id = this.#space.newId()
     const upload = {
       ...checkedMetadata(key, options),
       bucket: this.#name,
@@ -177,7 +177,7 @@ export class Bucket {
   async uploadPart(key: string, id: string, number: number, content: Content): Promise<string> {
     await this.#upload(key, id)
     const { part, checksums } = await this.#write(content, {})
-    const added = { ...part, number, md5: checksums[0]!, etag: newId() }
+    const added = { ...part, number, md5: checksums[0]!, etag: this.#space.newId() }
     await this.#change(id, async () => {
       const { entry, upload } = await this.#upload(key, id)
       const parts = [...upload.parts.filter(one => one.number !== number), added]
@@ -237,7 +237,7 @@ export class Bucket {
   ): StoredObject {
     const parts = all.map(({ root, key, size }) => ({ root, key, size }))
     const size = parts.reduce((sum, part) => sum + part.size, 0)
-    return { ...more, version: newId(), size, etag, uploaded: this.#space.date(), parts }
+    return { ...more, version: this.#space.newId(), size, etag, uploaded: this.#space.date(), parts }
   }
 
   /** A wrong digest ends the stream with an error, so that no other edge gets the part. */

@@ -1,6 +1,7 @@
 // The copies of objects at several edges, on a virtual clock. The edges share one index.
 
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
@@ -51,6 +52,7 @@ async function openNetwork(names: string) {
         isClockRight: () => true,
         onIncomplete() {},
       },
+      secretBytes: randomBytes,
       edges: {
         ...{ self, homesMax: 3, ranked, sources: ranked, copies: () => 2 },
         ask: (peer, request) => reach(peer).copies.answer(request, self),
@@ -106,6 +108,7 @@ test('a confirmed object is encrypted, survives its edge, and moves to the edges
   await network.join('a')
   await network.pass(30)
   assert.equal(network.holders(), 'acd')
+  assert.ok(!network.at('a').copies.isUnshared)
   for (const name of 'cd') network.state.live.delete(name)
   assert.deepEqual(await network.read('e', 'k'), Buffer.alloc(300 * kib, 'secret'))
 })

@@ -2,7 +2,6 @@
 //
 // The first edges of the site by rendezvous hashing are its homes. Each of them reads the index, and stores all parts.
 
-import { randomBytes } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { within } from '../../../base/concurrency/within.ts'
@@ -53,6 +52,7 @@ export interface CopiesOptions {
   readonly keys: InternalKeys
   readonly edges: SiteEdges
   readonly bytesMax: number
+  readonly secretBytes: (count: number) => Buffer
   readonly clock: Clock
   readonly date: () => number
   readonly isClockRight: () => boolean
@@ -108,6 +108,8 @@ export class ObjectCopies implements ObjectSpace {
 
   readonly now = (): number => this.#options.clock.now()
 
+  readonly newId = (): string => this.#options.secretBytes(16).toString('hex')
+
   readonly changed = (): void => {
     this.#wantedAt = Math.min(this.#wantedAt, this.now() + afterChangeMs)
   }
@@ -118,7 +120,7 @@ export class ObjectCopies implements ObjectSpace {
   }
 
   async write({ size, chunks }: Content): Promise<Part> {
-    const key = randomBytes(32)
+    const key = this.#options.secretBytes(32)
     const root = await this.#keeper.add(size, ciphered(exactly(chunks, size), key, 0))
     this.changed()
     await this.#copy(root, size)
@@ -162,7 +164,7 @@ export class ObjectCopies implements ObjectSpace {
     this.#isBusy = true
     try {
       const homes = this.#homesNow()
-      if (`${homes}` !== this.#homes && !this.#keeper.isEmpty) {
+      if ((`${homes}` !== this.#homes || this.#wantedAt === never) && !this.#keeper.isEmpty) {
         this.#wantedAt = this.now()
         this.#isShared = false
       }

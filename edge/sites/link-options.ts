@@ -40,7 +40,3 @@ export function linkErrors(json: Record<string, unknown>, isName: (name: string)
     .filter(key => json[key] !== undefined && !v.is(forms[key][0], json[key]))
     .map(key => `"${key}" must have the form ${forms[key][1]}, with at most ${linksMax} names`)
 }
-
-export function linkNamesOf({ buckets = {}, services = {}, hyperdrive = [] }: LinkOptions): string[] {
-  return [...Object.keys(buckets), ...Object.keys(services), ...hyperdrive]
-}

@@ -1,5 +1,6 @@
 // The objects of all sites at an edge: connects their copies to the other edges, and deletes those of ended names.
 
+import { randomBytes } from 'node:crypto'
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
@@ -12,8 +13,8 @@ import { decode, encode } from '../../cache/leader/store-messages.ts'
 import { createSiteEdges } from '../../cache/site-edges.ts'
 import { isFormerSpace, isSpaceOf, labelOfSpace } from '../../cache/value-spaces.ts'
 import type { Host } from '../../host.ts'
-import type { ObjectSpace } from './bucket.ts'
-import { answerMs, copyReply, copyRequest, ObjectCopies, type SiteEdges } from './object-copies.ts'
+import type { ObjectSpace } from '../objects/bucket.ts'
+import { answerMs, copyReply, copyRequest, ObjectCopies, type SiteEdges } from '../objects/object-copies.ts'
 
 const message = v.object({ site: v.string(), owner: v.string(), request: copyRequest })
 const endedFile = v.object({ version: v.literal(1), since: v.array(v.tuple([v.string(), v.number()])) })
@@ -78,6 +79,7 @@ export async function openObjects(
       spaces.get(space) ??
       new ObjectCopies({
         ...host,
+        secretBytes: randomBytes,
         pins: objects.of(space),
         keys: keysOf(space),
         edges: siteEdges(space),
