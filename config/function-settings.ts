@@ -83,7 +83,7 @@ export const functionSettings = {
     unit: 'bytes',
     min: mib,
     max: 4096 * mib,
-    description: 'Maximum size of the key-value store (`env.KV`) of one site.',
+    description: 'Maximum size of the key-value store (`env.KV`) of one site, and of its SQL databases.',
     advice: 'Each of the three home edges of the site stores a copy on disk.',
   },
   'functions.objectBytesMax': {

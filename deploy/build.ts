@@ -33,6 +33,7 @@ const entryPoints = [
   'resolver/dnssec/io/validation-worker.ts',
   'registry-contract/built-in/io/ledger-thread.ts',
   'registry-contract/io/wallet/registration-child.ts',
+  'services/io/sqlite/main.ts',
   'services/functions/io/strip-types-worker.ts',
   'services/hosting/io/port-forwarder.ts',
 ]

@@ -72,7 +72,7 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     sources?.leaveOut(folder)
     return { ...prepared, ignore: file.ignore ?? [] }
   }
-  const served = { folder, prepare, reachesLocalhost: true, onNotes, onFunctionLog }
+  const served = { folder, projectFolder: '.', prepare, reachesLocalhost: true, onNotes, onFunctionLog }
   const site = await openFolder({ ...served, settings, meter, log, stack })
   let built = await sources?.version()
   const { handler, changed } = withLiveReload(site.handler, site.root, realClock.after)

@@ -27,12 +27,14 @@ export function sessionOptions(
   network: Network,
   terminal: Terminal,
 ): SessionOptions {
+  // A command may open its wallet twice, as for migrations before a publication.
+  let typed: Promise<string> | undefined
   return {
     network: { ...network, walletFile: walletFileOf(options, network) },
     deadlineMs: options.timeout * 1000,
     copies: options.copies,
     onProgress: terminal.onProgress,
-    passphrase: promptFor(options),
+    passphrase: file => (typed ??= promptFor(options)(file)),
     openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,

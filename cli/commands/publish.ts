@@ -7,6 +7,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import { migrateFirst } from '../../client/databases/migrate-first.ts'
 import { readerLinks } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
@@ -20,6 +21,7 @@ import { requestStartPage, type StartPage } from '../../client/publish/start-pag
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
 import { markFailed } from '../command-caller.ts'
+import { openLocal } from '../local-databases.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
 import {
@@ -191,6 +193,10 @@ export async function publish(
   }
   if (!encrypt) {
     await tryFunctions(request, terminal)
+    if (!options.dryRun && !options.print && imported === undefined) {
+      const migrated = await migrateFirst(request, options.preview, () => openLocal(':memory:'))
+      for (const note of migrated) printNote(noticeTerminal(options), note)
+    }
     return await new PublishCommand(request, { ...options, builtFor }, terminal).run(startedAt)
   }
   const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')

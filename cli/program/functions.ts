@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 import { addBucket } from './bucket.ts'
+import { addDatabases } from './databases.ts'
 import {
   changeCopiesOption,
   example,
@@ -35,6 +36,7 @@ export function addFunctions(program: Command): void {
     )
     .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))
   addValues(program)
+  addDatabases(program)
   addSecrets(program)
 }
 

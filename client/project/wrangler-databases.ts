@@ -4,16 +4,17 @@ import { existsSync, globSync, readFileSync, realpathSync, statSync } from 'node
 import { join, resolve } from 'node:path'
 import * as v from 'valibot'
 import { fileText, sizeText } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
-import type { Infer } from '../../base/schema.ts'
 import {
   type DatabaseBindings,
   type Migrations,
   migrationBytesMax,
   migrationBytesOf,
-} from '../../services/databases/database-options.ts'
+} from '../../base/databases/database-options.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Infer } from '../../base/schema.ts'
 import { pathWithin } from './site-draft.ts'
 
+const defaultTable = 'd1_migrations'
 const text = v.optional(v.string())
 const database = v.object({
   binding: v.string(),
@@ -43,7 +44,7 @@ export function databaseOptionsOf(
   if (!config?.d1_databases?.length) return {}
   const deployment = deploymentOf(root)
   const entries = config.d1_databases.map(one => {
-    const { binding, database_name: name = binding, migrations_table: table = 'd1_migrations' } = one
+    const { binding, database_name: name = binding, migrations_table: table = defaultTable } = one
     const files = migrationsOf(root, config.base, one)
     const migratesLive = deployment.some(words => words.includes(binding) || words.includes(name))
     return [
@@ -54,6 +55,16 @@ export function databaseOptionsOf(
   const databases = Object.fromEntries(entries)
   if (migrationBytesOf(databases) > migrationBytesMax) throw tooLarge()
   return { databases }
+}
+
+/** Reads a folder that the user has named. Faults as above, and input/invalid if it has no migrations. */
+export function migrationsIn(folder: string): Migrations {
+  const path = resolve(folder)
+  const files = migrationsOf(path, path, { binding: '', migrations_dir: '.' })
+  if (files.length > 0) return { table: defaultTable, files }
+  throw new Fault('input/invalid', `${folder} has no files that end in .sql`, {
+    hint: 'Name the folder of the migrations with --folder.',
+  })
 }
 
 /** Names are paths within the folder, as in the table that Wrangler writes. */

@@ -67,16 +67,26 @@ export interface LiveVersion extends Receipts {
 
 const defaultDeadlineMs = 120_000
 
+/** Faults: config/unreadable, chain/*. */
+export async function openChainOf(options: SessionOptions, edges: readonly NetworkEdge[]) {
+  const { network, passphrase = noPassphrase, openWallet } = options
+  const walletFile = network.walletFile || defaultWalletFile()
+  return openChain({
+    rpc: network.rpc,
+    edges,
+    addresses: await addressesOf(network),
+    walletFile,
+    passphrase,
+    openWallet,
+  })
+}
+
 /** `edges` are the live ones. Faults: config/unreadable, chain/*, wallet/locked. */
 export async function openSession(options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Session> {
-  const { network, passphrase = noPassphrase, openWallet } = options
+  const { network } = options
   const copies = copiesNeeded(network.edges.length, options.copies)
-  const addresses = await addressesOf(network)
-  const walletFile = network.walletFile || defaultWalletFile()
   await using stack = new AsyncDisposableStack()
-  const chain = stack.use(
-    await openChain({ rpc: network.rpc, edges, addresses, walletFile, passphrase, openWallet }),
-  )
+  const chain = stack.use(await openChainOf(options, edges))
   const session = new Session(options, { chain, ...(await chain.openRegistrar()) }, edges, copies)
   stack.move()
   return session

@@ -44,6 +44,8 @@ export interface SiteOptions {
   readonly stack: AsyncDisposableStack
   /** Returns the site anew before each reading. */
   readonly prepare?: () => Promise<SelectionOptions & { readonly folder: string }>
+  /** The databases of functions belong to this folder, instead of that of the site. */
+  readonly projectFolder?: string
   /** Functions and origins may use the servers of this machine. */
   readonly reachesLocalhost?: boolean
   /** Receives the warnings about the site; otherwise the log does. */

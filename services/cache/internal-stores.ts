@@ -1,6 +1,7 @@
 // The stores that edges keep for a site beside its key-value store, such as that of its databases. Each has its own
 // leader, log and limit, and always runs in the embedded engine. No Redis client can name one.
 
+import type { SqlRequest, SqlResult } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
 import type { KeyChanges, KeyRequest, KeyResult } from './leader/store-messages.ts'
 import { createSiteKeys, type KeyValues } from './site-keys.ts'
@@ -8,7 +9,7 @@ import { createSiteKeys, type KeyValues } from './site-keys.ts'
 export interface InternalKeys extends KeyValues {
   /**
    * Makes all changes in one step, if each expected key has the given value. A missing value means that the key does
-   * not exist, or is deleted. Returns false if nothing was changed for that reason. Faults: store/full, net/unreachable.
+   * not exist, or is deleted. Returns false if one differs. Faults: store/full, net/unreachable.
    */
   change(changes: Omit<KeyChanges, 'kind'>): Promise<boolean>
   /** Works like `list`, with values. A page with large values has fewer than `countMax`. */
@@ -16,6 +17,8 @@ export interface InternalKeys extends KeyValues {
     readonly entries: readonly { readonly key: string; readonly value: Uint8Array }[]
     readonly next: string | undefined
   }>
+  /** Only a store of databases runs it. */
+  sql(request: SqlRequest): Promise<SqlResult>
 }
 
 export function createInternalKeys(
@@ -26,6 +29,7 @@ export function createInternalKeys(
   return space => ({
     ...keysOf(space),
     change: async changes => (await run(space, { kind: 'change', ...changes })).isChanged === true,
+    sql: async request => (await run(space, request)).sql ?? { error: 'the leader has sent no result' },
     async entries(range) {
       const { keys = [], next } = await run(space, { kind: 'list', ...range, withValues: true })
       return { entries: keys.flatMap(({ key, value }) => (value ? { key, value } : [])), next }

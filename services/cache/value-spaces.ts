@@ -26,6 +26,9 @@ export const isSpaceOf = (kind: SpaceKind, space: string): boolean => space.ends
 export const isInternalSpace = (space: string): boolean =>
   internalKinds.some(kind => space === spaceOf(tenureOfSpace(space), kind))
 
+export const isDatabaseSpace = (space: string): boolean =>
+  isSpaceOf('databases', space) || isSpaceOf('preview-databases', space)
+
 /** Only the edges that the owner trusts store such a space, and they encrypt it. */
 export const isSecretSpace = (space: string): boolean =>
   isSpaceOf('secrets', space) || isSpaceOf('code-keys', space)

@@ -27,6 +27,8 @@ export interface Bindings {
   /** Serves the files of the site. */
   readonly assets: Binding
   readonly internet: Binding
+  /** SQL databases, by their names in `env`. */
+  readonly [name: `d1:${string}`]: Binding
   /** Keys with a name of their own (`keysBinding`). */
   readonly [name: `kv:${string}`]: Binding
   /** Buckets and service bindings, by their names in `env`. */

@@ -4,6 +4,8 @@ import { LRUCache } from 'lru-cache'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { Cache } from '../cache/cache.ts'
 import { answerMs } from '../cache/io/value-exchange.ts'
+import { databaseRoutes } from '../cache/sql/database-routes.ts'
+import { createSiteDatabases } from '../cache/sql/site-databases.ts'
 import { tenureOfSpace } from '../cache/value-spaces.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
@@ -49,6 +51,7 @@ export async function openFunctions(
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
   sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
   const sent = new LRUCache<string, number>({ max: sitesMax })
+  const databasesOf = createSiteDatabases(internalKeysOf, clock.now)
   const functions = new FunctionRunner({
     ...host,
     files,
@@ -64,6 +67,7 @@ export async function openFunctions(
     countryOf: host.countryOfClient,
     keysOf: space => (space === tenureOfSpace(space) ? ownKeysOf(space) : keysOf(values, space)),
     objectsOf,
+    databasesOf,
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
     rules: host.origins,
@@ -94,6 +98,7 @@ export async function openFunctions(
       ...secretRoutes(host, secrets),
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
+      ...databaseRoutes(host, databasesOf),
       ...trialRoute(host, { functions, pipeline, rereadSecrets: secrets.reread }),
     },
   }

@@ -3,6 +3,7 @@
 // The code is part of the site, so its root identifies it and a loaded program never changes.
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { migrationBytesOf } from '../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable } from '../../edge/dependencies.ts'
 import {
@@ -12,7 +13,6 @@ import {
   workerName,
 } from '../../edge/sites/function-routes.ts'
 import { parseRoutes, routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
-import { migrationBytesOf } from '../databases/database-options.ts'
 import type { SiteFiles } from '../site-files.ts'
 import {
   type FunctionOptions,

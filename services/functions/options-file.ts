@@ -3,11 +3,11 @@
 // A site without this file serves `functions/` and `_worker.js` like any other files, as it always did.
 
 import * as v from 'valibot'
+import { type DatabaseBindings, databaseErrors } from '../../base/databases/database-options.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
-import { type DatabaseBindings, databaseErrors } from '../databases/database-options.ts'
 import { parseCron } from './cron-schedule.ts'
 
 /** Most of this is for the migrations of databases. */

@@ -29,6 +29,8 @@ export interface RuntimeOptions {
 
 const ownBindings = ['(name = "KV", kvNamespace = "kv")', '(name = "ASSETS", service = "assets")']
 
+export const databaseBinding = (name: string): `d1:${string}` => `d1:${name}`
+
 /** Returns the binding of a name in `kv` of the options. */
 export const keysBinding = (name: string): `kv:${string}` => `kv:${name}`
 
@@ -77,6 +79,11 @@ function configText({ options: site }: Program, modules: readonly string[], opti
     const server = `address = "${edgeAddress}", http = (style = ${style}, ${header})`
     return `(name = "${name}", external = (${server}))`
   }
+  const databases = Object.keys(site.databases ?? {})
+  const wrapped = databases.map(name => {
+    const fetcher = `innerBindings = [(name = "fetcher", service = "${databaseBinding(name)}")]`
+    return `(name = "${name}", wrapped = (moduleName = "cloudflare-internal:d1-api", ${fetcher}))`
+  })
   return `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
   services = [
@@ -84,7 +91,7 @@ const config :Workerd.Config = (
       modules = [${modules.join(', ')}],
       compatibilityDate = ${quoted(site.compatibilityDate ?? options.compatibilityDate)},
       compatibilityFlags = [${withNamesFlag(site.compatibilityFlags).map(quoted).join(', ')}],
-      bindings = [${[...ownBindings, ...keys, ...values].join(', ')}],
+      bindings = [${[...ownBindings, ...keys, ...wrapped, ...values].join(', ')}],
       globalOutbound = "internet",
       cacheApiOutbound = "cache",
     )),
@@ -92,6 +99,7 @@ const config :Workerd.Config = (
     ${links.map(({ name, style }) => `${binding(linkBinding(name), style)},`).join('\n    ')}
     ${binding('assets', 'host')},
     ${binding('cache', 'proxy')},
+    ${databases.map(name => `${binding(databaseBinding(name), 'host')},`).join('\n    ')}
     ${binding('internet', 'proxy')},
   ],
   sockets = [(

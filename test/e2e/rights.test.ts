@@ -32,6 +32,7 @@ const protocolRefusal = /WRONGPASS|update failed: (REFUSED|NOTAUTH)/
 
 const files = {
   'site/index.html': 'shop',
+  'migrations/1.sql': 'CREATE TABLE IF NOT EXISTS t (a);',
   'secrets.env': 'B=1\n',
   'compose.yaml': 'services:\n  web:\n    image: registry.test/web\n    ports: ["80"]\n',
   'other.zone':

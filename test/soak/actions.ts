@@ -80,6 +80,9 @@ export const actions: Steps = {
       `kv delete ${key} ${site.name}`,
     )
   }),
+  'write a row': forSite(8, ['app'], (soak, site) =>
+    writeRow(soak, site, soak.chance(0.3) ? 'a' : soak.unique('row')),
+  ),
   'connect a domain': forSite(2, ['files', 'app'], async (soak, site) => {
     if (soak.team.domains.length >= domainsMax) return impossible
     const domain = { name: `${soak.unique('domain')}.${parentZone}`, site }
@@ -221,12 +224,22 @@ function changeState(
   return fact.change(input, () => soak.as(soak.actorFor(site), set, { input }))
 }
 
-/** Sets the same secret and the same value at each call. */
+/** Each row is a fact of its own, so none may be lost. Its padding takes pages beyond those of the table. */
+function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
+  const value = soak.unique('text')
+  const input = `CREATE TABLE IF NOT EXISTS notes (name PRIMARY KEY, value, padding);
+    REPLACE INTO notes VALUES ('${name}', '${value}', randomblob(10000))`
+  const write = () => soak.as(soak.actorFor(site), `db query - ${site.name} --database main`, { input })
+  return soak.team.state(site, 'row', name).change(value, write)
+}
+
+/** Sets the same secret, value and row at each call. */
 export async function setStates(soak: Soak, site: Site): Promise<void> {
   const [input, { name }] = [soak.unique('state'), site]
   const set = (words: string) => () => soak.as(soak.actorFor(site), words, { input })
   await soak.team.state(site, 'secret', 'A').change(input, set(`secret set A ${name} --yes`))
   await soak.team.state(site, 'value', 'a').change(input, set(`kv put a ${name}`))
+  await writeRow(soak, site, 'a')
 }
 
 /** Publishes new sites of one page, and new versions of earlier ones. Call it while nothing is wrong. */

@@ -8,7 +8,7 @@ import { suffix } from './network.ts'
 import { type Actor, isKey, type Key, type Member } from './people.ts'
 import { type Browser, lookUp, type Page, pageText } from './requests.ts'
 
-/** An `app` has a function that shows its secrets and values. A `page` is one file. */
+/** An `app` has a function that shows its secrets, values and rows. A `page` is one file. */
 export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
 
 export interface Site {
@@ -29,6 +29,11 @@ export interface Domain {
 const program = `export default {
   async fetch(request, env) {
     const [kind, name] = [...new URL(request.url).searchParams][0]
+    if (kind === 'row') {
+      const row = env.DB.prepare('SELECT value FROM notes WHERE name = ?').bind(name).first('value')
+      const found = await row.catch(error => (/no such table/.test(error.message) ? null : error.message))
+      return new Response(found ?? '${absent}')
+    }
     return new Response((kind === 'secret' ? env[name] : await env.KV.get(name)) ?? '${absent}')
   },
 }
@@ -53,7 +58,7 @@ export function writeVersion(folder: string, kind: SiteKind, version: string): v
     'index.html': version,
     'data.bin': dataOf(version),
     ...(kind === 'app' && {
-      '_functions.json': JSON.stringify({ buckets: { FILES: 'files' } }),
+      '_functions.json': JSON.stringify({ buckets: { FILES: 'files' }, databases: { DB: { name: 'main' } } }),
       'functions/state.js': program,
       'functions/object.js': objectProgram,
     }),
@@ -154,7 +159,7 @@ export class Team {
   }
 
   /** Returns a secret or a stored value, as the site's function sees it. */
-  state(site: Site, kind: 'secret' | 'value', name: string): Fact {
+  state(site: Site, kind: 'secret' | 'value' | 'row', name: string): Fact {
     return this.fact(`the ${kind} ${name} of ${site.name}`, async address => {
       const page = await this.#browser.load(address, hostOf(site), `/state?${kind}=${name}`)
       return page.status === 200 ? `${page.body}` : pageText(page)

@@ -1,6 +1,7 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
+import { onlyInternal } from '../internal-stores.ts'
 import type { Engine } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { writeReply } from '../redis-protocol.ts'
@@ -52,6 +53,8 @@ export async function runRequest(
         await values.change(site, key, () => ({ value: value && new Uint8Array(value), metadata, expiresAt }))
       return { isChanged: true }
     }
+    case 'sql':
+      throw onlyInternal()
     case 'delete':
       await values.delete(site, request.key)
       return {}
@@ -87,6 +90,10 @@ export class EmbeddedEngine implements Engine {
   /** Fault bytes/malformed. */
   static async open(options: EmbeddedEngineOptions, content: Iterable<Uint8Array>): Promise<EmbeddedEngine> {
     return new EmbeddedEngine(options, await readRecords(content))
+  }
+
+  get freeBytes(): number {
+    return this.#options.bytesMax - this.#bytes
   }
 
   run(request: KeyRequest): Promise<KeyResult> {

@@ -102,6 +102,7 @@ export async function runInEngine({ send }: EngineClient, request: KeyRequest): 
       await Promise.all([['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ['EXEC']].map(send))
       return {}
     }
+    case 'sql':
     case 'change':
       throw onlyInternal()
     case 'delete':

@@ -5,9 +5,9 @@ import { FairShare } from '../../../base/limits/fair-share.ts'
 import type { Host } from '../../host.ts'
 import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
 import type { EmbeddedOptions } from '../embedded/serve-commands.ts'
-import type { EngineOptions, Engines } from '../leader/engine.ts'
+import type { Engine, EngineOptions, Engines } from '../leader/engine.ts'
 import { embeddedFormat } from '../leader/store-log.ts'
-import { labelOfSpace } from '../value-spaces.ts'
+import { isDatabaseSpace, labelOfSpace } from '../value-spaces.ts'
 import { type EngineProgram, findEngine } from './engine-process.ts'
 
 export type EngineHost = Pick<Host, 'settings' | 'log'> & { readonly sites: Pick<Host['sites'], 'ownerOf'> }
@@ -45,13 +45,29 @@ export function openEngines(
       return undefined
     }
   }
+  const sqlProcesses = new FairShare(settings['redis.processesMax'])
+  const withSql = async (pages: EmbeddedEngine, space: string): Promise<Engine> => {
+    const { withDatabases } = await import('./database-engine.ts')
+    const owner = sites.ownerOf(labelOfSpace(space)) ?? space
+    if (settings['functions.run'] === 'off') throw new Fault('net/limited', 'this edge runs no functions')
+    if (!sqlProcesses.acquire(owner))
+      throw new Fault('net/limited', 'this edge has reached redis.processesMax')
+    const onClose = (): void => sqlProcesses.release(owner)
+    const limits = { sandbox: settings['functions.sandbox'], bytesMax: settings['functions.storeBytesMax'] }
+    return withDatabases(pages, { ...limits, onClose }).catch(error => {
+      onClose()
+      throw error
+    })
+  }
   let found: ReturnType<typeof find> | undefined
   return {
     format: async () => (await (found ??= find()))?.format ?? embeddedFormat,
     async open(format, options) {
       const { space, content, onEnd } = options
-      if (format === embeddedFormat)
-        return EmbeddedEngine.open({ ...embedded, space, bytesMax: bytesMaxOf(space) }, content)
+      if (format === embeddedFormat) {
+        const engine = await EmbeddedEngine.open({ ...embedded, space, bytesMax: bytesMaxOf(space) }, content)
+        return isDatabaseSpace(space) ? withSql(engine, space) : engine
+      }
       const { program } = (await (found ??= find()))!
       const owner = sites.ownerOf(labelOfSpace(space)) ?? space
       if (!processes.acquire(owner))

@@ -168,8 +168,9 @@ function recoveryRoute(host: Host, stores: SiteStores): Routes {
     const tenure = tenures.keyOf(params.name)
     const internal = internalKinds
       .map(kind => spaceOf(tenure, kind))
-      .map(async space => ((await stores.isKnown(space)) ? stores.recover(space) : 'intact'))
+      .map(async space => (await stores.isKnown(space)) && stores.recover(space))
     const outcomes = await Promise.all([stores.recover(tenure), ...internal])
-    return { outcome: (['emptied', 'recovered'] as const).find(one => outcomes.includes(one)) ?? 'intact' }
+    const worstFirst = ['emptied', 'recovered', 'intact'] as const
+    return { outcome: worstFirst.find(one => outcomes.includes(one))! }
   })
 }

@@ -26,6 +26,8 @@ export type ExchangeHost = Pick<Host, 'clock' | 'log'> & {
 export type Exchange = Pick<StoreContext, 'send' | 'ask' | 'isReachable'>
 
 const answerMs = 5000
+/** SQL may wait for the statements before it. The asking edge checks meanwhile that the leader is still there. */
+const sqlAnswerMs = 150_000
 const requestBytesMax = 16 * 1024 * 1024
 const messageBytesMax = 1024 * 1024
 /** Messages to an edge are dropped while this much waits for it. */
@@ -37,16 +39,18 @@ const earlierEdgeMs = 600_000
 export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {
   const { peers, clock, log } = host
   const onBug = (err: unknown): void => log.error({ err }, 'a message about a store failed because of a bug')
-  const requests = new PeerRequests(peers.channel, {
-    name: 'stores',
-    bytesMax: requestBytesMax,
-    timeoutMs: answerMs,
-    onBug,
-    async answer(bytes, from) {
-      const { request, ...about } = decode(storeRequest, bytes)
-      return encode(await local().answer(from, spaceIn(host, about), request))
-    },
-  })
+  const open = (name: string, timeoutMs: number): PeerRequests =>
+    new PeerRequests(peers.channel, {
+      name,
+      bytesMax: requestBytesMax,
+      timeoutMs,
+      onBug,
+      async answer(bytes, from) {
+        const { request, ...about } = decode(storeRequest, bytes)
+        return encode(await local().answer(from, spaceIn(host, about), request))
+      },
+    })
+  const [requests, queries] = [open('stores', answerMs), open('databases', sqlAnswerMs)]
   const send = openMessages(host, (bytes, from) => {
     try {
       const { id, message, ...about } = decode(memberMessage, bytes)
@@ -65,7 +69,10 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
       try {
         const reply = decode(
           storeReply,
-          await requests.ask(peer, encode({ ...aboutOf(host, space), request })),
+          await (request.kind === 'sql' ? queries : requests).ask(
+            peer,
+            encode({ ...aboutOf(host, space), request }),
+          ),
         )
         earlierUntil.delete(peer)
         return reply

@@ -86,7 +86,8 @@ export class SiteStores {
     earlier: () => Promise<KeyResult | undefined> | undefined = () => undefined,
   ): Promise<KeyResult> {
     const { self, clock, ask, isReachable } = this.#context
-    const isRead = request.kind === 'get' || request.kind === 'list'
+    const isRead =
+      request.kind === 'get' || request.kind === 'list' || (request.kind === 'sql' && request.isRead)
     const { fullDiskReads } = this.local
     if (isRead && fullDiskReads.appliesTo(space) && this.local.leaderOf(space) === undefined) {
       const result = await fullDiskReads.run(space, request)
@@ -96,7 +97,9 @@ export class SiteStores {
       if (leader === earlierValues) return earlier()
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
       try {
-        return (await ask(leader.peer, space, request)).result
+        const asking = ask(leader.peer, space, request)
+        if (request.kind === 'sql' && leader.peer !== self) await this.#whileLeading(space, leader, asking)
+        return (await asking).result
       } catch (error) {
         if (!isFault(error) || error.code === 'store/full') throw error
         if (isRead || error.code === 'access/denied') return undefined
@@ -164,6 +167,14 @@ export class SiteStores {
   /** Whether any edge that answers has heard of the store. */
   async isKnown(space: string): Promise<boolean> {
     return (await this.#survey(space, true)).pointers.length > 0
+  }
+
+  /** Waits for a reply that may take long. Fault net/unreachable. */
+  async #whileLeading(space: string, leader: Location, asking: Promise<unknown>): Promise<void> {
+    const settled = Promise.allSettled([asking])
+    while ((await within(this.#context.clock, checkMs, settled)) === undefined)
+      if (!(await this.stillLeads(space, leader)))
+        throw new Fault('net/unreachable', 'the leader of the store has changed')
   }
 
   #forget(space: string, leader: Known['outcome']): void {

@@ -5,6 +5,7 @@
 // In the JSON, `{ "$": n }` stands for the next n of the bytes.
 
 import * as v from 'valibot'
+import { sqlRequestSchema, sqlResultSchema } from '../../../base/databases/requests.ts'
 import { Fault } from '../../../base/fault.ts'
 import { type Infer, parse, type Schema, wholeNumber } from '../../../base/schema.ts'
 import { leaseMessages, position } from '../../lease.ts'
@@ -60,6 +61,7 @@ const keyChanges = v.object({
 export type KeyChanges = Infer<typeof keyChanges>
 
 const keyRequests = [
+  sqlRequestSchema,
   keyChanges,
   v.object({ kind: v.literal('get'), key: text }),
   v.object({ kind: v.literal('put'), key: text, value: bytes, ...options }),
@@ -79,6 +81,7 @@ const keyResult = v.object({
   keys: v.optional(v.array(v.object({ ...keyAndValue, ...options }))),
   next: v.optional(text),
   isChanged: v.optional(v.boolean()),
+  sql: v.optional(sqlResultSchema),
 })
 export type KeyResult = Infer<typeof keyResult>
 

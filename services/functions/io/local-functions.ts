@@ -9,6 +9,7 @@ import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
+import { localFileOf, openLocalDatabases } from '../../cache/io/local-databases.ts'
 import { openSqliteStore } from '../../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../cache/replicated-values.ts'
 import { siteFiles } from '../../site-files.ts'
@@ -24,13 +25,14 @@ const self = 'this'
 /** After this time, the file with secrets is read again. */
 const secretsMs = 1000
 
-/** Keys and values are kept in memory. What functions print goes to the log. */
+/** Keys and values are kept in memory, and databases in a file. What functions print goes to the log. */
 export async function openLocalFunctions(
   context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
     readonly onFunctionLog?: (line: LogLine) => void
     /** Returns the version that is served. */
     readonly root: () => string
     readonly folder: string
+    readonly projectFolder?: string
     readonly label: string
     readonly rules: OriginRules
   },
@@ -48,6 +50,9 @@ export async function openLocalFunctions(
     edgesOf: () => [self],
     ask: async () => ({}),
   })
+  const databases = stack.use(
+    openLocalDatabases(localFileOf(context.projectFolder ?? context.folder), siteBytesMax),
+  )
   return new FunctionRunner({
     ...context,
     files: siteFiles(async cid => {
@@ -68,6 +73,7 @@ export async function openLocalFunctions(
       ...scheduleStore(values, store, label => label, Date.now),
       sites: () => [{ label: context.label, rank: 0 }],
     },
+    databasesOf: () => databases,
     rootOf: context.root,
     use() {},
     showsErrors: true,

@@ -17,12 +17,14 @@ import type {
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue, type Handler, withChanges } from '../../../edge/semantics/message.ts'
 import type { KeyValues } from '../../cache/site-keys.ts'
+import type { DatabasesOf } from '../../cache/sql/site-databases.ts'
 import { spaceOf } from '../../cache/value-spaces.ts'
 import type { Host } from '../../host.ts'
 import type { SiteFiles } from '../../site-files.ts'
 import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
+import { databaseBindings } from '../d1-binding.ts'
 import { errorField } from '../entry-module.ts'
 import { keysBelow, keyValueBinding } from '../key-value-binding.ts'
 import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
@@ -59,6 +61,7 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   /** Opens a space of the key-value store. */
   readonly keysOf: (space: string) => KeyValues
   readonly objectsOf: (space: string) => ObjectSpace | Promise<ObjectSpace>
+  readonly databasesOf: DatabasesOf
   /** Returns the current version of a site. */
   readonly rootOf: (label: string) => string | undefined
   readonly schedules: ScheduleStore
@@ -366,6 +369,11 @@ export class FunctionRunner implements SiteFunctions {
     const { settings, meter, log, keysOf, rules, onLog, onSent } = this.#sources
     const sandbox = await this.#openSandbox()
     const { program, filesRoot } = await this.#programOf(site)
+    const databases = databaseBindings(program.options.databases, {
+      access: this.#sources.databasesOf(tenure, isPreview === true),
+      isPreview: Boolean(isPreview || this.#sources.showsErrors),
+      onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
+    })
     const internet = createOutbound(settings, rules)
     const counted =
       (binding: Binding): Binding =>
@@ -399,6 +407,7 @@ export class FunctionRunner implements SiteFunctions {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), counted(link)])),
         kv: keysFor(),
+        ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
         assets: counted(
           assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, { label, root, filesRoot }),

@@ -1,7 +1,7 @@
 // The member `databases` of `_functions.json`: the SQL databases in `env`, and the migrations that their code expects.
 
 import * as v from 'valibot'
-import { about, type Infer } from '../../base/schema.ts'
+import { about, type Infer } from '../schema.ts'
 
 export const migrationBytesMax = 1024 * 1024
 const databasesMax = 32
@@ -27,6 +27,8 @@ const database = v.strictObject({
 export type DatabaseOptions = Infer<typeof database>
 /** The keys are names in `env`. */
 export type DatabaseBindings = Readonly<Record<string, DatabaseOptions>>
+
+export const databaseBindingsSchema = v.record(v.string(), database)
 
 export function databaseErrors(value: unknown, isName: (name: string) => boolean): string[] {
   const bindings = v.pipe(v.record(v.pipe(v.string(), v.check(isName)), database), v.maxEntries(databasesMax))

@@ -1,0 +1,176 @@
+// `inxt db`: queries, migrates, imports and exports the SQL databases of a site.
+
+import { resolve } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { fromUtf8, sizeText } from '../../base/bytes.ts'
+import type { DatabaseOptions } from '../../base/databases/database-options.ts'
+import { scriptBytesMax } from '../../base/databases/limits.ts'
+import type { SqlValue } from '../../base/databases/operations.ts'
+import type { DatabaseAccess } from '../../base/databases/requests.ts'
+import { Fault } from '../../base/fault.ts'
+import { readWholeFile, writeWhole } from '../../base/io/file.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
+import { remoteDatabases } from '../../client/databases/remote-databases.ts'
+import { SiteDatabase } from '../../client/databases/site-database.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { readWrangler } from '../../client/project/wrangler-config.ts'
+import { databaseOptionsOf, migrationsIn } from '../../client/project/wrangler-databases.ts'
+import { openValueAccess } from '../../client/site-values.ts'
+import { currentCaller } from '../command-caller.ts'
+import { openLocal } from '../local-databases.ts'
+import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import { readProject, siteLabel } from '../project.ts'
+import { createTerminal, printJson } from '../terminal.ts'
+import { counted } from './publication-options.ts'
+
+interface Options extends AccountOptions {
+  readonly json: boolean
+  readonly preview: boolean
+  readonly local: boolean
+  readonly database?: string
+  readonly env?: string
+}
+
+type Typed = string | undefined
+
+async function withAccess<T>(typed: Typed, options: Options, use: (access: DatabaseAccess) => Promise<T>) {
+  if (options.local) {
+    using local = openLocal()
+    return await use(local)
+  }
+  const name = await siteLabel(typed)
+  const { edges } = await findEdges(options)
+  await using chain = await openChainFor(options)
+  await using channel = await PrivateEdges.open(chain)
+  return await use(await remoteDatabases(await openValueAccess(chain, channel, edges, name), options.preview))
+}
+
+/** Returns the databases of the project that --database means, by the name of a binding or of a database. */
+async function projectDatabases({ database, env }: Options): Promise<DatabaseOptions[]> {
+  const root = resolve('.')
+  const { databases = {} } = databaseOptionsOf(
+    root,
+    await readWrangler(root, { isBuilt: false, env: env ?? (await readProject()).env }),
+  )
+  const meant = Object.entries(databases).filter(([binding, { name }]) =>
+    [undefined, binding, name].includes(database),
+  )
+  return [...new Map(meant.map(([, one]) => [one.name, one])).values()]
+}
+
+async function withDatabase<T>(typed: Typed, options: Options, use: (database: SiteDatabase) => Promise<T>) {
+  const own = await projectDatabases(options)
+  return withAccess(typed, options, async access => {
+    const named = options.database === undefined ? undefined : [{ name: options.database }]
+    const names = (own.length > 0 ? own : (named ?? (await access.list()))).map(({ name }) => name)
+    if (names.length === 1) return use(new SiteDatabase(access, names[0]!))
+    const what =
+      names.length === 0 ? 'there is no database yet' : `there are the databases ${names.join(', ')}`
+    throw new Fault('input/invalid', what, { hint: 'Name one with --database.' })
+  })
+}
+
+export async function dbList(typed: Typed, options: Options): Promise<void> {
+  const databases = await withAccess(typed, options, access => access.list())
+  if (options.json) return printJson({ databases })
+  const { line, table } = createTerminal()
+  if (databases.length === 0) return line('There are no databases. The first write creates one.')
+  table(
+    ['database', 'size'],
+    databases.map(({ name, bytes }) => [name, sizeText(bytes)]),
+  )
+}
+
+export async function dbQuery(words: string, typed: Typed, options: Options): Promise<void> {
+  const sql = words === '-' ? (currentCaller()?.input ?? (await text(process.stdin))) : words
+  const { results, meta } = await withDatabase(typed, options, database => database.query(sql))
+  if (options.json) return printJson({ ...results, changes: meta.changes })
+  const { line, table } = createTerminal()
+  const { columns, rows } = results
+  if (rows.length > 0)
+    table(
+      columns.map(cellText),
+      rows.map(row => row.map(cellText)),
+    )
+  line(`  ${counted(rows.length, 'row')}${meta.changes > 0 ? `, ${meta.changes} changed` : ''}`)
+}
+
+/** Visitors may have written a value, so a terminal gets no control characters. */
+function cellText(value: SqlValue): string {
+  if (Array.isArray(value)) return `X'${Buffer.from(value).toString('hex')}'`
+  return printableLines(`${value ?? 'NULL'}`).replaceAll('\n', '\\n')
+}
+
+export async function dbMigrate(
+  typed: Typed,
+  options: Options & { readonly folder?: string; readonly dryRun: boolean },
+): Promise<void> {
+  const { folder, dryRun } = options
+  const own = (await projectDatabases(options)).flatMap(({ name, migrations }) =>
+    migrations ? { name, migrations } : [],
+  )
+  const migrate = async (database: SiteDatabase, migrations: (typeof own)[number]['migrations']) => {
+    const { pending } = await (dryRun ? database.plan(migrations) : database.migrate(migrations))
+    const said =
+      pending.length === 0 ? 'has all migrations' : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
+    if (!options.json) createTerminal().line(`${database.name} ${said}.`)
+    return { name: database.name, applied: dryRun ? [] : pending, missing: dryRun ? pending : [] }
+  }
+  const databases: object[] = []
+  if (folder === undefined && own.length > 0)
+    await withAccess(typed, options, async access => {
+      for (const { name, migrations } of own)
+        databases.push(await migrate(new SiteDatabase(access, name), migrations))
+    })
+  else {
+    const migrations = migrationsIn(folder ?? 'migrations')
+    databases.push(await withDatabase(typed, options, database => migrate(database, migrations)))
+  }
+  if (options.json) printJson({ databases })
+}
+
+export async function dbImport(
+  file: string,
+  typed: Typed,
+  options: Options & { readonly replace: boolean },
+): Promise<void> {
+  const bytes = await readWholeFile(file, scriptBytesMax)
+  const sql = fromUtf8(bytes)
+  if (sql === undefined)
+    throw new Fault('input/invalid', `${file} is no SQL in UTF-8`, {
+      hint: 'Convert a database file first: sqlite3 FILE .dump > export.sql',
+    })
+  const done = await withDatabase(typed, options, async database => ({
+    database: database.name,
+    ...(await database.import(sql, { replaces: options.replace })),
+  }))
+  if (options.json) printJson(done)
+  else
+    createTerminal().line(
+      `${file} is imported into ${done.database}: ${counted(done.changes, 'row')} written.`,
+    )
+}
+
+export async function dbExport(file: string, typed: Typed, options: Options): Promise<void> {
+  const { database, sql } = await withDatabase(typed, options, async one => ({
+    database: one.name,
+    sql: await one.export(),
+  }))
+  await writeWhole(file, sql, { file: 0o600 })
+  const bytes = Buffer.byteLength(sql)
+  if (options.json) printJson({ database, file, bytes })
+  else createTerminal().line(`${database} is exported to ${file}, ${sizeText(bytes)}.`)
+}
+
+export async function dbDelete(typed: Typed, options: Options & { readonly yes?: boolean }): Promise<void> {
+  const database = await withDatabase(typed, options, async one => {
+    if (!options.yes)
+      throw new Fault('input/invalid', `deleting ${one.name} cannot be undone`, {
+        hint: 'To do it, add --yes.',
+      })
+    await one.delete()
+    return one.name
+  })
+  if (options.json) printJson({ database })
+  else createTerminal().line(`${database} is deleted.`)
+}

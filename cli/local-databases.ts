@@ -1,0 +1,8 @@
+// The databases that commands keep on this machine.
+
+import { settingDefinitions } from '../config/all-settings.ts'
+import { localFileOf, openLocalDatabases } from '../services/cache/io/local-databases.ts'
+
+/** By default, these are the databases of `inxt dev` in the working folder. */
+export const openLocal = (file = localFileOf('.')) =>
+  openLocalDatabases(file, settingDefinitions['functions.storeBytesMax'].default)

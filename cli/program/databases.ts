@@ -1,0 +1,61 @@
+// `inxt db`: the SQL databases of a site.
+
+import { type Command, Option } from 'commander'
+import { example, granting } from './options.ts'
+import { siteWords } from './publishing.ts'
+
+export function addDatabases(program: Command): void {
+  const db = program
+    .command('db')
+    .description('query, migrate, import and export the SQL databases of a site')
+  const load = () => import('../commands/db.ts')
+  const forAll = (name: string, words: string): Command =>
+    example(granting(db.command(name)), words)
+      .option('--preview', 'the databases of previews', false)
+      .addOption(
+        new Option('--local', 'the databases of `inxt dev` in this folder')
+          .default(false)
+          .conflicts('preview'),
+      )
+  const forOne = (name: string, words: string): Command =>
+    forAll(name, words)
+      .option('--database <name>', 'name of the database or of its binding, if there are several')
+      .option('--env <name>', "environment in Wrangler's configuration")
+
+  forAll('list', 'inxt db list mysite')
+    .description('list the databases')
+    .argument(...siteWords)
+    .action(async (name, options) => (await load()).dbList(name, options))
+
+  forOne('query', 'inxt db query "SELECT count(*) FROM users" mysite')
+    .description('run SQL as one transaction, and print the rows of its last statement')
+    .argument('<sql>', 'statements, or - for standard input')
+    .argument(...siteWords)
+    .action(async (sql, name, options) => (await load()).dbQuery(sql, name, options))
+
+  forOne('migrate', 'inxt db migrate mysite')
+    .description('apply the migrations of the project that are missing')
+    .argument(...siteWords)
+    .option('--folder <path>', "folder of the migrations, instead of that in Wrangler's configuration")
+    .option('--dry-run', 'only list the missing migrations', false)
+    .action(async (name, options) => (await load()).dbMigrate(name, options))
+
+  forOne('import', 'inxt db import export.sql mysite --replace')
+    .description('run a file of SQL as one transaction, such as that of `wrangler d1 export`')
+    .argument('<file>', 'file with SQL')
+    .argument(...siteWords)
+    .option('--replace', 'discard all present tables and rows, if the import succeeds', false)
+    .action(async (file, name, options) => (await load()).dbImport(file, name, options))
+
+  forOne('export', 'inxt db export backup.sql mysite')
+    .description('write a database to a file, as SQL')
+    .argument('<file>', 'file to write')
+    .argument(...siteWords)
+    .action(async (file, name, options) => (await load()).dbExport(file, name, options))
+
+  forOne('delete', 'inxt db delete mysite --preview --yes')
+    .description('delete a database with all its rows')
+    .argument(...siteWords)
+    .option('--yes', 'confirm the deletion')
+    .action(async (name, options) => (await load()).dbDelete(name, options))
+}

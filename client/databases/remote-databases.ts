@@ -1,0 +1,35 @@
+// Reaches the SQL databases of a site through one of its edges, with the grant and the channel for stored values.
+
+import { databaseApi } from '../../base/api/databases.ts'
+import type { DatabaseAccess } from '../../base/databases/requests.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { askInTurn } from '../ask-in-turn.ts'
+import type { ValueAccess } from '../site-values.ts'
+
+/** The first request waits for the leader of the store. */
+const listMs = 30_000
+const runMs = 160_000
+
+/** All operations go to the first edge that answers, because a write must not be repeated. Faults of the edges. */
+export function remoteDatabases(
+  { name, edges, authorize }: ValueAccess,
+  isPreview: boolean,
+): Promise<DatabaseAccess> {
+  const params = { name }
+  return askInTurn(edges, async edge => {
+    const list = async () => {
+      const call = { params, body: { isPreview }, authorization: await authorize(), timeoutMs: listMs }
+      return [...(await callEdge(edge, databaseApi.list, call)).databases]
+    }
+    await list()
+    return {
+      list,
+      async run({ database, action, input }) {
+        const body = { isPreview, database, action, input: Buffer.from(input).toString() }
+        const call = { params, body, authorization: await authorize(), timeoutMs: runMs }
+        const { answer, error } = await callEdge(edge, databaseApi.run, call)
+        return { answer: answer === undefined ? undefined : Buffer.from(answer), error }
+      },
+    }
+  })
+}

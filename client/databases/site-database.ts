@@ -1,0 +1,85 @@
+// What the owner of a site does with one of its SQL databases, at its edges or on this machine.
+
+import { randomUUID } from 'node:crypto'
+import { sizeText } from '../../base/bytes.ts'
+import { databaseName, type Migrations } from '../../base/databases/database-options.ts'
+import { scriptBytesMax, scriptPartBytes } from '../../base/databases/limits.ts'
+import type { MigrationRule, MigrationState, QueryResult, Rows } from '../../base/databases/operations.ts'
+import { withoutSql } from '../../base/databases/operations.ts'
+import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { parse } from '../../base/schema.ts'
+
+/** All methods throw the Faults of the edges, and input/invalid for an error of SQL, which changes nothing. */
+export class SiteDatabase {
+  readonly name: string
+  readonly #access: DatabaseAccess
+
+  constructor(access: DatabaseAccess, name: string) {
+    this.name = parse(databaseName, name, 'input/invalid', 'the name of the database')
+    this.#access = access
+  }
+
+  /** Runs the statements as one transaction, and returns the rows of the last one. */
+  async query(sql: string): Promise<QueryResult<Rows>> {
+    return (await runOperation(this.#access, this.name, 'query', { sql }))[0]!
+  }
+
+  plan(migrations: Migrations, rule: MigrationRule = 'always'): Promise<MigrationState> {
+    return runOperation(this.#access, this.name, 'plan', { ...withoutSql(migrations), rule })
+  }
+
+  /** Applies the missing migrations as one transaction, if the rule allows it. */
+  migrate(migrations: Migrations, rule: MigrationRule = 'always'): Promise<MigrationState> {
+    return runOperation(this.#access, this.name, 'migrate', { ...migrations, rule })
+  }
+
+  /** Runs a script as one transaction. With `replaces`, its result takes the place of the database. */
+  async import(sql: string, { replaces = false } = {}): Promise<{ readonly changes: number }> {
+    if (sql.startsWith('SQLite format 3\0'))
+      throw new Fault('input/invalid', 'this is a database file, and not SQL', {
+        hint: 'Convert it: sqlite3 FILE .dump > export.sql',
+      })
+    if (sql.trim() === '') throw new Fault('input/invalid', 'the file has no SQL')
+    if (Buffer.byteLength(sql) > scriptBytesMax)
+      throw new Fault('bytes/too-large', `the SQL has more than ${sizeText(scriptBytesMax)}`)
+    const [id, parts] = [randomUUID(), Math.ceil(sql.length / scriptPartBytes)]
+    for (let index = 0; index < parts; index++) {
+      const part = sql.slice(index * scriptPartBytes, (index + 1) * scriptPartBytes)
+      await runOperation(this.#access, this.name, 'upload', { id, index, sql: part })
+    }
+    return runOperation(this.#access, this.name, replaces ? 'replace' : 'import', { id, parts }).catch(
+      error => {
+        if (replaces || !isFault(error, 'input/invalid') || !/already exists|UNIQUE/.test(error.message))
+          throw error
+        const hint = 'Nothing has changed. To discard the present tables and rows, add --replace.'
+        throw new Fault('input/invalid', error.message, { hint })
+      },
+    )
+  }
+
+  /** Returns the SQL of the database as it was at one moment. */
+  async export(): Promise<string> {
+    await this.#requireExisting()
+    const id = randomUUID()
+    let text = ''
+    for (let [index, parts] = [0, 1]; index < parts; index++) {
+      const part = await runOperation(this.#access, this.name, 'export', { id, index })
+      text += part.sql
+      parts = part.parts
+    }
+    return text
+  }
+
+  async delete(): Promise<void> {
+    await this.#requireExisting()
+    await runOperation(this.#access, this.name, 'delete', {})
+  }
+
+  async #requireExisting(): Promise<void> {
+    const names = (await this.#access.list()).map(({ name }) => name)
+    if (names.includes(this.name)) return
+    const others = names.length === 0 ? '' : `; there is ${names.join(', ')}`
+    throw new Fault('input/invalid', `there is no database ${this.name}${others}`)
+  }
+}

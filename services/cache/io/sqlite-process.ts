@@ -1,0 +1,188 @@
+// Starts the process of services/io/sqlite/, in a sandbox like that of functions, and exchanges its messages.
+//
+// The process sees Node.js, its own code, and a folder in memory that ends with it. It has no network.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import type { Readable, Writable } from 'node:stream'
+import { fileURLToPath } from 'node:url'
+import * as v from 'valibot'
+import { messageBytesMax } from '../../../base/databases/limits.ts'
+import type { Order } from '../../../base/databases/operations.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { thisPlatform } from '../../../base/io/platform.ts'
+import { wholeNumber } from '../../../base/schema.ts'
+import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
+import { setRelativePriority } from '../../io/process-priority.ts'
+import { systemCallFilter } from '../../system-call-filter.ts'
+import type { Reply, SqlProcess } from '../sql/databases.ts'
+
+export interface ProcessOptions {
+  /** It is the setting `functions.sandbox`. */
+  readonly sandbox: string
+  /** The databases have at most this size. */
+  readonly bytesMax: number
+}
+
+const script = fileURLToPath(new URL('../../io/sqlite/main.ts', import.meta.url))
+const root = join(script, '../../../..')
+/** A build shares code among its entry points, so its whole folder is needed. */
+const codeFolders = script.endsWith('.ts') ? [dirname(script), join(root, 'base/databases')] : [root]
+const inside = (path: string): string => join('/code', relative(root, path))
+const memoryMb = 768
+const nodeFlags = [
+  '--no-warnings',
+  '--v8-pool-size=1',
+  '--max-semi-space-size=4',
+  `--max-old-space-size=${memoryMb}`,
+]
+const startMs = 30_000
+const niceness = 5
+const outputMax = 2000
+const outcome = v.object({
+  error: v.optional(v.pipe(v.string(), v.maxLength(outputMax))),
+  answerBytes: wholeNumber,
+  pageCount: wholeNumber,
+})
+
+let sandboxWords: Promise<string[]> | undefined
+
+/** Returns the arguments of `bwrap`. Fault function/unavailable. */
+async function findSandbox(): Promise<string[]> {
+  if (!thisPlatform.hasSandbox || systemCallFilter(process.arch) === undefined)
+    throw new Fault('function/unavailable', 'the sandbox of databases needs Linux on x64 or arm64')
+  await tryNamespaces('function/unavailable')
+  const libraries = await librariesOf(process.execPath).catch((cause: Error) => {
+    throw new Fault('function/unavailable', `the libraries of Node.js are unknown: ${cause.message}`, {
+      cause,
+    })
+  })
+  const files = [
+    ...libraries,
+    [process.execPath, '/node'],
+    ...codeFolders.map(folder => [folder, inside(folder)]),
+  ]
+  return [
+    ...[...isolation, '--seccomp', '3', '--info-fd', '4'],
+    ...files.flatMap(([from, to]) => ['--ro-bind', from!, to!]),
+    ...['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device]),
+    ...['--setenv', 'LD_LIBRARY_PATH', [...new Set(libraries.map(([, to]) => dirname(to)))].join(':')],
+    ...['--tmpfs', '/data', '--remount-ro', '/'],
+    ...['/node', ...nodeFlags, inside(script), '/data'],
+  ]
+}
+
+/** Faults: function/unavailable, function/failed. */
+export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promise<SqlProcess> {
+  sandboxWords ??= findSandbox().catch(error => {
+    sandboxWords = undefined
+    throw error
+  })
+  const words = await (sandbox === 'required' ? sandboxWords : sandboxWords.catch(withoutFault))
+  const folder = words === undefined ? await mkdtemp(join(tmpdir(), 'inxt-sql-')) : undefined
+  const command = words ? bubblewrap(words).flat() : [process.execPath, ...nodeFlags, script, folder!]
+  // A transaction that changes all pages has them in memory twice.
+  const memoryKb = 1024 * memoryMb + Math.ceil((2 * bytesMax) / 1024)
+  const limited = ['/bin/sh', '-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
+  const [program, ...rest] = thisPlatform.hasSandbox ? [...limited, ...command] : command
+  const child = spawn(program!, rest, {
+    stdio: Array(words ? 5 : 3).fill('pipe'),
+    env: { PATH: process.env['PATH'], TZ: 'UTC' },
+  })
+  if (folder !== undefined) child.once('close', () => void rm(folder, { recursive: true }).catch(() => {}))
+  const running = new SqliteProcess(child, 2 * messageBytesMax + 2 * bytesMax)
+  let info = ''
+  if (words !== undefined) {
+    ;(child.stdio[3] as Writable).on('error', () => {}).end(systemCallFilter(process.arch))
+    ;(child.stdio[4] as Readable).on('error', () => {}).on('data', text => (info += text))
+  }
+  await running.reply(startMs)
+  setRelativePriority(Number(/"child-pid":\s*(\d+)/.exec(info)?.[1] ?? child.pid), niceness)
+  return running
+}
+
+class SqliteProcess implements SqlProcess {
+  readonly #child: ChildProcess
+  readonly #replyBytesMax: number
+  #chunks: Buffer[] = []
+  #received = 0
+  /** It is the length of the reply, or of its first two numbers until these have arrived. */
+  #needed = 8
+  #waiting: PromiseWithResolvers<Reply> | undefined
+  #failure: Fault | undefined
+
+  constructor(child: ChildProcess, replyBytesMax: number) {
+    this.#child = child
+    this.#replyBytesMax = replyBytesMax
+    let output = ''
+    child.stderr!.on('data', text => (output = `${output}${text}`.slice(-4 * outputMax)))
+    child.stdout!.on('data', (chunk: Buffer) => this.#read(chunk))
+    child.stdin!.on('error', () => {})
+    child.once('error', ({ message }) => this.#fail(`SQLite does not start: ${message}`))
+    child.once('close', (code, signal) => {
+      const cause = /^(?:\w*Error|FATAL ERROR|bwrap): .*/m.exec(output)?.[0] ?? `${signal ?? code}`
+      this.#fail(`SQLite has ended (${cause.slice(0, 300)})`)
+    })
+  }
+
+  get hasEnded(): boolean {
+    return this.#failure !== undefined
+  }
+
+  send(order: Order, parts: readonly Uint8Array[], timeoutMs: number): Promise<Reply> {
+    const head = Buffer.from(`........${JSON.stringify(order)}`)
+    const bytes = Buffer.concat([head, ...parts])
+    bytes.writeUInt32BE(head.length - 8, 0)
+    bytes.writeUInt32BE(bytes.length - head.length, 4)
+    this.#child.stdin!.write(bytes)
+    return this.reply(timeoutMs)
+  }
+
+  reply(timeoutMs: number): Promise<Reply> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure)
+    const timer = setTimeout(() => this.#fail(`the SQL was ended after ${timeoutMs / 1000} s`), timeoutMs)
+    this.#waiting = Promise.withResolvers()
+    return this.#waiting.promise.finally(() => clearTimeout(timer))
+  }
+
+  end(): void {
+    this.#fail('the database was closed')
+  }
+
+  /** The process runs the SQL of strangers, so its replies are checked. */
+  #read(chunk: Buffer): void {
+    this.#chunks.push(chunk)
+    if ((this.#received += chunk.length) < this.#needed || this.hasEnded) return
+    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
+    const headEnd = 8 + bytes.readUInt32BE(0)
+    this.#needed = headEnd + bytes.readUInt32BE(4)
+    this.#chunks = [bytes]
+    if (headEnd > 8 * outputMax || this.#needed > this.#replyBytesMax) this.#fail('the reply is too large')
+    else if (bytes.length >= this.#needed) this.#settle(bytes, headEnd)
+  }
+
+  #settle(bytes: Buffer, headEnd: number): void {
+    const waiting = this.#waiting
+    try {
+      const head = v.parse(outcome, JSON.parse(bytes.toString('utf8', 8, headEnd)))
+      const answerEnd = headEnd + head.answerBytes
+      if (waiting === undefined || bytes.length > this.#needed) throw new RangeError()
+      ;[this.#chunks, this.#received, this.#needed, this.#waiting] = [[], 0, 8, undefined]
+      waiting.resolve({
+        ...head,
+        answer: bytes.subarray(headEnd, answerEnd),
+        pages: bytes.subarray(answerEnd),
+      })
+    } catch {
+      this.#fail('the reply of SQLite is malformed')
+    }
+  }
+
+  #fail(what: string): void {
+    this.#failure ??= new Fault('function/failed', what)
+    this.#waiting?.reject(this.#failure)
+    this.#child.kill('SIGKILL')
+  }
+}

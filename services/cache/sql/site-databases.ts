@@ -1,0 +1,49 @@
+// The databases of a site, as its functions and its owner reach them from any edge.
+
+import { pageBytes } from '../../../base/databases/limits.ts'
+import type { DatabaseAccess, ListedDatabase } from '../../../base/databases/requests.ts'
+import type { InternalKeys } from '../internal-stores.ts'
+import { spaceOf } from '../value-spaces.ts'
+import { headPrefix, overloaded, parseHead, queryMsMax } from './databases.ts'
+
+export type DatabasesOf = (tenure: string, isPreview: boolean) => DatabaseAccess
+
+/** All sites share the stream to a leader, so one whose database is busy must not fill it. */
+const runningMax = 32
+const waitingMax = 2000
+
+export function listed(
+  heads: readonly { readonly key: string; readonly value: Uint8Array }[],
+): ListedDatabase[] {
+  return heads.map(({ key, value }) => ({
+    name: key.slice(headPrefix.length),
+    bytes: parseHead(value).pageCount * pageBytes,
+  }))
+}
+
+/** `now` is a monotonic clock in ms. */
+export function createSiteDatabases(keysOf: (space: string) => InternalKeys, now: () => number): DatabasesOf {
+  const queues = new Map<string, { running: number; readonly waiting: (() => void)[] }>()
+  return (tenure, isPreview) => {
+    const space = spaceOf(tenure, isPreview ? 'preview-databases' : 'databases')
+    const keys = keysOf(space)
+    return {
+      async run(request) {
+        const [queue, arrivedAt] = [queues.get(space) ?? { running: 0, waiting: [] }, now()]
+        queues.set(space, queue)
+        if (queue.waiting.length >= waitingMax) return { error: overloaded }
+        if (queue.running < runningMax) queue.running++
+        else await new Promise<void>(resolve => queue.waiting.push(resolve))
+        try {
+          return now() - arrivedAt > queryMsMax ? { error: overloaded } : await keys.sql(request)
+        } finally {
+          const next = queue.waiting.shift()
+          if (next !== undefined) next()
+          else if (--queue.running === 0) queues.delete(space)
+        }
+      },
+      list: async () =>
+        listed((await keys.entries({ prefix: headPrefix, after: '', countMax: 1000 })).entries),
+    }
+  }
+}

@@ -1,0 +1,43 @@
+// Applies migrations, and lists them in the table that Wrangler uses, so that an imported database knows its own.
+
+import type { MigrationState, Operations } from '../../../base/databases/operations.ts'
+import { errorText, SqlError } from './sql-error.ts'
+import { quotedName } from './sql-text.ts'
+import type { WorkingCopy } from './working-copy.ts'
+
+type Input = Operations['migrate']['input']
+
+export function planMigrations({ sqlite }: WorkingCopy, { table, files, rule }: Input): MigrationState {
+  const namesIn = (sql: string): string[] =>
+    sqlite
+      .prepare(sql)
+      .all()
+      .map(row => `${row['name']}`)
+  const tables = namesIn("SELECT name FROM sqlite_schema WHERE type = 'table'")
+  const isList = (name: string): boolean => name.toLowerCase() === table.toLowerCase()
+  const applied = new Set(tables.some(isList) ? namesIn(`SELECT name FROM ${quotedName(table)}`) : [])
+  const names = new Set(files.map(({ name }) => name))
+  const pending = [...names.difference(applied)]
+  const isEmpty = applied.size === 0 && tables.every(name => isList(name) || /^(sqlite|_cf)_/.test(name))
+  const isContinued = applied.size > 0 && applied.isSubsetOf(names)
+  const isAllowed = rule === 'always' || isEmpty || (rule === 'if-continued' && isContinued)
+  return { pending, isDue: pending.length > 0 && isAllowed }
+}
+
+/** Call it in a transaction. */
+export function applyMigrations(copy: WorkingCopy, input: Input): MigrationState {
+  const state = planMigrations(copy, input)
+  if (!state.isDue) return state
+  const table = quotedName(input.table)
+  copy.runScript(`CREATE TABLE IF NOT EXISTS ${table} (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE,
+    applied_at TIMESTAMP DEFAULT CURRENT_TIMESTAMP NOT NULL)`)
+  for (const { name, sql } of input.files.filter(({ name }) => state.pending.includes(name))) {
+    try {
+      copy.runScript(sql)
+      copy.runScript(`INSERT INTO ${table} (name) VALUES ('${name.replaceAll("'", "''")}')`)
+    } catch (error) {
+      throw new SqlError(`the migration ${name} failed, so none was applied: ${errorText(error)}`)
+    }
+  }
+  return state
+}

@@ -1,0 +1,32 @@
+// The errors of SQL, in the words of Cloudflare's D1, because programs look for them.
+
+/** The author of the SQL has caused it. */
+export class SqlError extends Error {}
+
+/** The numbers are those of sqlite.org/rescode.html. */
+const codes: Readonly<Record<number, string>> = {
+  6: 'LOCKED',
+  7: 'NOMEM',
+  8: 'READONLY',
+  10: 'IOERR',
+  11: 'CORRUPT',
+  13: 'FULL',
+  18: 'TOOBIG',
+  19: 'CONSTRAINT',
+  20: 'MISMATCH',
+  23: 'AUTH',
+  25: 'RANGE',
+}
+const constraints =
+  'CHECK COMMITHOOK FOREIGNKEY FUNCTION NOTNULL PRIMARYKEY TRIGGER UNIQUE VTAB ROWID PINNED DATATYPE'
+
+/** Throws any error that is neither SQLite's nor the author's. */
+export function errorText(error: unknown): string {
+  if (error instanceof SqlError) return error.message
+  const { message, errcode } = error as Error & { errcode?: number }
+  if (errcode === undefined) throw error
+  const code = codes[errcode & 0xff] ?? 'ERROR'
+  if (code === 'FULL') return 'Exceeded maximum DB size: the databases of the site are full: SQLITE_FULL'
+  const kind = code === 'CONSTRAINT' && constraints.split(' ')[(errcode >> 8) - 1]
+  return `${message}: SQLITE_${code}${kind ? ` (extended: SQLITE_CONSTRAINT_${kind})` : ''}`
+}

@@ -1,0 +1,30 @@
+// What node:sqlite does not tell about the text of a statement (sqlite.org/lang_expr.html, "Parameters").
+
+const comment = String.raw`--[^\n]*|/\*[^]*?(?:\*/|$)`
+const blank = new RegExp(String.raw`(?:[\s;]+|${comment})`, 'y')
+const letters = String.raw`[\w$\u0080-\uffff]+`
+const token = new RegExp(
+  String.raw`${comment}|'[^']*'|"[^"]*"|\x60[^\x60]*\x60|\[[^\]]*\]|(\?\d*|[:@$]${letters})|${letters}`,
+  'g',
+)
+
+/** Removes the comments and empty statements before the first statement. */
+export function fromFirstStatement(sql: string): string {
+  let at = 0
+  for (blank.lastIndex = 0; blank.test(sql); ) at = blank.lastIndex
+  return sql.slice(at)
+}
+
+/** Returns an item for each value that a statement takes: its name, if it has one other than a number. */
+export function parametersOf(sql: string): (string | undefined)[] {
+  const names: (string | undefined)[] = []
+  for (const [, name] of sql.matchAll(token)) {
+    if (name === undefined) continue
+    if (name === '?') names.push(undefined)
+    else if (name.startsWith('?')) while (names.length < Number(name.slice(1))) names.push(undefined)
+    else if (!names.includes(name)) names.push(name)
+  }
+  return names
+}
+
+export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`

@@ -1,0 +1,138 @@
+// A database as a file that is made from the pages in the store. It is disposable: a transaction counts only when the
+// store has the pages that it changed. These are the frames of the write-ahead log (sqlite.org/fileformat2.html, §4),
+// which is emptied after each transaction.
+
+import { closeSync, fstatSync, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
+import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { pageBytes, recordBytes, sqliteLimits } from '../../../base/databases/limits.ts'
+import { authorize, isPlain } from './authorizer.ts'
+import { SqlError } from './sql-error.ts'
+
+const logHeaderBytes = 32
+const frameHeaderBytes = 24
+/** The first page has the number of pages here. */
+const pageCountAt = 28
+
+export function removeCopy(path: string): void {
+  for (const ending of ['', '-wal', '-journal']) rmSync(path + ending, { force: true })
+}
+
+/** Writes records of pages. The store lacks free pages that SQLite has never written, so those stay zero. */
+export function loadPages(path: string, records: Buffer): void {
+  closeSync(openSync(path, 'a'))
+  const file = openSync(path, 'r+')
+  for (let at = 0; at < records.length; at += recordBytes) {
+    const number = records.readUInt32BE(at)
+    if (number === 1) ftruncateSync(file, records.readUInt32BE(at + 4 + pageCountAt) * pageBytes)
+    if (writeSync(file, records, at + 4, pageBytes, (number - 1) * pageBytes) !== pageBytes)
+      throw new Error('the disk is full')
+  }
+  closeSync(file)
+}
+
+export class WorkingCopy {
+  readonly sqlite: DatabaseSync
+  /** It grows whenever a statement is prepared that may change the schema or a setting. */
+  generation = 0
+  readonly #own = new Map<string, StatementSync>()
+  readonly #log: number
+  #author: 'edge' | 'query' | 'script' = 'edge'
+  #pagesMax = 0
+
+  constructor(path: string) {
+    const sqlite = new DatabaseSync(path, { enableDoubleQuotedStringLiterals: true })
+    sqlite.exec(`PRAGMA locking_mode = EXCLUSIVE; PRAGMA page_size = ${pageBytes}; PRAGMA synchronous = OFF;
+      PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = MEMORY;
+      PRAGMA cache_size = -16000; SELECT 1 FROM sqlite_schema`)
+    sqlite.enableDefensive(true)
+    Object.assign(sqlite.limits, sqliteLimits)
+    sqlite.setAuthorizer((action, first, second, schema) => {
+      if (this.#author === 'edge') return 0
+      if (!isPlain(action)) this.generation++
+      return authorize(this.#author === 'script', action, first, second, schema)
+    })
+    this.sqlite = sqlite
+    this.#log = openSync(`${path}-wal`, 'r')
+  }
+
+  get pageCount(): number {
+    return this.own('PRAGMA page_count').get()!['page_count'] as number
+  }
+
+  /** Returns a statement of the edge. Run it outside of `asSite`. */
+  own(sql: string): StatementSync {
+    const statement = this.#own.get(sql) ?? this.sqlite.prepare(sql)
+    this.#own.set(sql, statement)
+    return statement
+  }
+
+  /** Applies the rules for sites to the statements that `action` prepares and runs. */
+  asSite<Result>(author: 'query' | 'script', action: () => Result): Result {
+    this.#author = author
+    try {
+      return action()
+    } finally {
+      this.#author = 'edge'
+    }
+  }
+
+  runScript(sql: string): void {
+    // SQLite would take it for the end of the text.
+    if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
+    this.asSite('script', () => this.sqlite.exec(sql))
+  }
+
+  /** If `action` throws, nothing has changed. */
+  inTransaction<Result>(addedPagesMax: number, action: () => Result): Result {
+    const pagesMax = this.pageCount + addedPagesMax
+    if (pagesMax !== this.#pagesMax) this.sqlite.exec(`PRAGMA max_page_count = ${pagesMax}`)
+    this.#pagesMax = pagesMax
+    const { generation } = this
+    this.own('BEGIN').run()
+    try {
+      const result = action()
+      this.own('COMMIT').run()
+      return result
+    } catch (error) {
+      if (this.sqlite.isTransaction) this.own('ROLLBACK').run()
+      if (generation !== this.generation) this.generation++
+      this.#emptyLog()
+      throw error
+    }
+  }
+
+  /** Returns the records of the pages that the last transaction has changed. */
+  takePages(): Buffer[] {
+    const { size } = fstatSync(this.#log)
+    if (size === 0) return []
+    const log = Buffer.allocUnsafe(size)
+    if (readSync(this.#log, log, 0, size, 0) !== size) throw new Error('the write-ahead log cannot be read')
+    const records: Buffer[] = []
+    for (let at = logHeaderBytes; at < size; at += frameHeaderBytes + pageBytes) {
+      const page = at + frameHeaderBytes
+      // Only the frame of the commit has a size of the database.
+      const isLast = log.readUInt32BE(at + 4) !== 0
+      log.copy(log, page - 4, at, at + 4)
+      records.push(log.subarray(page - 4, page + pageBytes))
+      if (!isLast) continue
+      this.#emptyLog()
+      return records
+    }
+    throw new Error('the write-ahead log has no commit')
+  }
+
+  close(): void {
+    this.sqlite.close()
+    closeSync(this.#log)
+  }
+
+  #emptyLog(): void {
+    try {
+      if (fstatSync(this.#log).size > 0) this.own('PRAGMA wal_checkpoint(TRUNCATE)').get()
+    } catch (cause) {
+      // An error of SQLite would be taken for that of a statement, after which the copy is used again.
+      throw new Error(`the checkpoint failed: ${(cause as Error).message}`, { cause })
+    }
+    if (fstatSync(this.#log).size > 0) throw new Error('the write-ahead log is still in use')
+  }
+}

@@ -1,0 +1,33 @@
+// Runs a Worker with a D1 database under Cloudflare's own simulator. It is no dependency, so INXT_MINIFLARE names the
+// folder of the package: npm install --prefix /tmp/oracle miniflare@4
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+/** Returns the address of the Worker, whose database is `env.DB` and is stored on a disk, as under `wrangler dev`. */
+export async function serveInMiniflare(
+  stack: AsyncDisposableStack,
+  script: string,
+  compatibilityDate: string,
+): Promise<string> {
+  const path = process.env['INXT_MINIFLARE']
+  if (path === undefined) throw new Error('Set INXT_MINIFLARE to the folder of the package miniflare.')
+  const { Miniflare, convertV4MiniflareOptions = (same: object) => same } = createRequire(import.meta.url)(
+    path,
+  )
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-miniflare-'))
+  stack.defer(() => rm(folder, { recursive: true }))
+  const options = {
+    modules: true,
+    script,
+    compatibilityDate,
+    d1Databases: ['DB'],
+    d1Persist: folder,
+    cf: false,
+  }
+  const miniflare = new Miniflare(convertV4MiniflareOptions(options))
+  stack.defer(() => miniflare.dispose())
+  return `${await miniflare.ready}`
+}
