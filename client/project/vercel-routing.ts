@@ -2,4 +2,15 @@
 
 import routing from '@vercel/routing-utils'
 
-export const { convertRewrites, sourceToRegex } = routing
+export const { sourceToRegex } = routing
+
+/** The package calls `url.parse`, and Node.js would print a warning that no user can act on. */
+export const convertRewrites: typeof routing.convertRewrites = rewrites => {
+  const before = process.noDeprecation ?? false
+  Reflect.set(process, 'noDeprecation', true)
+  try {
+    return routing.convertRewrites(rewrites)
+  } finally {
+    Reflect.set(process, 'noDeprecation', before)
+  }
+}

@@ -124,11 +124,13 @@ export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: bool
   )
   const forFunctions = await addVercelRules(draft, config, functions.length > 0)
   const schedules = config.crons.map(({ path, schedule }) => ({ path, cron: schedule }))
-  const included = Object.entries(config.functions).map(([glob, { includeFiles = [], excludeFiles = [] }]) => ({
-    source: `vercel.json: "includeFiles" of ${glob}`,
-    base: draft.root,
-    patterns: [includeFiles, [excludeFiles].flat().map(pattern => `!${pattern}`)].flat(),
-  }))
+  const included = Object.entries(config.functions).map(
+    ([glob, { includeFiles = [], excludeFiles = [] }]) => ({
+      source: `vercel.json: "includeFiles" of ${glob}`,
+      base: draft.root,
+      patterns: [includeFiles, [excludeFiles].flat().map(pattern => `!${pattern}`)].flat(),
+    }),
+  )
   return { host: 'vercel', functions, ...forFunctions, schedules, included, env: config.env }
 }
 

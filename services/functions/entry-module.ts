@@ -1,8 +1,8 @@
 // The first module of a function's process, as source text. It calls the modules of the site that the edge names in
 // `request.cf`.
 
+import { namesModuleName } from './io/request-names.ts'
 import type { Program } from './load-program.ts'
-import { namesModuleName } from './request-names.ts'
 
 /** If a function threw an error, this field of the response has its text, percent-encoded. */
 export const errorField = 'inxt-function-error'

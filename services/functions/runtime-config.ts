@@ -5,9 +5,9 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import { entryModule } from './entry-module.ts'
+import { namesModule, namesModuleName, withNamesFlag } from './io/request-names.ts'
 import { linkModules, withOwnSockets } from './link-modules.ts'
 import type { Program } from './load-program.ts'
-import { namesModule, namesModuleName, withNamesFlag } from './request-names.ts'
 
 /** This field names the member of `Bindings` that a request of the process belongs to. */
 export const bindingField = 'inxt-binding'
