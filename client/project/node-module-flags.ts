@@ -3,8 +3,8 @@
 
 /** Each has the flag `enable_nodejs_NAME_module`. */
 const laterModules = new Set(
-  `child_process cluster console dgram domain fs http2 inspector os perf_hooks punycode readline repl sqlite trace_events
-  tty v8 vm wasi worker_threads`.split(/\s+/),
+  `child_process cluster console dgram domain fs http2 inspector os perf_hooks punycode readline repl sqlite
+  trace_events tty v8 vm wasi worker_threads`.split(/\s+/),
 )
 
 export function withNodeModules(

@@ -65,7 +65,8 @@ function withBuiltPages(name, entryOf) {
     get: (_, member) => (member === 'get' ? get : (store[member]?.bind?.(store) ?? store[member])),
   })
 }
-withBuiltPages('NEXT_INC_CACHE_R2_BUCKET', response => ({ json: () => response.json(), uploaded: new Date(${builtAt}) }))
+const asObject = response => ({ json: () => response.json(), uploaded: new Date(${builtAt}) })
+withBuiltPages('NEXT_INC_CACHE_R2_BUCKET', asObject)
 withBuiltPages('NEXT_INC_CACHE_KV', response => response.json())
 const table = 'CREATE TABLE IF NOT EXISTS revalidations (tag TEXT NOT NULL, revalidatedAt INTEGER NOT NULL, ' +
   'stale INTEGER, expire INTEGER DEFAULT NULL, UNIQUE(tag) ON CONFLICT REPLACE)'

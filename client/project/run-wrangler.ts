@@ -34,6 +34,7 @@ export interface Upload extends Infer<typeof metadataSchema> {
   readonly maps: ReadonlyMap<string, SourceMap>
 }
 
+const packageName = 'wrangler'
 const timeoutMs = 600_000
 /** The build has run already, the assets are read here, and containers would start Docker. */
 const notForBundle = ['build', 'assets', 'site', 'containers', 'route', 'routes']
@@ -48,9 +49,9 @@ const withoutNetwork = `require('node:net').Socket.prototype.connect = function 
 export function findWrangler(root: string): string | undefined {
   const require = createRequire(join(root, 'package.json'))
   try {
-    const { version } = JSON.parse(readFileSync(require.resolve('wrangler/package.json'), 'utf8'))
+    const { version } = JSON.parse(readFileSync(require.resolve(`${packageName}/package.json`), 'utf8'))
     const [major = 0, minor = 0] = `${version}`.split('.').map(Number)
-    return major > 3 || (major === 3 && minor >= 114) ? require.resolve('wrangler') : undefined
+    return major > 3 || (major === 3 && minor >= 114) ? require.resolve(packageName) : undefined
   } catch {
     return undefined
   }
