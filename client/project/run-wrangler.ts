@@ -7,7 +7,7 @@ import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
-import { promisify } from 'node:util'
+import { promisify, stripVTControlCharacters } from 'node:util'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
@@ -79,7 +79,8 @@ export async function runWrangler(program: string, root: string, config: Wrangle
   ]
   const options = { cwd: root, env: variablesFor(home), timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 }
   await promisify(execFile)(process.execPath, words, options).catch(cause => {
-    const text = `${cause.stderr || cause.message}`.replaceAll(basename(copy), basename(config.file))
+    const printed = stripVTControlCharacters(`${cause.stderr || cause.message}`)
+    const text = printed.replaceAll(basename(copy), basename(config.file))
     const errors = text.slice(Math.max(0, text.indexOf('[ERROR]'))).replace(/\n.*Logs were written.*/, '')
     throw new Fault('config/invalid', `Wrangler says: ${printableLines(errors.slice(0, 4000)).trim()}`, {
       hint: 'Correct this until `npx wrangler deploy --dry-run` succeeds.',
