@@ -65,6 +65,10 @@ export async function runOperation<Action extends keyof Operations>(
 ): Promise<Operations[Action]['answer']> {
   const bytes = Buffer.from(JSON.stringify(input))
   const { error, answer } = await access.run(sqlRequest(database, action, bytes))
-  if (answer === undefined) throw new Fault('input/invalid', `${database}: ${error}`)
+  if (answer === undefined)
+    throw new Fault('input/invalid', `${database}: ${error}`, {
+      meaning: 'The database is unchanged.',
+      hint: 'Correct the SQL, or compare it with the limits in docs/publishing/databases.md.',
+    })
   return JSON.parse(Buffer.from(answer.buffer, answer.byteOffset, answer.length).toString())
 }

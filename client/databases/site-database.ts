@@ -52,8 +52,8 @@ export class SiteDatabase {
       error => {
         if (replaces || !isFault(error, 'input/invalid') || !/already exists|UNIQUE/.test(error.message))
           throw error
-        const hint = 'Nothing has changed. To discard the present tables and rows, add --replace.'
-        throw new Fault('input/invalid', error.message, { hint })
+        const hint = 'To discard the present tables and rows, add --replace.'
+        throw new Fault('input/invalid', error.message, { meaning: error.meaning, hint })
       },
     )
   }

@@ -31,7 +31,9 @@ const root = join(script, '../../../..')
 /** A build shares code among its entry points, so its whole folder is needed. */
 const codeFolders = script.endsWith('.ts') ? [dirname(script), join(root, 'base/databases')] : [root]
 const inside = (path: string): string => join('/code', relative(root, path))
-const memoryMb = 768
+const memoryMb = 512
+/** The limit of the kernel also counts the range that V8 reserves for compiled code. */
+const reservedMb = 540
 const nodeFlags = [
   '--no-warnings',
   '--v8-pool-size=1',
@@ -84,7 +86,7 @@ export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promis
   const folder = words === undefined ? await mkdtemp(join(tmpdir(), 'inxt-sql-')) : undefined
   const command = words ? bubblewrap(words).flat() : [process.execPath, ...nodeFlags, script, folder!]
   // A transaction that changes all pages has them in memory twice.
-  const memoryKb = 1024 * memoryMb + Math.ceil((2 * bytesMax) / 1024)
+  const memoryKb = 1024 * (memoryMb + reservedMb) + Math.ceil((2 * bytesMax) / 1024)
   const limited = ['/bin/sh', '-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
   const [program, ...rest] = thisPlatform.hasSandbox ? [...limited, ...command] : command
   const child = spawn(program!, rest, {
