@@ -160,3 +160,31 @@ test('the quota also holds at an edge that is no home, and a delete makes room a
   await bucket.put('second', contentOf('y'), {})
   assert.deepEqual(await network.read('b', 'second'), Buffer.alloc(300 * kib, 'y'))
 })
+
+test('a deleted object of one byte takes no other one with it', async () => {
+  await using network = await openNetwork('ab')
+  const { bucket, copies } = network.at('a')
+  const roots = new Set<string>()
+  // A byte has 256 encrypted forms, so 60 of these would hardly all differ.
+  for (let i = 0; i < 60; i++) {
+    roots.add((await copies.write(contentOf('1', 1))).root)
+    if (i % 15 === 14) await network.pass(30)
+  }
+  assert.equal(roots.size, 60)
+  for (const key of ['kept', 'deleted']) await bucket.put(key, contentOf('1', 1), {})
+  await bucket.delete(['deleted'])
+  await network.pass(30)
+  assert.equal(`${await network.read('b', 'kept')}`, '1')
+})
+
+test('an edge that has lost its list of parts pins them again', async () => {
+  await using network = await openNetwork('ab')
+  const { parts } = (await network.at('a').bucket.put('k', contentOf('x'), {}))!
+  const { store } = network.at('a').disk
+  const restarted = createMemoryStore({ bytesMax: 2 ** 24 })
+  for (const cid of store.keys().map(parseCid)) await restarted.put({ cid, bytes: (await store.get(cid))! })
+  network.state.live.delete('b')
+  await network.join('a', { store: restarted, roots: [] })
+  await network.pass(1)
+  assert.deepEqual(network.at('a').disk.roots, [parts[0]!.root])
+})

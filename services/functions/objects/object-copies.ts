@@ -68,6 +68,8 @@ const afterChangeMs = 30_000
 const reviewMsMax = 3_600_000
 const sparesMax = 5
 const readAheadBlocks = 4
+/** Shorter parts could have the same encrypted bytes, and so one root, which would be freed with the first of them. */
+const paddedBytes = 32
 const never = Number.POSITIVE_INFINITY
 
 export class ObjectCopies implements ObjectSpace {
@@ -76,7 +78,8 @@ export class ObjectCopies implements ObjectSpace {
   readonly #options: CopiesOptions
   readonly #keeper: PartKeeper
   #homes = ''
-  #reviewAt = never
+  /** The first review also pins the parts again that a damaged or restored list lacks. */
+  #reviewAt = -never
   #reviewedAt = -never
   /** This edge has all that the index named at this time. */
   #completeAt = -never
@@ -121,7 +124,7 @@ export class ObjectCopies implements ObjectSpace {
 
   async write({ size, chunks }: Content): Promise<Part> {
     const key = this.#options.secretBytes(32)
-    const root = await this.#keeper.add(size, ciphered(exactly(chunks, size), key, 0))
+    const root = await this.#keeper.add(size, ciphered(padded(exactly(chunks, size), size), key, 0))
     this.changed()
     await this.#copy(root, size)
     // The time in which the index must name the part begins now.
@@ -266,6 +269,11 @@ export class ObjectCopies implements ObjectSpace {
     }
     throw new Fault('content/missing', 'no edge that answers has the content of the object')
   }
+}
+
+async function* padded(chunks: AsyncIterable<Uint8Array>, size: number) {
+  yield* chunks
+  if (size < paddedBytes) yield new Uint8Array(paddedBytes - size)
 }
 
 async function* ciphered(chunks: AsyncIterable<Uint8Array>, key: Uint8Array, offset: number) {
