@@ -95,7 +95,7 @@ function repositoryOf(root: string): string {
   return own
 }
 
-/** Returns the words of each `d1 migrations apply --remote` that `npm run deploy` would run. */
+/** Returns the words of each `d1 migrations apply --remote` that the script "deploy" would run. */
 function deploymentOf(root: string): string[][] {
   const scripts = scriptsOf(root)
   const reached = new Set(['predeploy', 'deploy', 'postdeploy'])
