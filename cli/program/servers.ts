@@ -256,7 +256,7 @@ function addBackup(edge: Command): void {
       'keep only the newest archives in the folder (default with --schedule: 7)',
       wholeNumber,
     )
-    .option('--no-content', 'leave out the files of sites, which other edges have too')
+    .option('--no-content', 'leave out the files of sites and the objects in buckets')
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')

@@ -22,12 +22,7 @@ export class ObjectLists {
 
   /** Fault config/unreadable. */
   async restore(): Promise<void> {
-    const names = await readdir(this.#folder).catch((cause: NodeJS.ErrnoException) => {
-      if (cause.code === 'ENOENT') return []
-      throw new Fault('config/unreadable', `the folder ${this.#folder}: ${cause.message}`, { cause })
-    })
-    for (const name of names)
-      if (name.endsWith('.json')) await this.of(name.slice(0, -5).replace('.', ' ')).restore()
+    for (const space of await spacesIn(this.#folder)) await this.of(space).restore()
   }
 
   spaces(): string[] {
@@ -37,7 +32,7 @@ export class ObjectLists {
   /** A space is two words without dots. */
   of(space: string): PinnedObjects {
     if (!this.#spaces.has(space)) {
-      const file = createPinnedRootsFile(this.#pathOf(space), this.#onDamaged)
+      const file = createPinnedRootsFile(pathOf(this.#folder, space), this.#onDamaged)
       this.#spaces.set(space, new PinnedObjects(space, this.#store, file))
     }
     return this.#spaces.get(space)!
@@ -61,10 +56,26 @@ export class ObjectLists {
     const pins = this.of(space)
     await Promise.all(pins.roots().map(root => pins.release(root)))
     this.#spaces.delete(space)
-    await rm(this.#pathOf(space), { force: true })
-  }
-
-  #pathOf(space: string): string {
-    return join(this.#folder, `${space.replace(' ', '.')}.json`)
+    await rm(pathOf(this.#folder, space), { force: true })
   }
 }
+
+/** Returns the roots of each space that has any. Fault config/unreadable. */
+export async function readObjectLists(folder: string): Promise<Map<string, readonly string[]>> {
+  const lists = new Map<string, readonly string[]>()
+  for (const space of await spacesIn(folder)) {
+    const roots = await createPinnedRootsFile(pathOf(folder, space)).read()
+    if (roots.length > 0) lists.set(space, roots)
+  }
+  return lists
+}
+
+async function spacesIn(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT') return []
+    throw new Fault('config/unreadable', `the folder ${folder}: ${cause.message}`, { cause })
+  })
+  return names.flatMap(name => (name.endsWith('.json') ? name.slice(0, -5).replace('.', ' ') : []))
+}
+
+const pathOf = (folder: string, space: string): string => join(folder, `${space.replace(' ', '.')}.json`)

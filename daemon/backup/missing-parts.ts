@@ -1,4 +1,4 @@
-// Names the sites, stores and volumes that a backup lacks, because they are elsewhere or lost.
+// Names the sites, stores, objects and volumes that a backup lacks, because they are elsewhere or lost.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,13 +9,14 @@ import type { Settings } from '../../config/all-settings.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
 import { blockPathOf } from '../../content/io/disk-store.ts'
+import { readObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { followedContracts } from '../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
 import { storesElsewhere } from '../../services/cache/io/sqlite-logs.ts'
 import { homesMax } from '../../services/cache/replicated-values.ts'
-import { labelOfSpace } from '../../services/cache/value-spaces.ts'
+import { isSpaceOf, labelOfSpace } from '../../services/cache/value-spaces.ts'
 import { volumesOf } from '../../services/hosting/application.ts'
 import { createApplications } from '../../services/hosting/applications.ts'
 import { siteFiles } from '../../services/site-files.ts'
@@ -63,22 +64,46 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
   for (const [label, root] of hasContent ? roots : [])
     if (!(await requireWhole(contents, root).catch(withoutFault)))
       (hasAllSites || pinned.has(root) ? ownSites : otherSites).push(label)
+  const objects = await readObjectLists(join(copies, 'objects'))
+  const otherStores = storesOfOthers(copies)
+  const hasObjects = objects.size > 0 || otherStores.some(space => isSpaceOf('objects', space))
+  const lackedObjects = hasContent ? await withIncompleteParts(contents, objects) : []
   const lost = [
     ...naming('the files', ownSites, 'which this server lacks in whole or in part'),
+    ...naming('the objects', lackedObjects.map(labelOfSpace), 'which this server lacks in whole or in part'),
     ...naming('the blocks', [...contents.damaged], 'which are damaged on this server'),
   ]
   const without = [
     lost,
     hasContent ? naming('the files', otherSites, 'which this server does not keep') : 'the files of sites',
-    naming('the stores', storesOfOthers(copies), 'which are on other servers'),
+    hasContent
+      ? []
+      : naming('the objects', [...objects.keys()].map(labelOfSpace), 'which --no-content leaves out'),
+    naming('the stores', otherStores.map(labelOfSpace), 'which are on other servers'),
     naming(
       'the volumes',
       await volumesOfOthers(contents, roots),
       'which are on other machines or in a cluster',
     ),
     edges > homesMax ? 'the secrets that only other servers hold' : [],
+    hasObjects && edges > Math.max(2, contents.settings['content.replicas'])
+      ? 'the objects that only other servers hold'
+      : [],
   ].flat()
   return { without, lost }
+}
+
+/** Returns spaces. A part that the running edge has freed meanwhile does not count. */
+async function withIncompleteParts(
+  contents: Contents,
+  lists: Map<string, readonly string[]>,
+): Promise<string[]> {
+  const incomplete = new Set<string>()
+  for (const root of [...lists.values()].flat())
+    if (!(await requireWhole(contents, root).catch(withoutFault))) incomplete.add(root)
+  if (incomplete.size === 0) return []
+  const kept = await readObjectLists(join(contents.data, 'objects'))
+  return [...kept].flatMap(([space, roots]) => (roots.some(root => incomplete.has(root)) ? space : []))
 }
 
 /** A pin proves nothing: the edge may still be fetching the site, or have lost a block. Fault content/missing. */
@@ -120,7 +145,7 @@ function storesOfOthers(copies: string): string[] {
   if (!existsSync(file)) return []
   using database = new DatabaseSync(file)
   database.exec('PRAGMA locking_mode = EXCLUSIVE')
-  return storesElsewhere(database).map(labelOfSpace)
+  return storesElsewhere(database)
 }
 
 async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, string>): Promise<string[]> {

@@ -17,6 +17,7 @@ import { blockOf } from '../../../content/dag/block.ts'
 import { formatCid, rawCodec } from '../../../content/dag/cid.ts'
 import { encodeNode } from '../../../content/dag/decode-node.ts'
 import { blockPathOf } from '../../../content/io/disk-store.ts'
+import { readObjectLists } from '../../../content/io/object-lists.ts'
 import { backupProblem, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { openSqliteLogs } from '../../../services/cache/io/sqlite-logs.ts'
 import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
@@ -115,8 +116,10 @@ async function makeEdge(t: TestContext) {
     at('edge.json'),
     JSON.stringify({ 'hosting.volumeBytesMax': '32MiB', 'chain.addresses': at('old/contracts.json') }),
   )
-  const options = { data: at('old'), config: at('edge.json'), preset: 'internet', set: [], content: true }
-  return { at, stack, backUp: (path: string, keep?: number) => backUpEdge(at(path), { ...options, keep }) }
+  const options = { data: at('old'), config: at('edge.json'), preset: 'internet', set: [] }
+  const backUp = (path: string, keep?: number, content = true) =>
+    backUpEdge(at(path), { ...options, keep, content })
+  return { at, stack, backUp }
 }
 
 test('an archive of release 0.3.0 is restored, with the log of its database', async t => {
@@ -200,6 +203,25 @@ test('a backup names a pinned site of which it lacks a block', async t => {
     await writeWhole(blockPathOf(at('old/blocks'), formatCid(cid)), bytes)
   }
   assert.deepEqual((await backUp('a.tar.gz')).without, [])
+})
+
+test('a backup names the objects that it lacks, and restores the others', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const { cid, bytes } = blockOf(rawCodec, randomBytes(1000))
+  const root = formatCid(cid)
+  await writeWhole(at('old/objects/shop_1.objects.json'), JSON.stringify({ version: 1, roots: [root] }))
+  assert.match((await backUp('a.tar.gz')).lost.join(), /^the objects of shop, which this server lacks/)
+  await writeWhole(blockPathOf(at('old/blocks'), root), bytes)
+  const small = await backUp('a.tar.gz', undefined, false)
+  assert.deepEqual(small.without, [
+    'the files of sites',
+    'the objects of shop, which --no-content leaves out',
+  ])
+  const { file, without } = await backUp('a.tar.gz')
+  assert.deepEqual(without, [])
+  await restoreBackup(file, { data: at('new') })
+  assert.deepEqual([...(await readObjectLists(at('new/objects')))], [['shop_1 objects', [root]]])
+  assert.deepEqual(await fs.readFile(blockPathOf(at('new/blocks'), root)), bytes)
 })
 
 test('a backup with a damaged block is a problem, and replaces no complete one', async t => {
