@@ -154,7 +154,10 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   checkKeys(draft, file, config.written)
   if (config['workers_dev'] === false)
     draft.notes.push(
-      `${file}: "workers_dev" has no effect; the site also answers under its name in the network`,
+      isEmpty(config['route']) && isEmpty(config['routes'])
+        ? `${file}: this Worker has no public address at Cloudflare ("workers_dev" is false), but HERE ANYBODY CAN ` +
+            'CALL IT under the name of the site. If it trusts its callers, make it check a secret first'
+        : `${file}: "workers_dev" has no effect; the site also answers under its name in the network`,
     )
   const unused = Object.keys(config.env ?? {}).filter(
     name => name !== 'preview' && (name !== 'production' || config.pages_build_output_dir === undefined),

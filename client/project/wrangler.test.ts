@@ -48,6 +48,19 @@ test("every key of Wrangler's schema is applied, harmless or named", async () =>
   }
 })
 
+test('a Worker that is private at Cloudflare gets a warning', async t => {
+  const rows = [
+    [{ workers_dev: false }, true],
+    [{ workers_dev: false, routes: [] }, true],
+    [{ workers_dev: false, routes: ['shop.example/*'] }, false],
+    [{}, false],
+  ] as const
+  for (const [config, isWarned] of rows) {
+    const { notes } = await (await projectOf(t, worker(config))).site()
+    assert.equal(/ANYBODY CAN CALL IT/.test(notes.join()), isWarned, JSON.stringify(config))
+  }
+})
+
 test('an environment inherits settings, but neither variables nor bindings', async t => {
   const files = worker({
     compatibility_date: '2025-01-01',
