@@ -3,8 +3,15 @@ import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { hostingApi } from '../../base/api/hosting.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { serve } from '../../edge/serve-route.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
-import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
+import {
+  commandRoot,
+  encodeGrant,
+  grantText,
+  trialRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
 import { accessFor } from '../chain/testing-access.ts'
 import { createGrantCheck } from './check-grant.ts'
@@ -55,4 +62,27 @@ test('nobody else runs one, and a grant is for one command at one machine', asyn
   for (const text of ['null', '{', body.replace('["ls","-l"]', '[]'), body.replace('"-l"', '5')])
     await assert.rejects(send(text), { code: 'bytes/malformed' })
   assert.deepEqual(commands, [])
+})
+
+test('a trial needs its own grant, of a key that still has the right when the edge has caught up', async () => {
+  const [cid, other] = ['a', 'b'].map(letter => `bafkrei${letter.repeat(51)}a`) as [string, string]
+  let revokes = false
+  let delegate = stranger
+  const confirm = async (): Promise<void> => {
+    if (revokes) delegate = owner
+  }
+  const access = accessFor(() => [owner, delegate], {
+    current: { caughtUp: async () => {}, confirm, holds: () => true },
+  })
+  const check = createGrantCheck({ access, now: () => now }, { countSignature() {} })
+  const routes = serve(publisherApi.tryVersion, check, async () => ({ tried: { status: 200 } }))
+  const send = async (root: string): Promise<unknown> => {
+    const terms = { name: 'myapp', root, untilAt: now + 1000 }
+    const authorization = encodeGrant({ ...terms, signature: await stranger.signMessage(grantText(terms)) })
+    return callRoute(routes, publisherApi.tryVersion, { params: { root: cid }, authorization })
+  }
+  assert.deepEqual(await send(trialRoot + cid), { tried: { status: 200 } })
+  for (const root of [cid, trialRoot + other]) await assert.rejects(send(root), /another name or purpose/)
+  revokes = true
+  await assert.rejects(send(trialRoot + cid), /myapp belongs to/)
 })

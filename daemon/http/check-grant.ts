@@ -25,7 +25,7 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
 
 export interface GrantCheckOptions {
-  readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner'>
+  readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner' | 'confirmRights'>
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
 }
@@ -65,6 +65,11 @@ export function createGrantCheck(
     const signed = { text: grantText(grant), signature: grant.signature, signer }
     const account = (await access.contractSigner(name, signed, client)) ?? signer
     const isValid = await access.require(account, route.action, name)
+    // The chain would refuse the publication of a revoked key. A trial reads the secrets without a transaction.
+    if (isTrial(route)) {
+      await access.confirmRights()
+      await access.require(account, route.action, name)
+    }
     return { grant: { ...grant, name, root }, authorization: authorization!, account: account!, isValid }
   }
   return { caller: 'publisher', check }
@@ -75,6 +80,8 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
   if (holder !== undefined && (holder.network !== network || holder.key !== peer))
     throw new Fault('access/denied', 'the grant is for another network or holder')
 }
+
+const isTrial = ({ path }: UncheckedRequest['route']): boolean => path === publisherApi.tryVersion.path
 
 const fixedRoots = {
   statistics: statisticsRoot,
@@ -89,8 +96,7 @@ async function requiredRoot(
   { bytes, route, params }: UncheckedRequest,
   { root }: Grant,
 ): Promise<string | undefined> {
-  if (route.path === publisherApi.tryVersion.path)
-    return root === trialRoot + params['root'] ? root : undefined
+  if (isTrial(route)) return root === trialRoot + params['root'] ? root : undefined
   if (action === 'publish') return formatCid(parseCid(root))
   const required =
     action === 'command'
