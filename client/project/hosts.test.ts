@@ -41,7 +41,8 @@ function locationOf(lines: readonly string[], path: string): string | undefined 
 test("a converted redirect takes the same paths to the same places as Vercel's own expression", () => {
   const rows = `/docs/:p+ /to/:p+, /docs/:p* /to/:p*, /docs/(.*) /to/$1, /(.*) /to/$1, /docs/:p(.+) /to/:p,
     /docs/:p? /to/:p?, /:p*/end /to/:p*, /docs/:a/:b* /to/:b*/:a, /docs(.*) /to?p=1, /(.*)\\.(css|js) /to/$2/$1,
-    /:l(en|de)/:p+ /to/:p+?l=:l, /:name.css /to/:name, /docs/(.*)/end /to/$1, /docs /to`
+    /:l(en|de)/:p+ /to/:p+?l=:l, /:name.css /to/:name, /docs/(.*)/end /to/$1, /docs /to,
+    /a.:ext /to/:ext, /docs/(.+).css /to/$1, /:p*.css /to/:p*, /docs/:p+.css /to/:p+`
   const plain = (url: string | undefined) => url?.replace(/\/+/g, '/').replace(/\/$/, '')
   for (const row of rows.split(/,\s+/)) {
     const [source = '', destination = ''] = row.split(' ')
@@ -54,8 +55,9 @@ test("a converted redirect takes the same paths to the same places as Vercel's o
       assert.equal(plain(locationOf(lines, path)), plain(expected?.replace(/\?$/, '')), `${row}: ${path}`)
     }
   }
-  for (const source of ['/:id(\\d+)', '/:a*/x/:b*', '/:a-:b', '/a{b}?', '/:p*.css', '/a(.+)', '/((?!api).*)'])
+  for (const source of ['/:id(\\d+)', '/:a*/x/:b*', '/:a-:b', '/a{b}?', '/@:user', '/a(.+)', '/((?!api).*)'])
     assert.equal(plainRules(source, false), undefined, source)
+  assert.equal(locationOf([`${plainRules('/caf%C3%A9', false)![0]!.from} /to 308`], '/café'), '/to')
 })
 
 test('the exceptions of a rewrite are exact', () => {

@@ -25,12 +25,12 @@ export function plainRules(source: string, takesFolder: boolean): PlainRule[] | 
   for (const match of source.matchAll(token)) {
     const [text, slash, name, namedGroup, group = namedGroup, modifier, escaped] = match
     if (slash === undefined) {
-      if (/[\s:*+?(){}\\#%]/.test(escaped ?? text)) return undefined
+      if (/[\s:*+?(){}\\#]/.test(escaped ?? text)) return undefined
       for (const variant of variants) variant.from += escaped ?? text
       continue
     }
     const rest = source.slice(match.index + text.length)
-    const part = { slash, group, modifier: modifier!, rest, isFirst: match.index === 0, takesFolder }
+    const part = { slash, group, modifier: modifier!, start: source.slice(0, match.index), rest, takesFolder }
     const choices = choicesOf(`:p${names.length}`, part)
     if (choices === undefined || variants.length * choices.length > rulesMax) return undefined
     names.push(name)
@@ -58,14 +58,16 @@ interface Parameter {
   readonly slash: string
   readonly group: string | undefined
   readonly modifier: string
-  /** It is the source after the parameter. */
+  /** These are the source before and after the parameter. */
+  readonly start: string
   readonly rest: string
-  readonly isFirst: boolean
   readonly takesFolder: boolean
 }
 
 function choicesOf(name: string, parameter: Parameter): Choice[] | undefined {
-  const { slash, group, modifier, rest, isFirst, takesFolder } = parameter
+  const { slash, group, modifier, start, rest, takesFolder } = parameter
+  const isFirst = start === ''
+  const hasEnding = slash === '/' && /^\\?[-.]/.test(rest)
   const isLast = /^\/?$/.test(rest)
   const isSegment = slash === '/' && /^(\/|$)/.test(rest)
   const absent: Choice[] = modifier === '?' || modifier === '*' ? [['', '']] : []
@@ -76,16 +78,25 @@ function choicesOf(name: string, parameter: Parameter): Choice[] | undefined {
         [`/${name}/*`, `${name}/:splat`],
       ]
     : [star]
+  if (hasEnding && group === undefined && /[*+]/.test(modifier))
+    return [...(isFirst ? [] : absent), [`/${name}`, name], [`/*/${name}`, `:splat/${name}`]]
   if (modifier !== '' && !isSegment) return undefined
   if (group === undefined || group === '[^/]+') {
     if (modifier === '*' && isLast) return [star]
     if (modifier === '*' || modifier === '+') return [...absent, ...several]
-    return slash === '/' && /^(\/|$|\\?[-.])/.test(rest) ? [...absent, [`/${name}`, name]] : undefined
+    // Edges take a colon after any other character for text.
+    const mayBegin = slash === '/' || /[-._]$/.test(start)
+    return mayBegin && /^(\/|$|\\?[-.])/.test(rest) ? [...absent, [slash + name, name]] : undefined
   }
   if (words.test(group) && /^\??$/.test(modifier))
     return [...absent, ...group.split('|').map((word): Choice => [slash + word, word])]
   if (modifier !== '') return undefined
   if (group === '.+' && isSegment) return several
+  if (group === '.+' && hasEnding)
+    return [
+      [`/${name}`, name],
+      [`/${name}/*`, `${name}/:splat`],
+    ]
   if (group !== '.*') return undefined
   return isSegment && !isFirst && !takesFolder ? several : [star]
 }
