@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { realpathSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
@@ -48,7 +49,7 @@ export async function openProject(
   wanted: BuildTarget = {},
 ): Promise<OpenedProject> {
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
-  const target = { ...wanted, env: wanted.env ?? file.env, runsTools: true }
+  const target = { ...wanted, env: wanted.env ?? file.env, toolsOf: realpathSync('.') }
   if (typed !== undefined)
     return {
       file,

@@ -18,7 +18,7 @@ import { readExports } from './module-exports.ts'
 import { withNodeModules } from './node-module-flags.ts'
 import { addOpenNext, pagesPattern } from './open-next.ts'
 import { findWrangler, runWrangler } from './run-wrangler.ts'
-import type { SiteDraft } from './site-draft.ts'
+import { pathWithin, type SiteDraft } from './site-draft.ts'
 import { type EntryOptions, entryOf } from './worker-entry.ts'
 import {
   checkWrangler,
@@ -142,7 +142,22 @@ async function bundleByWrangler(
   )
   for (const { name, type } of draft.unsupported.length === 0 ? others : [])
     draft.refuse(`the binding ${name} (${type})`, `Remove it from ${config.file}.`)
-  return upload.parts.size > modulesMax ? undefined : modulesOf(draft, config, upload, entry)
+  if (upload.parts.size > modulesMax) return undefined
+  const code = modulesOf(draft, config, upload, entry)
+  return { ...code, sources: [...new Set([...code.sources, ...(await importsAmongAssets(draft, config))])] }
+}
+
+/** Wrangler's source maps lack each module that leaves no code of its own, such as one with only constants. */
+async function importsAmongAssets(draft: SiteDraft, config: Wrangler): Promise<readonly string[]> {
+  const main = realpathSync(resolve(config.base, config.main!))
+  if (draft.folder === undefined || pathWithin(draft.folder, main) === undefined) return []
+  const entry = { prelude: '', main: `import ${JSON.stringify(main)}` }
+  const built = await bundleWorker(draft.root, entry, bundleOptionsOf(config)).catch(withoutFault)
+  if (built === undefined)
+    draft.notes.push(
+      'the Worker is among the assets, so files that it imports may be public: list them in .assetsignore',
+    )
+  return built?.sources ?? []
 }
 
 async function bundleWithoutWrangler(

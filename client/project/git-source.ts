@@ -13,14 +13,24 @@ async function git(folder: string, ...words: string[]): Promise<string | undefin
   return (await ran.catch(() => undefined))?.stdout.trim()
 }
 
+/** Unlike `git status`, this runs no program that the configuration of the repository names. */
+export async function gitBranch(folder: string): Promise<string | undefined> {
+  if ((await git(folder, 'rev-parse', '--verify', 'HEAD')) === undefined) return undefined
+  return branchOf(folder)
+}
+
+async function branchOf(folder: string): Promise<string | undefined> {
+  const own = await git(folder, 'symbolic-ref', '--short', 'HEAD')
+  return own ?? branchVariables.map(name => process.env[name]).find(Boolean)
+}
+
 export async function gitSource(folder: string): Promise<VersionSource> {
   const commit = await git(folder, 'rev-parse', '--verify', 'HEAD')
   if (commit === undefined) return {}
-  const [own, changes] = await Promise.all([
-    git(folder, 'symbolic-ref', '--short', 'HEAD'),
+  const [branch, changes] = await Promise.all([
+    branchOf(folder),
     git(folder, 'status', '--porcelain', '--untracked-files=no'),
   ])
-  const branch = own ?? branchVariables.map(name => process.env[name]).find(Boolean)
   return { commit, ...(branch && { branch: branch.slice(0, 255) }), ...(changes && { isModified: true }) }
 }
 

@@ -19,9 +19,10 @@ import { addCloudflare, pagesFunctionsOf } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
 import { addApplicationFallback, addHashedNames, addServer, adviceFor } from './framework-output.ts'
-import { gitSource } from './git-source.ts'
+import { gitBranch } from './git-source.ts'
 import { addNetlify, type Netlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
 import { projectFileName } from './project-file.ts'
+import { findWrangler } from './run-wrangler.ts'
 import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
 import { addVercel, readVercel, type Vercel, vercelFiles, vercelScript } from './vercel.ts'
 import { addWebFunctions, type WebFunctions } from './web-functions.ts'
@@ -47,8 +48,11 @@ export interface BuildTarget {
   readonly isPreview?: boolean | undefined
   /** Netlify has a context for each branch. The default is the branch of git. */
   readonly branch?: string | undefined
-  /** Programs that the project has installed may run. Never set it for a folder of somebody else. */
-  readonly runsTools?: boolean | undefined
+  /**
+   * The project that contains this real path may run the programs that it has installed. Another one may be the files
+   * of somebody else, such as the build of a pull request.
+   */
+  readonly toolsOf?: string | undefined
 }
 
 export interface BuildStep {
@@ -101,7 +105,7 @@ export class Project {
     const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
     const context = target.env ?? (target.isPreview ? 'deploy-preview' : 'production')
     const hasContexts = !isForCloudflare && existsSync(join(root, netlifyFile))
-    const branch = hasContexts ? (target.branch ?? (await gitSource(root)).branch) : undefined
+    const branch = hasContexts ? (target.branch ?? (await gitBranch(root))) : undefined
     const netlify = isForCloudflare ? undefined : await readNetlify(root, context, branch)
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
     const script = vercel && (await vercelScript(root))
@@ -154,6 +158,11 @@ export class Project {
     return Object.values(this.#hosts).some(Boolean) || pagesFunctionsOf(this.root).length > 0
   }
 
+  get isWorker(): boolean {
+    const { wrangler } = this.#hosts
+    return wrangler !== undefined && wrangler.pages_build_output_dir === undefined
+  }
+
   get build(): string | undefined {
     const { wrangler, netlify, vercel, script } = this.#hosts
     const usual = this.#framework.build
@@ -203,12 +212,11 @@ export class Project {
   }
 
   #hostVariables(at: Deployment): Record<string, string | undefined> {
-    const { wrangler, netlify, vercel } = this.#hosts
+    const { netlify, vercel } = this.#hosts
     const { env, isPreview } = this.target
     if (netlify) return netlifyVariables(netlify.context, at, this.#framework)
     if (vercel) return vercelVariables(env ?? (isPreview ? 'preview' : 'production'), at, this.#framework)
-    const isWorker = wrangler !== undefined && wrangler.pages_build_output_dir === undefined
-    return isWorker ? workerVariables(env, at) : pagesVariables(at)
+    return this.isWorker ? workerVariables(env, at) : pagesVariables(at)
   }
 
   /** Returns the folder of the site if no configuration of a host or adapter decides it, and it is known by now. */
@@ -232,7 +240,16 @@ export class Project {
     const isOwnLayout = draft.has(optionsFile)
     const functions = await this.#addRules(draft, true)
     if (functions !== undefined) await addWebFunctions(draft, functions)
-    if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler, this.target.runsTools)
+    const { toolsOf } = this.target
+    const runsTools = toolsOf !== undefined && pathWithin(root, toolsOf) !== undefined
+    if (
+      toolsOf !== undefined &&
+      !runsTools &&
+      wrangler?.main !== undefined &&
+      findWrangler(root) !== undefined
+    )
+      draft.notes.push(`the project's Wrangler bundles the Worker only if the command runs in ${root}`)
+    if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler, runsTools)
     if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
       addApplicationFallback(draft, this.#framework)

@@ -110,8 +110,10 @@ export async function readWrangler(
   const named = isEmpty(config.previews?.vars) ? undefined : config.previews?.vars
   const usual = config.env?.['preview']?.vars ?? named
   // Previews must not get the values of production. Those of another environment are chosen on purpose.
-  const vars =
-    chosen === 'production'
+  const isBuiltForProduction = generated !== undefined && !isPages && top.targetEnvironment === 'production'
+  const vars = isBuiltForProduction
+    ? (named ?? (await readWrangler(root, { isBuilt: false, env: 'production' }))?.previews?.vars)
+    : chosen === 'production'
       ? (usual ?? (own?.['vars'] ? (top.vars ?? {}) : undefined))
       : chosen
         ? named

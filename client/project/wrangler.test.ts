@@ -84,6 +84,9 @@ test('an environment inherits settings, but neither variables nor bindings', asy
   const built = { '.wrangler/deploy/config.json': { configPath: '../../dist/a.json' }, 'dist/a.json': {} }
   const stale = await projectOf(t, { ...files, ...built }, { env: 'production' })
   await assert.rejects(stale.site(), /not built for the environment production/)
+  const generated = { targetEnvironment: 'production', main: '../src/main.ts', vars: { API: 'live' } }
+  const fresh = await projectOf(t, { ...files, ...built, 'dist/a.json': generated }, { env: 'production' })
+  assert.deepEqual(optionsOf(await fresh.site()).previewEnv, { API: 'test', ONLY_TOP: '1' })
 })
 
 test('handlers that edges never call are named', async t => {
@@ -122,11 +125,32 @@ test('only a caller that allows it runs a program of the project, which gets no 
   }
   process.env['CLOUDFLARE_API_TOKEN'] = 'of-the-test'
   t.after(() => delete process.env['CLOUDFLARE_API_TOKEN'])
-  assert.ok((await (await projectOf(t, files)).site()).generated!.has('_worker.js'))
-  await assert.rejects(
-    (await projectOf(t, files, { runsTools: true })).site(),
-    /Wrangler says: token undefined/,
-  )
+  const { root } = await projectOf(t, files)
+  const siteFor = async (toolsOf?: string) => (await Project.open(root, { toolsOf })).site()
+  assert.ok((await siteFor()).generated!.has('_worker.js'))
+  assert.match((await siteFor(dirname(root))).notes.join(), /only if the command runs in/)
+  for (const folder of [root, join(root, 'src')])
+    await assert.rejects(siteFor(folder), /Wrangler says: token undefined/)
+})
+
+test('a module that leaves no trace in the upload of Wrangler is server code too', async t => {
+  const files = {
+    ...worker(
+      { assets: { directory: '.' } },
+      "import { pin } from './pin.ts'\nexport default { fetch: () => pin }",
+    ),
+    'src/pin.ts': 'export const pin = 4711',
+    'node_modules/wrangler/package.json': { version: '4.0.0' },
+    'node_modules/wrangler/index.js': `const form = new FormData()
+      form.set('metadata', '{"main_module":"main.js"}')
+      form.set('main.js', new Blob(['export default {}'], { type: 'application/javascript+module' }))
+      const file = process.argv[process.argv.indexOf('--outfile') + 1]
+      new Response(form).bytes().then(bytes => require('node:fs').writeFileSync(file, bytes))`,
+  }
+  const { root } = await projectOf(t, files)
+  const { generated, bundled } = await (await Project.open(root, { toolsOf: root })).site()
+  assert.ok(generated!.has('_worker.js/worker/main.js'))
+  assert.ok(bundled!.includes(join(root, 'src', 'pin.ts')))
 })
 
 test('Next.js is built with OpenNext, or is told to add it', async t => {
