@@ -31,8 +31,6 @@ const worker: SampleProject = {
   requests: [
     { path: '/api/greet', expected: /^200.*\nHello worker!$/s },
     { path: '/api/file', expected: /^200.*\na file$/s },
-    { path: '/api/prices', expected: /^200.*\{"tea":3\}/s },
-    { path: '/_worker.js/files/data/tea/prices.json', expected: /^404/ },
     { path: '/users/7', expected: /^200.*<title>Home/s },
   ],
   hidden: ['the-rule-of-the-shop'],
@@ -206,6 +204,8 @@ const netlify: SampleProject = {
     { path: '/old/a', expected: /^301.*location: \/new\/a/s },
     { path: '/.netlify/functions/hello', expected: /^200.*Hello from Netlify/s },
     { path: '/api/hello', expected: /^200.*Hello from Netlify/s },
+    { path: '/api/prices', expected: /^200.*\{"tea":3\}/s },
+    { path: '/_worker.js/files/data/tea/prices.json', expected: /^404/ },
     { path: '/users/7', expected: /^200.*\{"id":"7"\}/s },
   ],
   hidden: ['Hello from'],
