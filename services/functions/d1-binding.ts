@@ -1,7 +1,6 @@
 // Answers the requests of workerd's client for D1 (the module cloudflare-internal:d1-api), and applies the migrations
 // of a version before its first query.
 
-import { buffer } from 'node:stream/consumers'
 import type { DatabaseBindings, DatabaseOptions } from '../../base/databases/database-options.ts'
 import { messageBytesMax } from '../../base/databases/limits.ts'
 import { type MigrationRule, migrationRuleOf, withoutSql } from '../../base/databases/operations.ts'
@@ -55,7 +54,9 @@ function d1Binding(database: DatabaseOptions, options: BindingOptions): Binding 
     const action = /^\/(query|execute)\b/.exec(url)?.[1] as 'query' | 'execute' | undefined
     if (action === undefined) return failure('dump() is not supported: use `inxt db export`', 400)
     try {
-      const input = await buffer(atMost(body, messageBytesMax))
+      const chunks: Uint8Array[] = []
+      for await (const chunk of atMost(body, messageBytesMax)) chunks.push(chunk)
+      const input = Buffer.concat(chunks)
       const { answer, error, version = 0 } = await run(sqlRequest(database.name, action, input))
       if (answer === undefined) return failure(`${error}`)
       // Each query runs at the leader, so it sees the state of any bookmark. Sessions compare them as texts.

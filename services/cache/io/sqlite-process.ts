@@ -41,6 +41,8 @@ const nodeFlags = [
   `--max-old-space-size=${memoryMb}`,
 ]
 const startMs = 30_000
+/** A process that has once taken this long for an order gives way to others from then on. */
+const slowMs = 250
 const niceness = 5
 const outputMax = 2000
 const outcome = v.object({
@@ -94,20 +96,22 @@ export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promis
     env: { PATH: process.env['PATH'], TZ: 'UTC' },
   })
   if (folder !== undefined) child.once('close', () => void rm(folder, { recursive: true }).catch(() => {}))
-  const running = new SqliteProcess(child, 2 * messageBytesMax + 2 * bytesMax)
   let info = ''
+  const onSlow = (): void =>
+    setRelativePriority(Number(/"child-pid":\s*(\d+)/.exec(info)?.[1] ?? child.pid), niceness)
+  const running = new SqliteProcess(child, 2 * messageBytesMax + 2 * bytesMax, onSlow)
   if (words !== undefined) {
     ;(child.stdio[3] as Writable).on('error', () => {}).end(systemCallFilter(process.arch))
     ;(child.stdio[4] as Readable).on('error', () => {}).on('data', text => (info += text))
   }
   await running.reply(startMs)
-  setRelativePriority(Number(/"child-pid":\s*(\d+)/.exec(info)?.[1] ?? child.pid), niceness)
   return running
 }
 
 class SqliteProcess implements SqlProcess {
   readonly #child: ChildProcess
   readonly #replyBytesMax: number
+  readonly #onSlow: () => void
   #chunks: Buffer[] = []
   #received = 0
   /** It is the length of the reply, or of its first two numbers until these have arrived. */
@@ -115,7 +119,8 @@ class SqliteProcess implements SqlProcess {
   #waiting: PromiseWithResolvers<Reply> | undefined
   #failure: Fault | undefined
 
-  constructor(child: ChildProcess, replyBytesMax: number) {
+  constructor(child: ChildProcess, replyBytesMax: number, onSlow: () => void) {
+    this.#onSlow = onSlow
     this.#child = child
     this.#replyBytesMax = replyBytesMax
     let output = ''
@@ -139,7 +144,8 @@ class SqliteProcess implements SqlProcess {
     bytes.writeUInt32BE(head.length - 8, 0)
     bytes.writeUInt32BE(bytes.length - head.length, 4)
     this.#child.stdin!.write(bytes)
-    return this.reply(timeoutMs)
+    const timer = setTimeout(this.#onSlow, slowMs)
+    return this.reply(timeoutMs).finally(() => clearTimeout(timer))
   }
 
   reply(timeoutMs: number): Promise<Reply> {
