@@ -19,6 +19,7 @@ const [typed = '.', ...chosen] = positionals
 const folder = resolve(typed)
 const timeoutMs = 1_200_000
 const workingMin = 18
+const swaggerFolder = join(import.meta.dirname, '..', '..', 'node_modules', 'swagger-ui-dist')
 for (const name of ['NEXT', 'ASTRO']) process.env[`${name}_TELEMETRY_DISABLED`] = '1'
 process.env['WRANGLER_SEND_METRICS'] = 'false'
 
@@ -40,6 +41,12 @@ await writeFiles(tests, {
     const { lookup } = dns
     dns.lookup = (name, options) => lookup(name.endsWith('.localhost') ? '127.0.0.1' : name, options)
     export const test = base.extend({
+      // The tests have no route to the CDN from which a template loads Swagger UI.
+      page: async ({ page }, use) => {
+        await page.route(/jsdelivr.*swagger-ui-dist/, route =>
+          route.fulfill({ path: ${JSON.stringify(swaggerFolder)} + '/' + basename(route.request().url()) }))
+        await use(page)
+      },
       templateUrl: ({}, use, { file }) => use('http://' + basename(file, '.spec.ts') + '.localhost:${localhostPort}'),
     })`,
   'playwright.config.ts': `export default {
