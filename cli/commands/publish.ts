@@ -7,7 +7,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { migrateFirst } from '../../client/databases/migrate-first.ts'
+import { withMigrations } from '../../client/databases/migrate-first.ts'
 import { readerLinks } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
@@ -199,11 +199,12 @@ export async function publish(
   }
   if (!encrypt) {
     await tryFunctions(request, terminal)
-    if (!options.dryRun && !options.print && imported === undefined) {
-      const migrated = await migrateFirst(request, options.preview, () => openLocal(':memory:'))
-      for (const note of migrated) printNote(noticeTerminal(options), note)
-    }
-    return await new PublishCommand(request, { ...options, builtFor }, terminal).run(startedAt)
+    const run = (final: PublishRequest) =>
+      new PublishCommand(final, { ...options, builtFor }, terminal).run(startedAt)
+    if (options.print || imported !== undefined) return await run(request)
+    const onNote = (note: string): void => printNote(noticeTerminal(options), note)
+    const openScratch = () => openLocal(':memory:')
+    return await withMigrations(request, { isPreview: options.preview, openScratch, onNote }, run)
   }
   const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')
   const key = await readSiteKey(`${site.name}.${network.suffix}`, readerPassphraseFile, newKey)

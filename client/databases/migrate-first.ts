@@ -1,5 +1,6 @@
-// Applies the migrations of a version before it is published, so that one that fails leaves the site as it is. Edges
-// follow the same rule before the first query of a version (services/functions/d1-binding.ts).
+// Applies the migrations of a version when edges store it and before it goes live. So a migration that fails leaves the
+// site as it is, and so does an upload that fails. Edges follow the same rule before the first query of a version
+// (services/functions/d1-binding.ts).
 
 import { join } from 'node:path'
 import * as v from 'valibot'
@@ -7,7 +8,7 @@ import { fileText } from '../../base/bytes.ts'
 import { type DatabaseOptions, databaseBindingsSchema } from '../../base/databases/database-options.ts'
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
@@ -19,25 +20,80 @@ import { openValueAccess } from '../site-values.ts'
 import { remoteDatabases } from './remote-databases.ts'
 import { SiteDatabase } from './site-database.ts'
 
-/** Returns notes for the publisher. Faults: input/invalid if a migration fails, config/*, chain/*, wallet/*. */
-export async function migrateFirst(
+interface MigrationOptions {
+  readonly isPreview: boolean
+  readonly openScratch: () => DatabaseAccess & Disposable
+  readonly onNote: (note: string) => void
+}
+
+/** Faults: those of `publish`, and input/invalid if a migration fails. */
+export async function withMigrations<Result>(
   request: PublishRequest,
-  isPreview: boolean,
-  openScratch: () => DatabaseAccess & Disposable,
-): Promise<string[]> {
+  options: MigrationOptions,
+  publish: (request: PublishRequest) => Promise<Result>,
+): Promise<Result> {
+  const run = new MigrationRun(options.isPreview, options.onNote)
+  const onStored: PublishRequest['onStored'] = async site => {
+    await request.onStored?.(site)
+    await migrateSite({ ...request, name: site.name }, run, options)
+  }
+  try {
+    return await publish({ ...request, onStored })
+  } catch (error) {
+    throw run.explained(error)
+  }
+}
+
+/** Remembers what it has applied, because a failure of the publication undoes none of that. */
+export class MigrationRun {
+  readonly #isPreview: boolean
+  readonly #onNote: (note: string) => void
+  readonly #applied: string[] = []
+
+  constructor(isPreview: boolean, onNote: (note: string) => void) {
+    this.#isPreview = isPreview
+    this.#onNote = onNote
+  }
+
+  async apply(access: DatabaseAccess, databases: readonly DatabaseOptions[]): Promise<void> {
+    for (const options of databases) {
+      const { name, migrations } = options
+      const rule = migrationRuleOf(options, this.#isPreview)
+      const { pending, isDue } = await new SiteDatabase(access, name).migrate(migrations!, rule)
+      if (pending.length === 0) continue
+      const [names, command] = [pending.join(', '), `inxt db migrate --database ${name}`]
+      if (isDue) this.#applied.push(`${names} in ${name}`)
+      const state = isDue ? `got the migrations ${names}` : `lacks the migrations ${names}`
+      this.#onNote(`the database ${name} ${state}${isDue ? '' : `; to apply them: ${command}`}`)
+    }
+  }
+
+  explained(error: unknown): unknown {
+    if (!isFault(error) || this.#applied.length === 0) return error
+    const kept = `${this.#isPreview ? 'the data of previews' : 'the live data'}: ${this.#applied.join('; ')}`
+    const meaning = `${error.meaning} But these migrations stay applied to ${kept}.`
+    return new Fault(error.code, error.message, { meaning, hint: error.hint, cause: error })
+  }
+}
+
+async function migrateSite(
+  request: PublishRequest,
+  run: MigrationRun,
+  { isPreview, openScratch, onNote }: MigrationOptions,
+): Promise<void> {
   const databases = await databasesWithMigrations(request)
-  if (databases.length === 0) return []
+  if (databases.length === 0) return
   const { name } = request
   const { edges } = request.network
   await using chain = await openChainOf(request, edges)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   if (contenthash === '0x') {
-    // Edges keep no databases for a name that is not registered yet, so the migrations are only tried.
+    // Edges may not know a new name yet, so the migrations are only tried.
     using scratch = openScratch()
-    await migrateAll(scratch, databases, true)
-    return databases.map(
-      one => `the database ${one.name} gets its migrations at its first query, if it is empty`,
-    )
+    await new MigrationRun(true, () => {}).apply(scratch, databases)
+    for (const one of databases)
+      onNote(`the database ${one.name} gets its migrations at its first query, if it is empty`)
+    return
   }
   await using channel = await PrivateEdges.open(chain)
   const access = await remoteDatabases(await openValueAccess(chain, channel, edges, name), isPreview).catch(
@@ -46,31 +102,11 @@ export async function migrateFirst(
       return error
     },
   )
-  if (!isFault(access)) return await migrateAll(access, databases, isPreview)
+  if (!isFault(access)) return await run.apply(access, databases)
   const later = databases.every(({ migratesLive }) => migratesLive || isPreview)
     ? 'edges apply new ones at the first query'
     : 'a database that is not empty gets new ones only by `inxt db migrate`'
-  return [`the migrations were not checked (${access.message}); ${later}`]
-}
-
-async function migrateAll(
-  access: DatabaseAccess,
-  databases: readonly DatabaseOptions[],
-  isPreview: boolean,
-): Promise<string[]> {
-  const notes: string[] = []
-  for (const options of databases) {
-    const { name, migrations } = options
-    const { pending, isDue } = await new SiteDatabase(access, name).migrate(
-      migrations!,
-      migrationRuleOf(options, isPreview),
-    )
-    const command = `inxt db migrate --database ${name}`
-    if (isDue) notes.push(`the database ${name} got the migrations ${pending.join(', ')}`)
-    else if (pending.length > 0)
-      notes.push(`the database ${name} lacks the migrations ${pending.join(', ')}; to apply them: ${command}`)
-  }
-  return notes
+  onNote(`the migrations were not checked (${access.message}); ${later}`)
 }
 
 async function databasesWithMigrations({ folder, generated }: PublishRequest): Promise<DatabaseOptions[]> {
