@@ -20,7 +20,7 @@ import { currentCaller } from '../command-caller.ts'
 import { openLocal } from '../local-databases.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
 import { counted } from './publication-options.ts'
 
 interface Options extends AccountOptions {
@@ -123,7 +123,9 @@ export async function dbMigrate(
         databases.push(await migrate(new SiteDatabase(access, name), migrations))
     })
   else {
-    const migrations = migrationsIn(folder ?? 'migrations')
+    const found = migrationsIn(folder ?? 'migrations')
+    // With another list, all applied migrations would run again.
+    const migrations = { ...found, table: own[0]?.migrations.table ?? found.table }
     databases.push(await withDatabase(typed, options, database => migrate(database, migrations)))
   }
   if (options.json) printJson({ databases })
@@ -158,6 +160,11 @@ export async function dbExport(file: string, typed: Typed, options: Options): Pr
   }))
   await writeWhole(file, sql, { file: 0o600 })
   const bytes = Buffer.byteLength(sql)
+  if (bytes > scriptBytesMax)
+    printNote(
+      noticeTerminal(options),
+      `an import takes at most ${sizeText(scriptBytesMax)}: split ${file} for it`,
+    )
   if (options.json) printJson({ database, file, bytes })
   else createTerminal().line(`${database} is exported to ${file}, ${sizeText(bytes)}.`)
 }

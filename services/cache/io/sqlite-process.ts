@@ -80,6 +80,10 @@ async function findSandbox(): Promise<string[]> {
 
 /** Faults: function/unavailable, function/failed. */
 export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promise<SqlProcess> {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
+  // An earlier node:sqlite cannot set limits.
+  if (major === 24 && minor < 15)
+    throw new Fault('function/unavailable', `databases need Node.js 24.15 or newer, not ${process.version}`)
   sandboxWords ??= findSandbox().catch(error => {
     sandboxWords = undefined
     throw error

@@ -11,6 +11,13 @@ interface Item {
   readonly sql: string
 }
 
+/**
+ * Rows share a statement, because the names of their columns would make an export too large for an import. These keep
+ * it within D1's limits for its bytes and its instructions.
+ */
+const insertLengthMax = 25_000
+const insertValuesMax = 1000
+
 /** Yields statements. All tables come first, because a row may refer to any of them, and triggers come last. */
 export function* dump(sqlite: DatabaseSync): Generator<string> {
   const items = sqlite
@@ -50,8 +57,20 @@ function* rowsOf(sqlite: DatabaseSync, table: string): Generator<string> {
   const select = sqlite.prepare(`SELECT ${columns} FROM ${quotedName(table)}`)
   select.setReturnArrays(true)
   select.setReadBigInts(true)
-  for (const row of select.iterate())
-    yield `INSERT INTO ${quotedName(table)} (${columns}) VALUES(${(row as unknown as unknown[]).map(literal)});`
+  const insert = (rows: string[]) =>
+    `INSERT INTO ${quotedName(table)} (${columns}) VALUES\n${rows.join(',\n')};`
+  let [rows, length]: [string[], number] = [[], 0]
+  for (const row of select.iterate()) {
+    const text = `(${(row as unknown as unknown[]).map(literal)})`
+    const isFull = length + text.length > insertLengthMax || rows.length * columns.length >= insertValuesMax
+    if (isFull && rows.length > 0) {
+      yield insert(rows)
+      ;[rows, length] = [[], 0]
+    }
+    rows.push(text)
+    length += text.length
+  }
+  if (rows.length > 0) yield insert(rows)
 }
 
 function literal(value: unknown): string {

@@ -78,7 +78,7 @@ function answer(
     case 'plan':
       return JSON.stringify(planMigrations(copy, input))
     case 'migrate':
-      return JSON.stringify(copy.inTransaction(addedPagesMax, () => applyMigrations(copy, input)))
+      return JSON.stringify(applyMigrations(copy, input, addedPagesMax))
     case 'upload':
       scripts.upload(input)
       return '{}'

@@ -2,7 +2,7 @@
 
 import type { MigrationState, Operations } from '../../../base/databases/operations.ts'
 import { errorText, SqlError } from './sql-error.ts'
-import { quotedName } from './sql-text.ts'
+import { quotedName, turnsOffForeignKeys } from './sql-text.ts'
 import type { WorkingCopy } from './working-copy.ts'
 
 type Input = Operations['migrate']['input']
@@ -24,14 +24,23 @@ export function planMigrations({ sqlite }: WorkingCopy, { table, files, rule }: 
   return { pending, isDue: pending.length > 0 && isAllowed }
 }
 
-/** Call it in a transaction. */
-export function applyMigrations(copy: WorkingCopy, input: Input): MigrationState {
+export function applyMigrations(copy: WorkingCopy, input: Input, addedPagesMax: number): MigrationState {
   const state = planMigrations(copy, input)
   if (!state.isDue) return state
-  const table = quotedName(input.table)
+  const files = input.files.filter(({ name }) => state.pending.includes(name))
+  const run = (): void => runFiles(copy, quotedName(input.table), files)
+  // Drizzle and Prisma change a table by copying and dropping it, which would delete the rows that refer to it. A new
+  // database has none to lose, and its other migrations may count on foreign keys.
+  const keepsRows = copy.pageCount > 1 && files.some(({ sql }) => turnsOffForeignKeys(sql))
+  if (keepsRows) copy.withoutForeignKeys(addedPagesMax, run)
+  else copy.inTransaction(addedPagesMax, run)
+  return state
+}
+
+function runFiles(copy: WorkingCopy, table: string, files: Input['files']): void {
   copy.runScript(`CREATE TABLE IF NOT EXISTS ${table} (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE,
     applied_at TIMESTAMP DEFAULT CURRENT_TIMESTAMP NOT NULL)`)
-  for (const { name, sql } of input.files.filter(({ name }) => state.pending.includes(name))) {
+  for (const { name, sql } of files) {
     try {
       copy.runScript(sql)
       copy.runScript(`INSERT INTO ${table} (name) VALUES ('${name.replaceAll("'", "''")}')`)
@@ -39,5 +48,4 @@ export function applyMigrations(copy: WorkingCopy, input: Input): MigrationState
       throw new SqlError(`the migration ${name} failed, so none was applied: ${errorText(error)}`)
     }
   }
-  return state
 }

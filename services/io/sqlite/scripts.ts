@@ -4,6 +4,7 @@ import { scriptBytesMax, scriptPartBytes } from '../../../base/databases/limits.
 import type { Operations } from '../../../base/databases/operations.ts'
 import { dump } from './dump.ts'
 import { errorText, SqlError } from './sql-error.ts'
+import { turnsOffForeignKeys } from './sql-text.ts'
 import type { WorkingCopy } from './working-copy.ts'
 
 type Input<Name extends keyof Operations> = Operations[Name]['input']
@@ -26,30 +27,28 @@ export class Scripts {
     const sql = this.#partsOf(id, parts).join('')
     this.#forget()
     const total = (): number => copy.own('SELECT total_changes() AS total').get()!['total'] as number
-    const attempt = (check = (): void => {}): number =>
-      copy.inTransaction(addedPagesMax, () => {
-        const before = total()
-        copy.runScript(sql)
-        check()
-        return total() - before
-      })
-    try {
-      return attempt()
-    } catch (error) {
-      if (!/^(no such table: main\.|foreign key mismatch|FOREIGN KEY)/.test(errorText(error))) throw error
+    const load = (): number => {
+      const before = total()
+      copy.runScript(sql)
+      return total() - before
     }
-    // Exports have rows before the tables, indexes and rows that they refer to.
-    copy.sqlite.exec('PRAGMA foreign_keys = OFF')
+    const checkedAtOnce = (): number => copy.inTransaction(addedPagesMax, load)
+    const checkedAtEnd = (): number => copy.withoutForeignKeys(addedPagesMax, load)
+    if (turnsOffForeignKeys(sql.slice(0, 1000))) return checkedAtEnd()
+    // Exports have rows before the tables, indexes and rows that they refer to. While it checks foreign keys, SQLite
+    // reads all of those rows again for each row that they may refer to.
+    const isExport = sql.startsWith('PRAGMA defer_foreign_keys=TRUE;')
+    const [first, second] = isExport ? [checkedAtEnd, checkedAtOnce] : [checkedAtOnce, checkedAtEnd]
     try {
-      return attempt(() => {
-        const broken = copy.sqlite.prepare('PRAGMA foreign_key_check').get()
-        if (broken !== undefined)
-          throw new SqlError(
-            `FOREIGN KEY constraint failed: ${broken['table']} refers to ${broken['parent']}`,
-          )
-      })
-    } finally {
-      copy.sqlite.exec('PRAGMA foreign_keys = ON')
+      return first()
+    } catch (error) {
+      if (!isAboutParents(error)) throw error
+      try {
+        return second()
+      } catch (next) {
+        // Only the check at the end names the tables.
+        throw isExport && isAboutParents(next) ? error : next
+      }
     }
   }
 
@@ -71,6 +70,9 @@ export class Scripts {
     this.#kept = { id: '', parts: [], bytes: 0 }
   }
 }
+
+const isAboutParents = (error: unknown): boolean =>
+  /^(no such table: main\.|foreign key mismatch|FOREIGN KEY)/.test(errorText(error))
 
 function inParts(statements: Iterable<string>): string[] {
   const parts: string[] = []

@@ -28,3 +28,7 @@ export function parametersOf(sql: string): (string | undefined)[] {
 }
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`
+
+/** SQLite ignores this statement within a transaction, so it is looked for before. */
+export const turnsOffForeignKeys = (sql: string): boolean =>
+  /(^|;)[ \t]*PRAGMA\s+foreign_keys\s*=\s*(OFF|0|FALSE|NO)\b/im.test(sql)

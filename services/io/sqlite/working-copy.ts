@@ -12,6 +12,9 @@ const logHeaderBytes = 32
 const frameHeaderBytes = 24
 /** The first page has the number of pages here. */
 const pageCountAt = 28
+/** A script may change these for itself. They would outlast even its rollback, and apply to the queries of the site. */
+const defaultSettings = `PRAGMA ignore_check_constraints = OFF; PRAGMA legacy_alter_table = OFF;
+  PRAGMA recursive_triggers = OFF; PRAGMA reverse_unordered_selects = OFF; PRAGMA case_sensitive_like = OFF`
 
 export function removeCopy(path: string): void {
   for (const ending of ['', '-wal', '-journal']) rmSync(path + ending, { force: true })
@@ -79,7 +82,11 @@ export class WorkingCopy {
   runScript(sql: string): void {
     // SQLite would take it for the end of the text.
     if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
-    this.asSite('script', () => this.sqlite.exec(sql))
+    try {
+      this.asSite('script', () => this.sqlite.exec(sql))
+    } finally {
+      this.sqlite.exec(defaultSettings)
+    }
   }
 
   /** If `action` throws, nothing has changed. */
@@ -98,6 +105,21 @@ export class WorkingCopy {
       if (generation !== this.generation) this.generation++
       this.#emptyLog()
       throw error
+    }
+  }
+
+  /** Works like `inTransaction`, but no deletion cascades, and foreign keys are checked at the end. */
+  withoutForeignKeys<Result>(addedPagesMax: number, action: () => Result): Result {
+    this.sqlite.exec('PRAGMA foreign_keys = OFF')
+    try {
+      return this.inTransaction(addedPagesMax, () => {
+        const result = action()
+        const broken = this.sqlite.prepare('PRAGMA foreign_key_check').get()
+        if (broken === undefined) return result
+        throw new SqlError(`FOREIGN KEY constraint failed: ${broken['table']} refers to ${broken['parent']}`)
+      })
+    } finally {
+      this.sqlite.exec('PRAGMA foreign_keys = ON')
     }
   }
 
