@@ -49,7 +49,7 @@ export async function openProject(
   wanted: BuildTarget = {},
 ): Promise<OpenedProject> {
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
-  const target = { ...wanted, env: wanted.env ?? file.env, toolsOf: realpathSync('.') }
+  const target = { ...wanted, liveEnv: file.env, toolsOf: realpathSync('.') }
   if (typed !== undefined)
     return {
       file,

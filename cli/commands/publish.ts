@@ -111,9 +111,7 @@ async function siteOf(
     options.encrypt ||
     (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
   const built =
-    options.build && build && project
-      ? await buildFor({ name, encrypt, project, build, liveEnv: file.env }, options)
-      : undefined
+    options.build && build && project ? await buildFor({ name, encrypt, project, build }, options) : undefined
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
     // Everybody can read the name of a branch.
@@ -135,12 +133,10 @@ interface SiteBuild {
   readonly encrypt: boolean
   readonly project: Project
   readonly build: NonNullable<OpenedProject['build']>
-  /** The live site is built for this environment. */
-  readonly liveEnv: string | undefined
 }
 
 /** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
-async function buildFor({ name, encrypt, project, build, liveEnv }: SiteBuild, options: PublishOptions) {
+async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
   if (!project.hasHost) return void (await build())
   if (!options.skipUnsupported) requireSupported(await project.refusals())
   const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
@@ -155,7 +151,7 @@ async function buildFor({ name, encrypt, project, build, liveEnv }: SiteBuild, o
     siteUrl,
     url: host === undefined ? siteUrl : urlOf(host),
   })
-  const { env } = project.target
+  const { env, liveEnv } = project.target
   // The build of a Worker learns neither that it is a preview nor its address.
   const builtFor = project.isWorker && env === liveEnv ? undefined : (env ?? 'previews')
   return options.preview ? { source: { branch }, builtFor } : undefined

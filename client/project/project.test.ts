@@ -348,3 +348,14 @@ test('a build has the context of its target, the variables of its host, and the 
   assert.deepEqual([VERCEL_ENV, VERCEL_URL, A], ['preview', 'a--shop.ipfs.inxt', 'a'])
   assert.match((await vercel.refusals()).unsupported[0]!.what, /"routes"/)
 })
+
+test('a preview is built for production only if its own command says so', async t => {
+  const { root } = await projectOf(t, {
+    'netlify.toml': 'build.command = "make"\ncontext.production.command = "make live"',
+  })
+  const buildOf = async (more: BuildTarget) =>
+    (await Project.open(root, { liveEnv: 'production', ...more })).build
+  assert.equal(await buildOf({}), 'make live')
+  assert.equal(await buildOf({ isPreview: true }), 'make')
+  assert.equal(await buildOf({ isPreview: true, env: 'production' }), 'make live')
+})

@@ -45,6 +45,8 @@ export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitt
 export interface BuildTarget {
   /** It names an environment of Wrangler or Vercel, or a context of Netlify. */
   readonly env?: string | undefined
+  /** The live site has this environment. It is the default of `env`. */
+  readonly liveEnv?: string | undefined
   readonly isPreview?: boolean | undefined
   /** Netlify has a context for each branch. The default is the branch of git. */
   readonly branch?: string | undefined
@@ -99,8 +101,12 @@ export class Project {
   }
 
   /** A project with files for several hosts is read as one for the first. Faults: config/invalid, config/unreadable. */
-  static async open(folder: string, target: BuildTarget = {}): Promise<Project> {
+  static async open(folder: string, wanted: BuildTarget = {}): Promise<Project> {
     const root = requireFolder(folder)
+    // Wrangler's environment has the bindings too, and previews get other variables from it.
+    const isLeftOut =
+      wanted.isPreview && wanted.liveEnv === 'production' && !firstExisting(root, wranglerFiles)
+    const target = { ...wanted, env: wanted.env ?? (isLeftOut ? undefined : wanted.liveEnv) }
     const wrangler = await readWrangler(root, { isBuilt: false, env: target.env })
     const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
     const context = target.env ?? (target.isPreview ? 'deploy-preview' : 'production')
