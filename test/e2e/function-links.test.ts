@@ -2,10 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { rm } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
+import { startOrigin } from '../../edge/io/testing-proxy.ts'
+import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
 import { toolsMissing } from '../tools.ts'
 import { type ServedWorker, serveWorker } from './serve-worker.ts'
 
@@ -62,6 +66,7 @@ export default {
   },
 }`
 const database = 'postgres://ann:p%40ss@db.example/shop?sslmode=require'
+const open = { 'origin.ports': '1-65535', 'origin.privateNetworks': '127.0.0.0/8' }
 const files = {
   '_worker.js': worker,
   'file.txt': 'a file',
@@ -107,7 +112,6 @@ describe('links of functions', { skip: toolsMissing('bwrap') }, () => {
     const known = getCACertificates()
     setDefaultCACertificates([certificate.chain])
     stack.defer(() => setDefaultCACertificates(known))
-    const open = { 'origin.ports': '1-65535', 'origin.privateNetworks': '127.0.0.0/8' }
     site = await serveWorker(stack, files, { ...open, 'functions.requestsMax': 32 })
   })
 
@@ -120,6 +124,36 @@ describe('links of functions', { skip: toolsMissing('bwrap') }, () => {
     assert.match(await ask('loop'), /^\+{17}[^+]*16 service bindings/)
     assert.match(await ask('rpc'), /^failed: SELF\.add\(\) is RPC/)
     assert.match(await ask('call?by=OTHER&path=/'), /the site other was not called/)
+  })
+
+  test('no binding lets a preview send the secrets of the live site to a server of its choice', async t => {
+    const origin = await startOrigin(t, (_, to) => to.end())
+    const served = await serveWorker(
+      stack,
+      {
+        '_functions.json': '{ "services": { "SELF": {} } }',
+        '_worker.js': `export default { fetch: async (_, { ASSETS, SELF }) => Response.json(
+        await Promise.all([ASSETS, SELF].map(async one => (await one.fetch('http://self/out')).status))) }`,
+        _redirects: `/out ${origin.url}/ 200!`,
+        '_proxy.json': JSON.stringify({ origins: { [origin.url]: { secretHeaders: { 'X-Key': 'KEY' } } } }),
+        '.dev.vars': 'KEY=live',
+      },
+      open,
+    )
+    assert.equal(await ask('ask', served), '[200,200]')
+    const root = served.root()
+    await rm(join(served.folder, '_proxy.json'))
+    await served.reload()
+    origin.seen.length = 0
+    const { body } = await served.handler({
+      ...{ method: 'GET', target: '/ask', version: '1.1', secure: false, client: '127.0.0.1', body: noBody },
+      fields: [['Host', 'site.invalid']],
+      receivedAt: Date.now(),
+      signal: t.signal,
+      filesOf: { label: 'site', root, filesRoot: root, isPreview: true },
+    })
+    assert.equal(`${Buffer.from(await collect(chunksOf(body!), 1000))}`, '[502,502]')
+    assert.equal(origin.seen.length, 0)
   })
 
   test('Hyperdrive describes the URL in its secret', async () => {

@@ -6,11 +6,12 @@ import { join } from 'node:path'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import { openFolder } from '../../daemon/standalone/site-folder.ts'
+import { openFolder, type ServedFolder } from '../../daemon/standalone/site-folder.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { removeFolder } from '../remove-folder.ts'
 
-export interface ServedWorker {
+export interface ServedWorker extends ServedFolder {
+  readonly folder: string
   readonly url: string
   /** Holds what the Worker has printed. */
   readonly lines: readonly string[]
@@ -28,8 +29,9 @@ export async function serveWorker(
   const settings = settingsFrom([{ source: 'test', values }])
   const lines: string[] = []
   const onFunctionLog = ({ text }: { text: string }): void => void lines.push(text)
-  const { handler } = await openFolder({ folder, settings, meter, log: silentLog, stack, onFunctionLog })
+  const served = await openFolder({ folder, settings, meter, log: silentLog, stack, onFunctionLog })
+  const { handler } = served
   const server = await serveHttp({ address: '127.0.0.1', port: 0, ingress: handler, log: silentLog, meter })
   stack.defer(() => server.close(0))
-  return { url: `http://127.0.0.1:${server.port}`, lines }
+  return { ...served, folder, url: `http://127.0.0.1:${server.port}`, lines }
 }

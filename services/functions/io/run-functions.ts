@@ -410,7 +410,12 @@ export class FunctionRunner implements SiteFunctions {
         ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
         assets: counted(
-          assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, { label, root, filesRoot }),
+          assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, {
+            label,
+            root,
+            filesRoot,
+            isPreview,
+          }),
         ),
         internet: counted(
           withOwnSite(internet, this.#pipeline, hostname => this.#ownHost(label, hostname), isPreview),
