@@ -110,8 +110,10 @@ async function siteOf(
   const encrypt =
     options.encrypt ||
     (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
-  const built =
-    options.build && build && project ? await buildFor({ name, encrypt, project, build }, options) : undefined
+  const site = options.build && build && project && { name, encrypt, project, build }
+  const takesWork = site ? site.project.hasHost : project?.isWorker
+  if (project && takesWork && !skipUnsupported) requireSupported(await project.refusals())
+  const built = site ? await buildFor(site, options) : undefined
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
     // Everybody can read the name of a branch.
@@ -138,7 +140,6 @@ interface SiteBuild {
 /** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
 async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
   if (!project.hasHost) return void (await build())
-  if (!options.skipUnsupported) requireSupported(await project.refusals())
   const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
   const urlOf = (host: string): string =>
     new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
