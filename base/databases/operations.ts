@@ -8,6 +8,8 @@ export type SqlValue = number | string | null | readonly number[]
 export interface Query {
   readonly sql: string
   readonly params?: readonly SqlValue[] | null | undefined
+  /** Numbers that JSON cannot hold are returned as texts. D1 rounds them. */
+  readonly isExact?: boolean
 }
 
 export interface Rows {

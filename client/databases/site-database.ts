@@ -22,7 +22,7 @@ export class SiteDatabase {
 
   /** Runs the statements as one transaction, and returns the rows of the last one. */
   async query(sql: string): Promise<QueryResult<Rows>> {
-    return (await runOperation(this.#access, this.name, 'query', { sql }))[0]!
+    return (await runOperation(this.#access, this.name, 'query', { sql, isExact: true }))[0]!
   }
 
   plan(migrations: Migrations, rule: MigrationRule = 'always'): Promise<MigrationState> {

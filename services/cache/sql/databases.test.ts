@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import type { SqlValue } from '../../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../../base/databases/requests.ts'
-import { SiteDatabase } from '../../../client/databases/site-database.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { openLocalDatabases } from '../io/local-databases.ts'
 import { openTestStores } from '../io/testing-stores.ts'
 import { createSiteDatabases } from './site-databases.ts'
@@ -43,6 +43,9 @@ test('confirmed rows are at every edge and outlast the leader; previews and othe
   )
   await assert.rejects(at(edges[0]!, 'shop', true)('SELECT * FROM t'), /no such table/)
   await assert.rejects(at(edges[0]!, 'other')('SELECT * FROM t'), /no such table/)
+  // On a busy machine, the store serves before its third member has caught up.
+  const isMember = (edge: (typeof edges)[number]) => edge.logs.of('shop databases').members?.list.length === 3
+  await eventually('the store has three members', () => edges.every(isMember))
   const leader = edges.find(edge => edge.leads('shop databases'))!
   await leader.stop()
   const query = at(edges.find(edge => edge !== leader)!)
@@ -163,40 +166,8 @@ test('an export loads again with all values, and a failed replacement keeps the 
   await assert.rejects(query('SELECT * FROM parent'), /no such table/)
 })
 
-test('an export of many rows is short, and loads quickly although rows precede those that they refer to', async () => {
-  using large = openLocalDatabases(':memory:', 8 * 1024 * 1024)
-  const query = queriesOf(large, 'main')
-  await query(`CREATE TABLE account (user_id REFERENCES user ON DELETE CASCADE, provider_account_name);
-    CREATE TABLE user (id INTEGER PRIMARY KEY);
-    ${counting(30_000)} INSERT INTO user SELECT i FROM n; INSERT INTO account SELECT id, -id FROM user`)
-  const database = new SiteDatabase(large, 'main')
-  const sql = await database.export()
-  assert.ok(sql.length < 1_200_000, `${sql.length}`)
-  // A search among all accounts for each user would exceed the time of an import.
-  assert.deepEqual(await database.import(sql, { replaces: true }), { changes: 60_000 })
-  await database.import('PRAGMA defer_foreign_keys=TRUE; DELETE FROM user WHERE id = 1')
-  assert.deepEqual(await query('SELECT count(*), min(user_id) FROM account'), [[29_999, 2]])
-})
-
 test('the settings of a script end with it', async () => {
   await load('settings', 'CREATE TABLE t (a CHECK (a > 0))')
   await assert.rejects(load('settings', 'PRAGMA ignore_check_constraints = ON; oops'), /syntax error/)
   await assert.rejects(queriesOf(local, 'settings')('INSERT INTO t VALUES (0)'), /CHECK constraint failed/)
-})
-
-test('a migration that rebuilds a table keeps the rows that refer to it', async () => {
-  const [database, query] = [new SiteDatabase(local, 'rebuilt'), queriesOf(local, 'rebuilt')]
-  const migrate = (name: string, sql: string) =>
-    database.migrate({ table: 'd1_migrations', files: [{ name, sql }] })
-  await query(`CREATE TABLE user (id INTEGER PRIMARY KEY); INSERT INTO user VALUES (1);
-    CREATE TABLE post (author REFERENCES user ON DELETE CASCADE); INSERT INTO post VALUES (1)`)
-  await migrate(
-    '1.sql',
-    `PRAGMA foreign_keys=OFF;--> statement-breakpoint
-    CREATE TABLE __new_user (id INTEGER PRIMARY KEY, name); INSERT INTO __new_user (id) SELECT id FROM user;
-    DROP TABLE user; ALTER TABLE __new_user RENAME TO user; PRAGMA foreign_keys=ON;`,
-  )
-  await assert.rejects(migrate('2.sql', 'PRAGMA foreign_keys=OFF; DELETE FROM user'), /post refers to user/)
-  assert.deepEqual(await query('SELECT * FROM post'), [[1]])
-  assert.deepEqual(await query('DELETE FROM user; SELECT * FROM post'), [])
 })

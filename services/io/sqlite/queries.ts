@@ -39,11 +39,12 @@ export class Queries {
     return `[${queries.map(query => this.#result(query, asObjects))}]`
   }
 
-  #result({ sql, params }: Query, asObjects: boolean): string {
+  #result(query: Query, asObjects: boolean): string {
+    const { sql } = query
     if (Buffer.byteLength(sql) > queryBytesMax) throw new SqlError('statement too long: SQLITE_TOOBIG')
     if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
     const [before, startedAt] = [this.#counters(), performance.now()]
-    const { columns, rows } = this.#copy.asSite('query', () => this.#rows(sql, params ?? [], asObjects))
+    const { columns, rows } = this.#copy.asSite('query', () => this.#rows(query, asObjects))
     const [duration, after] = [performance.now() - startedAt, this.#counters()]
     const changes = after.changes - before.changes
     const meta = JSON.stringify({
@@ -65,7 +66,8 @@ export class Queries {
     return `{"success":true,"results":${results},"meta":${this.#counted(meta)}}`
   }
 
-  #rows(sql: string, params: NonNullable<Query['params']>, asObjects: boolean) {
+  #rows({ sql, params: given, isExact }: Query, asObjects: boolean) {
+    const params = given ?? []
     let prepared = this.#prepare(fromFirstStatement(sql))
     for (; prepared.rest !== ''; prepared = this.#prepare(prepared.rest)) {
       if (prepared.parameters.length > 0)
@@ -81,7 +83,7 @@ export class Queries {
     const named = Object.fromEntries(parameters.flatMap((name, i) => (name ? [[name, values[i]!]] : [])))
     const rows: string[] = []
     for (const found of statement.iterate(named, ...values.filter((_, i) => !parameters[i]))) {
-      const row = (found as unknown as unknown[]).map(jsonValue)
+      const row = (found as unknown as unknown[]).map(isExact ? exactValue : jsonValue)
       const shaped = asObjects ? Object.fromEntries(columns.map((name, i) => [name, row[i]])) : row
       rows.push(this.#counted(JSON.stringify(shaped)))
     }
@@ -126,6 +128,14 @@ export class Queries {
 function jsonValue(value: unknown): unknown {
   if (typeof value === 'bigint') return Number(value)
   return value instanceof Uint8Array ? Array.from(value) : value
+}
+
+function exactValue(value: unknown): unknown {
+  const isLost =
+    typeof value === 'bigint'
+      ? !Number.isSafeInteger(Number(value))
+      : value === Infinity || value === -Infinity
+  return isLost ? `${value}` : jsonValue(value)
 }
 
 function isQuery(query: unknown): query is Query {
