@@ -111,8 +111,8 @@ async function siteOf(
     options.encrypt ||
     (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
   const site = options.build && build && project && { name, encrypt, project, build }
-  const takesWork = site ? site.project.hasHost : project?.isWorker
-  if (project && takesWork && !skipUnsupported) requireSupported(await project.refusals())
+  const isBuilt = site ? site.project.hasHost : project?.isWorker
+  if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
   const built = site ? await buildFor(site, options) : undefined
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
@@ -126,7 +126,7 @@ async function siteOf(
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
     source: { ...git, ...built?.source, ...typedSource },
-    builtFor: built?.builtFor,
+    builtFor: project && isBuilt && options.preview ? environmentOf(project) : undefined,
   }
 }
 
@@ -152,10 +152,13 @@ async function buildFor({ name, encrypt, project, build }: SiteBuild, options: P
     siteUrl,
     url: host === undefined ? siteUrl : urlOf(host),
   })
-  const { env, liveEnv } = project.target
+  return options.preview ? { source: { branch } } : undefined
+}
+
+/** Names the environment whose values a preview has, unless they are those of the live version. */
+function environmentOf({ isWorker, target: { env, liveEnv } }: Project): string | undefined {
   // The build of a Worker learns neither that it is a preview nor its address.
-  const builtFor = project.isWorker && env === liveEnv ? undefined : (env ?? 'previews')
-  return options.preview ? { source: { branch }, builtFor } : undefined
+  return isWorker && env === liveEnv ? undefined : (env ?? 'previews')
 }
 
 export async function publish(

@@ -180,7 +180,8 @@ async function change(request: {
   const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
   if (builtFor !== 'production')
     printWarning(
-      `This version was built for ${builtFor}, and keeps those values. \`inxt publish\` builds it anew.`,
+      `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
+        '`inxt publish` builds it anew.',
     )
   terminal.line()
   const changed = await switchVersion({
