@@ -70,8 +70,8 @@ await onDevnet(
     }
     for (const server of servers) await queryMs(server, '/fill')
     // Both servers compile their code during the first queries.
-  for (let i = 0; i < 20; i++) for (const server of servers) await queryMs(server, '/one-row')
-  for (const path of ['/one-row', '/100-rows', '/insert']) {
+    for (let i = 0; i < 20; i++) for (const server of servers) await queryMs(server, '/one-row')
+    for (const path of ['/one-row', '/100-rows', '/insert']) {
       const times = servers.map((): number[] => [])
       for (let round = 0; round < rounds; round++)
         for (const [i, server] of servers.entries()) times[i]!.push(await queryMs(server, path))
