@@ -19,7 +19,6 @@ const [typed = '.', ...chosen] = positionals
 const folder = resolve(typed)
 const timeoutMs = 1_200_000
 const workingMin = 18
-const swaggerFolder = join(import.meta.dirname, '..', '..', 'node_modules', 'swagger-ui-dist')
 for (const name of ['NEXT', 'ASTRO']) process.env[`${name}_TELEMETRY_DISABLED`] = '1'
 process.env['WRANGLER_SEND_METRICS'] = 'false'
 
@@ -32,6 +31,9 @@ const data = ['--data', join(place.folder, '.inxt')]
 // The tests import their address from fixtures.ts, so they run in a copy that has another one.
 const tests = stack.adopt(await mkdtemp(join(folder, 'inxt-tests-')), path => rm(path, { recursive: true }))
 await cp(join(folder, 'playwright-tests'), tests, { recursive: true })
+// One template loads this version from a CDN and checks its hash. The tests have no route to the CDN.
+await ran('npm', ['install', '--prefix', join(tests, 'cdn'), '--ignore-scripts', 'swagger-ui-dist@5.17.14'])
+const swaggerFolder = join(tests, 'cdn', 'node_modules', 'swagger-ui-dist')
 await writeFiles(tests, {
   'fixtures.ts': `import { basename } from 'node:path'
     import { test as base } from '@playwright/test'
@@ -41,7 +43,6 @@ await writeFiles(tests, {
     const { lookup } = dns
     dns.lookup = (name, options) => lookup(name.endsWith('.localhost') ? '127.0.0.1' : name, options)
     export const test = base.extend({
-      // The tests have no route to the CDN from which a template loads Swagger UI.
       page: async ({ page }, use) => {
         await page.route(/jsdelivr.*swagger-ui-dist/, route =>
           route.fulfill({ path: ${JSON.stringify(swaggerFolder)} + '/' + basename(route.request().url()) }))
