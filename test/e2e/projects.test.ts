@@ -90,29 +90,29 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
   })
 
   test('a version whose start page fails does not replace one that works', async () => {
-    const shop = (code: string, more: Files = {}): Promise<PublishRequest> =>
-      requestFor('shop', {
+    const cafe = (code: string, more: Files = {}): Promise<PublishRequest> =>
+      requestFor('cafe', {
         'wrangler.toml': 'main = "main.js"\ncompatibility_date = "2025-01-01"',
         'main.js': `export default { async fetch(request, env) { ${code} } }`,
         ...more,
       })
-    await publishFolder(await shop('return new Response("one")', { '.dev.vars': 'KEY=key-of-the-live-shop' }))
-    const broken = await shop('console.log("%d%%", 5); throw new Error("no database")')
+    await publishFolder(await cafe('return new Response("one")', { '.dev.vars': 'KEY=key-of-the-live-cafe' }))
+    const broken = await cafe('console.log("%d%%", 5); throw new Error("no database")')
     await assert.rejects(publishFolder(broken), { code: 'publish/broken', message: /answers 500/ })
     const { cid: root } = await previewFolder(broken)
     await assert.rejects(switchVersion({ ...broken, root }), { code: 'publish/broken' })
-    assert.equal(await read('http://shop.inxt/'), '200 one')
-    assert.match(await succeed('logs shop'), /GET \/ (\w{8}) +5%\n.*GET \/ \1 +Error: no database/s)
+    assert.equal(await read('http://cafe.inxt/'), '200 one')
+    assert.match(await succeed('logs cafe'), /GET \/ (\w{8}) +5%\n.*GET \/ \1 +Error: no database/s)
     await using session = await openSession(broken, shared.network.edges)
-    const authorization = await signGrant(session.account.wallet, 'shop', root)
+    const authorization = await signGrant(session.account.wallet, 'cafe', root)
     await assert.rejects(
       callEdge(shared.network.edges[0]!, publisherApi.tryVersion, { authorization, params: { root } }),
       /another name or purpose/,
     )
-    await succeed('secret import ../shop/.dev.vars shop')
-    await publishFolder(await shop('return new Response(env.KEY.slice(-4))'))
+    await succeed('secret import ../cafe/.dev.vars cafe')
+    await publishFolder(await cafe('return new Response(env.KEY.slice(-4))'))
     await publishFolder({ ...broken, skipTrial: true })
-    assert.match(await read('http://shop.inxt/'), /^500/)
+    assert.match(await read('http://cafe.inxt/'), /^500/)
   })
 
   test('versions keep their addresses and hashed files, and each rollback goes further back', async () => {
