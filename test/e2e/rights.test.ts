@@ -75,7 +75,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   before(async () => {
     const network = await startTeamNetwork(1, stack)
     callers = stack.use(new Callers(network))
-    await mkdir(join(network.folder, 'site'))
+    for (const folder of ['site', 'migrations']) await mkdir(join(network.folder, folder))
     for (const [file, text] of Object.entries(files)) await writeFile(join(network.folder, file), text)
     await callers.invite('founder', 'publisher')
     const [cid] = /baf\w{50,}/.exec((await callers.run('founder', 'publish site shop --json')).stdout)!
