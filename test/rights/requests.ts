@@ -50,7 +50,10 @@ function walletOf({ chain: { rpc, addresses } }: Place, { token }: Caller): Prom
 export async function tryRoute(place: Place, route: RouteDefinition, caller: Caller) {
   const { address, httpPort } = place.network.edges[0]!
   const { body, authorization } = await credentialsFor(place, route, caller)
-  const path = route.path.replace('<name>', name).replace('<id>', '0'.repeat(32))
+  const path = route.path
+    .replace('<name>', name)
+    .replace('<id>', '0'.repeat(32))
+    .replace('/trial/<root>', `/trial/${place.cid}`)
   const headers = { ...(authorization && { authorization }), 'content-type': 'application/json' }
   for (;;) {
     const stream = await place.channel.encrypted({ address }).connect()
@@ -86,7 +89,7 @@ async function credentialsFor(
     return { body: sealBox(utf8(message), publicKeyOf(peer), secretsPurpose) }
   }
   const roots: Record<string, string> = {
-    publish: cid,
+    publish: route.path.includes('/trial/') ? grants.trialRoot + cid : cid,
     statistics: grants.statisticsRoot,
     logs: grants.logsRoot,
     secretNames: grants.secretsRoot,
