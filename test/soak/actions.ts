@@ -227,8 +227,9 @@ function changeState(
 /** Each row is a fact of its own, so none may be lost. Its padding takes pages beyond those of the table. */
 function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
   const value = soak.unique('text')
-  const input = `CREATE TABLE IF NOT EXISTS notes (name PRIMARY KEY, value, padding);
-    REPLACE INTO notes VALUES ('${name}', '${value}', randomblob(10000))`
+  const input =
+    'CREATE TABLE IF NOT EXISTS notes (name PRIMARY KEY, value, padding); ' +
+    `REPLACE INTO notes VALUES ('${name}', '${value}', randomblob(10000))`
   const write = () => soak.as(soak.actorFor(site), `db query - ${site.name} --database main`, { input })
   return soak.team.state(site, 'row', name).change(value, write)
 }

@@ -134,7 +134,7 @@ export class Soak {
     const isOutdated = isKey(actor) && actor.leftBefore < this.network.leftCount
     const home = `XDG_CONFIG_HOME=~/${(isOutdated ? this.team.administrators[0]! : actor).name}`
     const key = isKey(actor) ? ` INXT_KEY=${actor.token} KEY=${actor.name}` : ''
-    const line = `${input && `printf ${input} | `}${home}${key} inxt ${words} --json`
+    const line = `${input && `printf "${input}" | `}${home}${key} inxt ${words} --json`
     return this.shell(this.network.laptop, line, expected)
   }
 
