@@ -1,5 +1,6 @@
 // One run of the soak test: found a network, and repeat work, a fault and a check until the time is over.
 
+import assert from 'node:assert/strict'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -40,6 +41,8 @@ const firstActions = [
   'put an origin behind the edges',
   'publish from the dashboard',
   'change a secret',
+  'write a row',
+  'change an object',
   'change a record',
   'make a key',
 ]
@@ -95,7 +98,10 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
   await invite(soak, { role: 'administrator', sites: 'all' })
-  for (const name of firstActions) await soak.act(name)
+  for (const name of firstActions) {
+    await soak.act(name)
+    assert.ok(soak.counts.has(name), `The action "${name}" was impossible, so its rules would go unchecked.`)
+  }
   // The founder of all sites, domains and keys leaves first.
   await invite(soak, { role: 'administrator', sites: 'all' })
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
