@@ -36,6 +36,7 @@ const entryPoints = [
   'services/io/sqlite/main.ts',
   'services/functions/io/strip-types-worker.ts',
   'services/hosting/io/port-forwarder.ts',
+  'services/hosting/privileged/main.ts',
 ]
 /**
  * These libraries are not bundled. They have native code or threads, or few commands load them, or they are CommonJS

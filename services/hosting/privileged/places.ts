@@ -1,0 +1,17 @@
+// Where a hosting runtime has its data and its socket.
+
+import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+
+/** The folder of inxt-hosting.service. An edge that runs as root uses `hosting` in its data folder instead. */
+export const serviceFolder = '/var/lib/inxt-hosting'
+
+/** The path of a Unix socket has at most 107 bytes, so it cannot be in any data folder. */
+export function socketsFolderOf(folder: string): string {
+  if (folder === serviceFolder) return '/run/inxt-hosting'
+  return `/run/inxt-hosting-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`
+}
+
+export function socketOf(folder: string): string {
+  return join(socketsFolderOf(folder), 'runtime.sock')
+}
