@@ -45,11 +45,14 @@ export const hostingSettings = {
     advice: 'Raise it for large images.',
   },
   'hosting.internet': {
-    ...onOff,
-    default: 'off',
+    default: 'auto',
+    unit: 'switch',
+    pattern: /^(auto|on|off)$/,
+    expected: 'auto, on or off',
     description:
-      'Whether applications may send requests to public servers, by an HTTP proxy and at the ports in origin.ports.',
-    advice: 'Their requests come from your address. They never reach your own network.',
+      'Whether applications reach other servers. In a private network they open any TCP connection, unless it is off.',
+    advice:
+      'On adds an HTTP proxy to the ports in origin.ports. Direct connections also reach origin.privateNetworks.',
   },
   'hosting.volumeBytesMax': {
     default: gib,

@@ -11,6 +11,7 @@ import { distanceMs } from '../overlay/coordinates/coordinate.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
 import { createVerify } from '../overlay/signature.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import { belongTogether } from '../registry-contract/names/rights.ts'
 import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
@@ -67,6 +68,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     ...context,
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     networkId: networkIdOf(parts.chain.addresses),
+    isPrivateNetwork: isPrivateNetwork(parts.chain.addresses),
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),

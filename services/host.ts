@@ -43,6 +43,8 @@ export interface Host {
   onReload(apply: () => void): void
   /** Signed texts name the network by this. */
   readonly networkId: string
+  /** In a private network, all edges and names belong to one team. */
+  readonly isPrivateNetwork: boolean
   /** The edge stores its state in this folder. */
   readonly folder: string
   /** Behind address translation, the announced addresses differ from those at which the edge listens. */

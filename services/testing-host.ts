@@ -90,6 +90,7 @@ export class TestNetwork {
       onReload() {},
       beforeLeaving() {},
       networkId: 'test',
+      isPrivateNetwork: false,
       log: Object.assign(Object.create(silentLog), { error: onBug }),
       meter: createMeter(),
       clock,

@@ -41,7 +41,16 @@ const mayImport: Record<string, readonly string[]> = {
   services: parts,
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
   daemon: [...parts, 'client/checks'],
-  client: ['base', 'config', 'content', 'edge/sites', 'overlay', 'registry-contract', 'resolver'],
+  client: [
+    'base',
+    'config',
+    'content',
+    'edge/sites',
+    'overlay',
+    'registry-contract',
+    'resolver',
+    'services/hosting',
+  ],
   cli: [...parts, 'daemon', 'client'],
   dashboard: ['base', 'client'],
 }

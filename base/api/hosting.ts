@@ -19,6 +19,19 @@ const roundTrip = about(
 
 const engine = knownWord(['podman', 'kubernetes'], 'podman')
 
+const terms = about(
+  v.optional(
+    v.object({
+      allowsUnlimited: about(v.boolean(), 'Whether a service may run without limits for memory and CPU.'),
+      outgoing: about(
+        knownWord(['direct', 'proxy', 'none'], 'none'),
+        'How applications reach other servers: by ordinary connections, by an HTTP proxy, or not at all.',
+      ),
+    }),
+  ),
+  'What the machine grants to applications. Machines of release 0.3.0 do not say.',
+)
+
 const machine = v.object({
   peer: v.string(),
   edge: about(v.string(), 'The IP address.'),
@@ -38,6 +51,7 @@ const machine = v.object({
   bytesPerS: about(v.optional(v.number()), 'The machine declares that an application may send this much.'),
   architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
   engine: about(v.optional(engine), 'It is present if the query asks for it and the machine has answered.'),
+  terms,
   reputation: about(v.optional(v.number()), 'It is between 0 and 1.'),
   measured: about(v.optional(measuredMachine), 'It is absent until another edge has measured the machine.'),
 })
@@ -61,6 +75,7 @@ const instance = v.object({
   root: about(v.string(), 'The CID of the version that runs. It is empty if none runs.'),
   why: about(v.string(), 'It says why a version or a service does not run.'),
   engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
+  terms,
   failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),
   volumes: about(
     v.optional(knownWord(['writing', 'none'], 'writing')),
@@ -197,6 +212,7 @@ export const hostingApi = defineRoutes({
 })
 
 export type EngineName = Infer<typeof engine>
+export type MachineTerms = NonNullable<Infer<typeof terms>>
 export type SessionRequest = Infer<typeof sessionRequest>
 export type MeasuredMachine = Infer<typeof measuredMachine>
 export type VolumeSnapshot = Infer<typeof volumeSnapshot>

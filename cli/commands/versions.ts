@@ -176,7 +176,7 @@ async function change(request: {
 }): Promise<void> {
   const { network, name, root, options, done, undo } = request
   const terminal = resultTerminal(options)
-  await (await import('./app/app.ts')).refuseVolumeMove(network, name, root)
+  await (await import('../../client/applications/read-application.ts')).refuseVolumeMove(network, name, root)
   const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
   if (builtFor !== 'production')
     printWarning(

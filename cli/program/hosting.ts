@@ -46,7 +46,6 @@ export function addHosting(program: Command): void {
   const app = program
     .command('app')
     .description('run an application in containers on machines of the network')
-  const load = () => import('../commands/app/app.ts')
 
   example(changing(app.command('deploy')), 'inxt app deploy compose.yaml myapp')
     .description('run the services of a Compose file on the nearest machines that fit')
@@ -63,12 +62,14 @@ export function addHosting(program: Command): void {
       false,
     )
     .option(...makePublicOption)
-    .action(async (file, name, options) => (await load()).appDeploy(file, name, options))
+    .action(async (file, name, options) =>
+      (await import('../commands/app/deploy.ts')).appDeploy(file, name, options),
+    )
 
   example(withJson(onNetwork(app.command('status'))), 'inxt app status myapp')
     .description('show which machines run an application')
     .argument(...nameWords)
-    .action(async (name, options) => (await load()).appStatus(name, options))
+    .action(async (name, options) => (await import('../commands/app/status.ts')).appStatus(name, options))
 
   example(granting(app.command('logs')), 'inxt app logs myapp --follow')
     .description('show what your application printed; its deploy key is enough')
@@ -112,7 +113,9 @@ export function addHosting(program: Command): void {
     .description('change the number of machines that run an application')
     .argument(...nameWords)
     .argument('<count>', 'number of machines', wholeNumber)
-    .action(async (name, count, options) => (await load()).appScale(name, count, options))
+    .action(async (name, count, options) =>
+      (await import('../commands/app/scale.ts')).appScale(name, count, options),
+    )
 
   example(app.command('export'), 'inxt app export compose.yaml myapp > myapp.yaml')
     .description('print the objects that run the same services in a Kubernetes or OpenShift cluster')

@@ -6,8 +6,8 @@
 import { Fault } from '../../base/fault.ts'
 
 export interface Application {
-  /** It is 2 if there are volumes, so that earlier edges, which would lose them, refuse the application. */
-  readonly version: 1 | 2
+  /** See `versionOf`. Use `volumesOf` to learn whether there are volumes. */
+  readonly version: 1 | 2 | 3
   /** Changes with each deployment, but not when the number of machines does: then nothing starts again. */
   readonly build: string
   /** These peers may run the application. The first ones that are able to do so run it. */
@@ -18,6 +18,10 @@ export interface Application {
   readonly countMax?: number
   /** This port answers requests. `health` is a path; without one, an open port is enough. */
   readonly entrance: { readonly port: number; readonly health: string }
+  /** A rule such as `app:admin.shop` leads to one of these. */
+  readonly furtherEntrances?: readonly FurtherEntrance[]
+  /** Its own site has access rules, so sites of other owners may not forward to it. */
+  readonly isGuarded?: boolean
   /** The services share a private network, in which each can be reached by its name. */
   readonly services: readonly Service[]
   /** Copies of the volumes from earlier epochs name no members (volume-replica.ts), so the first machines decide. */
@@ -30,6 +34,12 @@ export interface Application {
   readonly volumeEngine?: 'kubernetes'
   /** Holds the key of the private part (sealed-services.ts) in the same form. */
   readonly serviceKeys?: Readonly<Record<string, string>>
+}
+
+export interface FurtherEntrance {
+  readonly name: string
+  readonly service: string
+  readonly port: number
 }
 
 export interface Service {
@@ -46,6 +56,8 @@ export interface Service {
   /** Counts CPU cores, and may be a fraction. */
   readonly processors: number
   readonly memoryBytes: number
+  /** The Compose file sets no limit for these, so their figures above do not count. Read them by `limitsOf`. */
+  readonly unlimited?: readonly Resource[]
   /** The files in these folders are in memory, and count as such. */
   readonly temporary: readonly string[]
   /** The content of these folders outlives containers and machines. */
@@ -58,6 +70,9 @@ export interface Volume {
   readonly isReadOnly?: boolean
 }
 
+export const resources = ['processors', 'memoryBytes'] as const
+export type Resource = (typeof resources)[number]
+
 export const waitsForCopy = ['always', 'unsafe-methods', 'never'] as const
 export type WaitForCopy = (typeof waitsForCopy)[number]
 
@@ -67,8 +82,11 @@ export const countMax = 16
 /** This many standby machines can replace failed ones. */
 export const sparesMax = 8
 const machinesMax = countMax + sparesMax
-const servicesMax = 8
-const volumesMax = 8
+export const servicesMax = 32
+export const volumesMax = 32
+export const furtherEntrancesMax = 8
+/** Release 0.3.0 accepts this many services, and as many volumes. */
+const earlierPartsMax = 8
 const textsMax = 100
 const variablesMax = 500
 const mib = 1024 * 1024
@@ -80,6 +98,7 @@ export const serviceNamePattern = /^[a-z0-9][a-z0-9_.-]{0,39}$/
 const imagePattern = /^(oci|oci-archive|docker-archive):images\/[a-z0-9_-][a-z0-9_.-]{0,60}$/
 export const folderPattern = /^(?!.*\/\.\.(\/|$))\/[\w./-]{1,200}$/
 export const volumePattern = /^[a-z0-9][a-z0-9_-]{0,39}$/
+export const entranceNamePattern = /^[a-z0-9](?:[a-z0-9-]{0,28}[a-z0-9])?$/
 export const healthPattern = /^(\/[!-~]{0,200})?$/
 
 /** Fault bytes/malformed names the first field that is not valid. */
@@ -112,7 +131,7 @@ function malformed(what: string): Fault {
 function problemOf(value: Application): string | undefined {
   const { version, build, machines, count, entrance, services } = value
   const volumes = volumesOf(value)
-  if (version !== (volumes.length > 0 ? 2 : 1)) return 'its version is unknown'
+  if (version !== versionOf(value)) return 'its version is unknown'
   if (!/^[\w-]{1,64}$/.test(build)) return '"build" must be 1 to 64 letters and digits'
   if (!isList(machines, machinesMax) || new Set(machines).size < machines.length)
     return `"machines" must be a list of at most ${machinesMax} peers`
@@ -124,6 +143,15 @@ function problemOf(value: Application): string | undefined {
   if (!Array.isArray(services) || services.length < 1 || services.length > servicesMax)
     return `there must be 1 to ${servicesMax} services`
   if (new Set(services.map(({ name }) => name)).size < services.length) return 'two services have one name'
+  const { furtherEntrances: further = [] } = value
+  const isEntrance = ({ name, service, port }: FurtherEntrance): boolean =>
+    isText(name) &&
+    entranceNamePattern.test(name) &&
+    services.some(one => one.name === service) &&
+    isWhole(port, 1, 65_535)
+  const names = new Set(further.map(({ name }) => name))
+  if (further.length > furtherEntrancesMax || names.size < further.length || !further.every(isEntrance))
+    return '"furtherEntrances" is not valid'
   if (volumes.length > volumesMax) return `there can be at most ${volumesMax} volumes`
   if (volumes.length > 0 && count > 1) return 'an application with volumes runs on one machine at a time'
   if (!isWhole(value.volumeEpoch ?? 0, 0, 2 ** 50)) return '"volumeEpoch" is not valid'
@@ -157,6 +185,7 @@ export function serviceProblem(service: Service): string | undefined {
   if (workingFolder !== '' && !folderPattern.test(workingFolder)) return 'its working folder is not valid'
   if (!isList(temporary, 16) || !temporary.every(path => folderPattern.test(path)))
     return 'its temporary folders must be at most 16 absolute paths'
+  if (!(service.unlimited ?? []).every(one => resources.includes(one))) return 'its limits are not valid'
   if (!(service.processors >= processorsMin && service.processors <= 1024))
     return `it needs at least ${processorsMin} processors`
   return isWhole(service.memoryBytes, memoryBytesMin, 2 ** 50)
@@ -176,6 +205,20 @@ function isList(value: readonly string[], countMax: number): boolean {
   return Array.isArray(value) && value.length <= countMax && value.every(isText)
 }
 
+/**
+ * Returns the lowest version that describes an application. Edges refuse a version that they do not know: those of
+ * release 42b76520 would lose volumes (2), and those of 0.3.0 would ignore the rest (3).
+ */
+export function versionOf(
+  application: Pick<Application, 'services' | 'furtherEntrances' | 'isGuarded'>,
+): Application['version'] {
+  const { services, furtherEntrances = [], isGuarded } = application
+  const volumes = volumesOf(application).length
+  if (furtherEntrances.length > 0 || isGuarded || Math.max(services.length, volumes) > earlierPartsMax)
+    return 3
+  return volumes > 0 ? 2 : 1
+}
+
 /** Returns the names of all volumes. */
 export function volumesOf({
   services,
@@ -190,15 +233,21 @@ export function volumePurpose(name: string): string {
   return `volumes of ${name}`
 }
 
-/** Returns what all services need together. */
+/** A limit is undefined if the service has none of its own. */
+export function limitsOf(
+  service: Pick<Service, Resource | 'unlimited'>,
+): Record<Resource, number | undefined> {
+  const limit = (one: Resource) => (service.unlimited?.includes(one) ? undefined : service[one])
+  return { processors: limit('processors'), memoryBytes: limit('memoryBytes') }
+}
+
+/** Returns what a machine reserves for all services together. A service without a limit reserves nothing. */
 export function needsOf({ services }: Pick<Application, 'services'>): {
   processors: number
   memoryBytes: number
 } {
-  return {
-    processors: services.reduce((sum, { processors }) => sum + processors, 0),
-    memoryBytes: services.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
-  }
+  const sum = (one: Resource) => services.reduce((total, service) => total + (limitsOf(service)[one] ?? 0), 0)
+  return { processors: sum('processors'), memoryBytes: sum('memoryBytes') }
 }
 
 /** The name of an application is a label of the registry. */

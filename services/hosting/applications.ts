@@ -23,7 +23,12 @@ export type FindApplication = (
 
 const applicationsMax = 1000
 
-export function createApplications(sites: Pick<HostedSites, 'rootOf'>, files: SiteFiles): FindApplication {
+/** Outside a private network, every service has limits, whatever its publisher wrote. */
+export function createApplications(
+  sites: Pick<HostedSites, 'rootOf'>,
+  files: SiteFiles,
+  isPrivateNetwork = false,
+): FindApplication {
   const known = new LRUCache<string, Application | 'none'>({ max: applicationsMax })
   return async (name, asker) => {
     const root = sites.rootOf(name)
@@ -31,10 +36,15 @@ export function createApplications(sites: Pick<HostedSites, 'rootOf'>, files: Si
     let application = known.get(root)
     if (application === undefined) {
       application = await read(files, root, asker.signal)
+      if (application !== 'none' && !isPrivateNetwork) application = withLimits(application)
       known.set(root, application)
     }
     return application === 'none' ? undefined : { root, application }
   }
+}
+
+function withLimits(application: Application): Application {
+  return { ...application, services: application.services.map(({ unlimited: _, ...service }) => service) }
 }
 
 async function read(files: SiteFiles, root: string, signal: AbortSignal): Promise<Application | 'none'> {

@@ -12,10 +12,14 @@ import { type Machine, misfit, type Needs } from './placement.ts'
 /** No application has this name, so a machine learns nothing from the question. */
 const noName = '-'
 
-/** Returns undefined for a machine that does not answer, or that is of release 42b76520. */
-export async function engineOf(states: InstanceStates, peer: string): Promise<EngineName | undefined> {
+/** Returns no fields for a machine that does not answer, or that is of release 42b76520. */
+export async function engineOf(
+  states: InstanceStates,
+  peer: string,
+): Promise<Pick<Machine, 'engine' | 'terms'>> {
   await states.refresh(noName, [peer])
-  return states.answerOf(noName, peer)?.engine
+  const { engine, terms } = states.answerOf(noName, peer) ?? {}
+  return { ...(engine && { engine }), ...(terms && { terms }) }
 }
 
 /** Says why a machine must not start an application: it would begin with empty volumes, or hide their data. */

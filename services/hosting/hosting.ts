@@ -6,8 +6,6 @@
 import { resolve } from 'node:path'
 import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { createGuard, lookupBy } from '../../base/io/public-address.ts'
-import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Host, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'
@@ -18,8 +16,8 @@ import { engineOf } from './engine-choice.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
-import type { Internet } from './io/internet-proxy.ts'
 import { connectApplications, type Links } from './io/links.ts'
+import { grantedTerms, outsideOf } from './io/outside.ts'
 import { createOfferPublication, removeOffer, termsOf, withdrawOffer } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
 import { lastWords } from './io/run-tool.ts'
@@ -36,10 +34,12 @@ export async function openHosting(
   const { settings, log, usage, sites, peers } = host
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
-  const find = createApplications(sites, siteFiles(sites.getBlock))
+  const find = createApplications(sites, siteFiles(sites.getBlock), host.isPrivateNetwork)
   let runner: Runner | undefined
   let why = runsNone
-  const answer = (name: string): AppResponse => runner?.answer(name) ?? { state: 'refused', root: '', why }
+  const terms = grantedTerms(host)
+  const answer = (name: string): AppResponse =>
+    runner === undefined ? { state: 'refused', root: '', why } : { ...runner.answer(name), terms }
   const requireRunner = (): Runner => {
     if (runner === undefined) throw new Fault('app/failed', why)
     return runner
@@ -124,19 +124,5 @@ async function openEngine(host: Host, folder: string, links: Links): Promise<Eng
   if (host.settings['hosting.engine'] === 'kubernetes')
     return (await import('./io/cluster-engine.ts')).ClusterEngine.open(host, folder)
   const { PodmanEngine } = await import('./io/podman-engine.ts')
-  return PodmanEngine.open(host, folder, { internet: internetOf(host), links })
-}
-
-/** Returns undefined unless the operator allows it. The private networks of origins are closed to applications. */
-function internetOf(host: Host): Internet | undefined {
-  const { settings, peers } = host
-  if (settings['hosting.internet'] === 'off') return undefined
-  const isOurs = (address: string): boolean =>
-    peers.live().some(edge => edge.address === address || edge.ipv6 === address)
-  const guard = createGuard({ allowed: [], isOurs })
-  const { refuses } = createOriginRules(host, {
-    suffix: settings['edge.suffix'],
-    isOurs,
-  })
-  return { refuses, permits: guard.permits, lookup: lookupBy(guard) }
+  return PodmanEngine.open(host, folder, outsideOf(host, links))
 }

@@ -16,7 +16,7 @@ import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
 
 type MachineHost = Pick<Host, 'peers' | 'sites' | 'clock'>
 type Measured = (peer: string) => Promise<MeasuredMachine | undefined>
-type EngineOf = (peer: string) => Promise<Machine['engine']>
+type EngineOf = (peer: string) => Promise<Pick<Machine, 'engine' | 'terms'>>
 
 /** Machines of a response, unless the query has a limit. Edges of commit 0013560 had this limit too. */
 const machinesMax = 10_000
@@ -49,10 +49,8 @@ export function machinesRoute(host: MachineHost, measured: Measured, engineOf?: 
     }
     const machines = await answer.machines
     if (query.engines === undefined) return { machines }
-    const withEngine = async (machine: Machine, place: number): Promise<Machine> => {
-      const engine = place < enginesMax ? await engineOf?.(machine.peer) : undefined
-      return engine === undefined ? machine : { ...machine, engine }
-    }
+    const withEngine = async (machine: Machine, place: number): Promise<Machine> =>
+      place < enginesMax ? { ...machine, ...(await engineOf?.(machine.peer)) } : machine
     return { machines: await Promise.all(machines.map(withEngine)) }
   })
 }

@@ -5,7 +5,13 @@
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { type Application, folderPattern, type Service, serviceProblem } from './application.ts'
+import {
+  type Application,
+  folderPattern,
+  type Service,
+  serviceProblem,
+  volumePattern,
+} from './application.ts'
 
 /** This file has the services as JSON. No service, and so no image, has a name that begins with an underscore. */
 export const servicesFile = 'images/_services'
@@ -40,6 +46,8 @@ const healthCheck = v.object({
   intervalMs: whole,
   timeoutMs: whole,
   startMs: whole,
+  // Compose's `start_interval`: the time between checks during `startMs`.
+  startIntervalMs: v.optional(whole),
   retries: whole,
 })
 
@@ -54,7 +62,9 @@ const runtime = v.object({
   isEntrance: v.boolean(),
   waitsFor: listOf(v.object({ service: v.string(), until: v.picklist(conditions) })),
   health: v.optional(healthCheck),
-  restart: v.picklist(['no', 'on-failure', 'always']),
+  restart: v.picklist(['no', 'on-failure', 'always', 'unless-stopped']),
+  // The count of `on-failure:3`. Without it, there is no end to the restarts.
+  restartsMax: v.optional(whole),
   capabilities: listOf(v.picklist(grantedCapabilities)),
   switches: listOf(v.picklist(['read_only', 'init', 'tty', 'stdin_open'])),
   sharedMemoryBytes: v.pipe(whole, v.minValue(1)),
@@ -63,6 +73,8 @@ const runtime = v.object({
   copies: listOf(
     v.object({ entry: whole, path: v.pipe(v.string(), v.regex(folderPattern)), isReadOnly: v.boolean() }),
   ),
+  // A new volume begins with this folder of the archive of copies, and not with the files of the image.
+  seeds: v.optional(listOf(v.object({ entry: whole, volume: v.pipe(v.string(), v.regex(volumePattern)) }))),
 })
 
 export type HealthCheck = v.InferOutput<typeof healthCheck>
@@ -86,6 +98,7 @@ export function publicPartOf({
   name,
   processors,
   memoryBytes,
+  unlimited = [],
   volumes = [],
 }: Omit<Service, 'image'>): Service {
   return {
@@ -98,9 +111,27 @@ export function publicPartOf({
     workingFolder: '',
     processors,
     memoryBytes,
+    ...(unlimited.length > 0 && { unlimited }),
     temporary: [],
     ...(volumes.length > 0 && { volumes }),
   }
+}
+
+/** Whether a machine of release 0.3.0 would run a service in another way than it says. */
+function needsNewerMachine({
+  unlimited = [],
+  seeds = [],
+  restart,
+  restartsMax,
+  health,
+}: FullService): boolean {
+  const hasNewPolicy = restart === 'unless-stopped' || restartsMax !== undefined
+  return unlimited.length + seeds.length > 0 || hasNewPolicy || health?.startIntervalMs !== undefined
+}
+
+/** Machines of release 0.3.0 refuse a text without `services`. */
+export function formatSealedServices({ services, ...rest }: SealedServices): string {
+  return JSON.stringify({ ...rest, [services.some(needsNewerMachine) ? 'services2' : 'services']: services })
 }
 
 /** The public part decides about resources and volumes, because machines were chosen by it. Fault bytes/malformed. */
@@ -111,9 +142,12 @@ export function parseSealedServices(
   if (Buffer.byteLength(text) > servicesBytesMax)
     throw malformed(`their commands and variables have more than ${servicesBytesMax} bytes`)
   try {
-    const { owner, hasPrivateImages, services } = JSON.parse(text) as SealedServices
-    const full = application.services.map(({ name, processors, memoryBytes, volumes = [] }, i) => {
-      const service = { ...services[i]!, name, processors, memoryBytes, volumes }
+    const sealed = JSON.parse(text) as SealedServices & { services2?: SealedServices['services'] }
+    const { owner, hasPrivateImages, services2: services = sealed.services } = sealed
+    const full = application.services.map((open, i) => {
+      const { name, processors, memoryBytes, unlimited, volumes = [] } = open
+      const { unlimited: _, ...own } = services[i]!
+      const service = { ...own, name, processors, memoryBytes, volumes, ...(unlimited && { unlimited }) }
       const { issues } = v.safeParse(runtime, service)
       const problem = issues ? `${v.getDotPath(issues[0])} is not valid` : serviceProblem(service)
       if (problem !== undefined) throw malformed(`service "${name}": ${problem}`)

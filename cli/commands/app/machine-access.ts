@@ -5,6 +5,7 @@ import type { Writable } from 'node:stream'
 import { hostingApi, type SessionRequest } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { readApplication } from '../../../client/applications/read-application.ts'
 import { PrivateEdges } from '../../../client/io/private-edges.ts'
 import { commandRoot, encodeGrant, grantText } from '../../../registry-contract/signed/upload-grant.ts'
 import { write } from '../../../services/hosting/io/write-stream.ts'
@@ -12,7 +13,6 @@ import { encodeFrame, kinds, readFrames, sessionService } from '../../../service
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
 import { printWarning } from '../../terminal.ts'
 import { refuseEarly } from '../refuse-early.ts'
-import { readApplication } from './app.ts'
 
 export interface MachineOptions extends AccountOptions {
   machine?: string

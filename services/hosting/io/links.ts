@@ -12,6 +12,7 @@ import type { FullService } from '../sealed-services.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
 import type { Internet } from './internet-proxy.ts'
+import type { Outgoing } from './outgoing-connections.ts'
 import { linkAddress } from './pod-bridge.ts'
 
 export interface Links {
@@ -23,8 +24,10 @@ export interface Links {
 
 /** These are the ways out of the network of an application. */
 export interface Outside {
-  /** It is undefined if applications may not reach the Internet. */
+  /** It is undefined if applications get no HTTP proxy. */
   readonly internet: Internet | undefined
+  /** It is undefined if applications may open no ordinary connections. */
+  readonly outgoing: Outgoing | undefined
   readonly links: Links
 }
 
@@ -36,7 +39,8 @@ export interface WayOut {
 
 const redisPort = 6379
 const httpPort = 80
-const connectionsMax = 500
+/** Each service may keep a pool of connections to a database elsewhere. */
+const connectionsMax = 2000
 
 /** Returns the ways with their host names. */
 export function linksOf(

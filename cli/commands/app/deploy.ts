@@ -1,4 +1,4 @@
-// `inxt app`: runs an application from a Compose file on machines of the network.
+// `inxt app deploy`: runs an application from a Compose file on machines of the network.
 //
 // The description and the images are published under the name as a site is, so the name's owner decides about them, and
 // they travel by hash. The chosen machines read them from there.
@@ -7,33 +7,30 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
-import { type ApplicationResponse, type EngineName, hostingApi } from '../../../base/api/hosting.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import type { ApplicationResponse, EngineName } from '../../../base/api/hosting.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
-import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
+import {
+  type Published,
+  readApplication,
+  readBefore,
+  urlOf,
+} from '../../../client/applications/read-application.ts'
 import type { Network } from '../../../client/network-profile.ts'
-import { openToRead } from '../../../client/open-to-read.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
-import { replaceFile } from '../../../client/publish/replace-file.ts'
-import { parseCid } from '../../../content/dag/cid.ts'
-import { readFile as readFileContent } from '../../../content/dag/read-file.ts'
-import { resolvePath } from '../../../content/dag/resolve-path.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import {
   type Application,
   applicationFile,
-  countMax,
   needsOf,
   parseApplication,
   sparesMax,
   volumesOf,
 } from '../../../services/hosting/application.ts'
 import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
-import { areVolumesApart, EngineChoice, isCluster } from '../../../services/hosting/engine-choice.ts'
+import { EngineChoice, isCluster } from '../../../services/hosting/engine-choice.ts'
 import { readCopies } from '../../../services/hosting/io/read-copies.ts'
 import { sealFiles } from '../../../services/hosting/io/sealed-files.ts'
 import { checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
@@ -52,15 +49,8 @@ import {
   sealingPurpose,
   servicesFile,
 } from '../../../services/hosting/sealed-services.ts'
-import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
-import {
-  createTerminal,
-  durationText,
-  printJson,
-  printWarning,
-  quiet,
-  type Terminal,
-} from '../../terminal.ts'
+import { findEdges, openChainFor } from '../../open-chain.ts'
+import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { readLastLines } from '../logs.ts'
 import { counted, type PublishingOptions, sessionOptions } from '../publication-options.ts'
 import { refuseEarly } from '../refuse-early.ts'
@@ -76,10 +66,7 @@ interface DeployOptions extends PublishingOptions {
   dropSilentMachines: boolean
 }
 
-type Published = Application & { readonly states: ApplicationResponse['machines'] }
-
 const pollMs = 300
-const askMs = 3000
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
   const compose = await readProject(file)
@@ -215,17 +202,6 @@ function chooseMachines(
   })
 }
 
-/** The version that is published now; undefined if there is none. */
-async function readBefore(network: Network, name: string): Promise<Published | undefined> {
-  try {
-    const { root, machines } = await readApplication(network, name)
-    return { ...parseApplication(await readPublished(network, root)), states: machines }
-  } catch (error) {
-    if (isFault(error, 'name/invalid')) return undefined
-    throw error
-  }
-}
-
 /** A machine that runs the application has that room for its next version. */
 function withOwnRoom(all: readonly Machine[], before: Published | undefined): Machine[] {
   return all.map(machine => {
@@ -283,7 +259,7 @@ async function publish(
 }
 
 /** Waits until as many machines as wanted run the published version. Fault publish/timeout with their reasons. */
-async function finish(
+export async function finish(
   network: Network,
   name: string,
   options: PublishingOptions,
@@ -331,80 +307,4 @@ async function failureOf(
       ? 'Correct the cause, and deploy again.'
       : `The machines return to the previous version until their edges restart. To keep it: inxt rollback ${name}`
   return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
-}
-
-function urlOf({ suffix, edges }: Network, name: string): string {
-  return new URL(`http://${name}.${suffix}:${edges[0]!.httpPort}/`).href
-}
-
-/** Returns the view of the first edge that answers. Faults: name/invalid, net/unreachable. */
-export async function readApplication({ edges }: Network, name: string): Promise<ApplicationResponse> {
-  const asked = edges.map(edge =>
-    callEdge(edge, hostingApi.application, { params: { name }, timeoutMs: askMs }),
-  )
-  return Promise.any(asked).catch(({ errors }: AggregateError) => {
-    throw errors.find(error => isFault(error, 'name/invalid')) ?? errors[0]
-  })
-}
-
-export async function appStatus(name: string, options: NetworkOptions & { json: boolean }): Promise<void> {
-  const network = await findEdges(options)
-  const application = await readApplication(network, name)
-  if (options.json) return printJson({ ...application, url: urlOf(network, name) })
-  const { count, machines } = application
-  const terminal = createTerminal()
-  const running = machines.filter(({ state }) => state === 'running').length
-  terminal.line(`\n  ${name}: ${running} of ${counted(count, 'machine')} run it\n`)
-  terminal.table(
-    ['machine', 'state', 'round trip', ''],
-    machines.map(({ edge, state, rttMs, why }) => [
-      edge,
-      state === 'none' ? 'spare' : state,
-      rttMs === null ? 'unknown' : durationText(rttMs),
-      why,
-    ]),
-  )
-  terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)
-}
-
-export async function appScale(name: string, count: number, options: PublishingOptions): Promise<void> {
-  if (count < 1 || count > countMax)
-    throw new Fault('input/invalid', `an application runs on 1 to ${countMax} machines`, {
-      hint: `To end it: inxt app remove ${name}`,
-    })
-  await refuseEarly(options, 'publish', name)
-  const network = await findEdges(options)
-  const terminal = options.json ? quiet : createTerminal()
-  const { root } = await readApplication(network, name)
-  const session = sessionOptions(options, network, terminal)
-  const text = await readPublished(network, root)
-  const before = parseApplication(text)
-  const most = before.countMax === undefined ? {} : { countMax: Math.max(count, before.countMax) }
-  const changed = JSON.stringify({ ...before, count, ...most })
-  parseApplication(changed) // with volumes there can be one machine only
-  await replaceFile({ ...session, name, root, file: applicationFile, bytes: Buffer.from(changed) })
-  await finish(network, name, options, terminal)
-}
-
-async function readPublished(network: Network, root: string): Promise<string> {
-  await using chain = await openToRead(network)
-  using reader = readBlocksFrom(network.edges, chain)
-  const { get } = reader
-  const found = await resolvePath(get, parseCid(root), applicationFile)
-  if (found.kind !== 'file') throw new Fault('content/missing', `${root} contains no ${applicationFile}`)
-  return (await buffer(readFileContent({ get, cid: found.cid }))).toString('utf8')
-}
-
-/** Fault input/invalid if the version `root` is an application that would not find the data of the published one. */
-export async function refuseVolumeMove(network: Network, name: string, root: string): Promise<void> {
-  const before = await readBefore(network, name).catch(withoutFault)
-  const next = before && (await readPublished(network, root).then(parseApplication).catch(withoutFault))
-  if (next === undefined || !areVolumesApart(before!, next)) return
-  throw new Fault(
-    'input/invalid',
-    `that version of ${name} has its volumes elsewhere, without the newer data`,
-    {
-      hint: 'Deploy its Compose file instead, which keeps the present volumes.',
-    },
-  )
 }
