@@ -1,7 +1,7 @@
 // The routes for applications in containers, and for the machines that run them.
 
 import * as v from 'valibot'
-import { about, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../schema.ts'
+import { about, hex, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
 const measuredMachine = v.object({
@@ -65,14 +65,49 @@ const volumeSnapshot = v.object({
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
 
-const states = ['starting', 'running', 'failing', 'refused', 'none'] as const
+const serviceState = v.object({
+  name: v.string(),
+  state: about(
+    knownWord(['waiting', 'running', 'restarting', 'exited', 'stopped'], 'exited'),
+    '`waiting`: for its dependencies. `exited`: it does not start again. `stopped`: by its owner.',
+  ),
+  health: about(
+    v.optional(knownWord(['starting', 'healthy', 'unhealthy'], 'unhealthy')),
+    'It is present if the service runs and has a health check.',
+  ),
+  restarts: about(wholeNumber, 'The number of restarts by its policy.'),
+  orderedAt: about(v.optional(v.number()), 'The date of the last order that the service has followed.'),
+})
+
+export const serviceExit = v.object({
+  at: about(v.number(), 'The time in ms since the epoch.'),
+  service: v.string(),
+  cause: about(
+    knownWord(['exit', 'signal', 'memory', 'start', 'unhealthy', 'check', 'order', 'update'], 'exit'),
+    '`start`: the program could not start. `unhealthy`: it goes on. `check`: the `health` path failed.',
+  ),
+  what: v.string(),
+})
+
+const serviceOrder = v.object({
+  root: about(v.pipe(v.string(), v.maxLength(200)), 'The order holds while this version is published.'),
+  service: about(v.pipe(v.string(), v.regex(/^[a-z0-9_.-]{0,40}$/)), 'The empty string selects all.'),
+  action: v.picklist(['start', 'stop', 'restart']),
+  at: about(wholeNumber, 'The time in ms since the epoch. The latest order wins.'),
+  signature: hex(65),
+})
+
+const states = ['starting', 'running', 'failing', 'stopped', 'refused', 'none'] as const
 
 const instance = v.object({
   state: about(
     knownWord(states, 'failing'),
-    '`none`: the machine is not chosen. `refused`: it has no room, or runs no applications.',
+    '`none`: the machine is not chosen. `refused`: it has no room, or runs no applications. `stopped`: by the owner.',
   ),
-  root: about(v.string(), 'The CID of the version that runs. It is empty if none runs.'),
+  root: about(
+    v.string(),
+    'The CID of the version that runs. It is empty unless all its services have started.',
+  ),
   why: about(v.string(), 'It says why a version or a service does not run.'),
   engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
   terms,
@@ -89,6 +124,13 @@ const instance = v.object({
     v.optional(v.record(v.string(), nonNegative)),
     'Recent requests, by the edge that sent them.',
   ),
+  services: about(v.optional(v.array(serviceState)), 'It is present if the machine has containers for them.'),
+  exits: about(v.optional(v.array(serviceExit)), 'The last exits on this machine, the newest one last.'),
+  keepers: about(
+    v.optional(v.array(v.string())),
+    'The peers that keep the volumes, as the writer knows them.',
+  ),
+  architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
   snapshot: about(v.optional(volumeSnapshot), 'The newest copy of the volumes on this machine.'),
 })
 
@@ -216,6 +258,9 @@ export type MachineTerms = NonNullable<Infer<typeof terms>>
 export type SessionRequest = Infer<typeof sessionRequest>
 export type MeasuredMachine = Infer<typeof measuredMachine>
 export type VolumeSnapshot = Infer<typeof volumeSnapshot>
+export type ServiceState = Infer<typeof serviceState>
+export type ServiceExit = Infer<typeof serviceExit>
+export type ServiceOrder = Infer<typeof serviceOrder>
 export type AppResponse = Infer<typeof instance>
 export type MachinesResponse = ResponseOf<typeof hostingApi.machines>
 export type ApplicationResponse = ResponseOf<typeof hostingApi.application>

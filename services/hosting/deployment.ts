@@ -1,6 +1,7 @@
 // An application as a machine runs it.
 
 import type { PublishedApplication } from './applications.ts'
+import type { Supervisor } from './supervisor.ts'
 
 /** A deployment is a published version together with the owner whose data it uses. */
 export interface Deployment extends PublishedApplication {
@@ -12,19 +13,21 @@ export interface Deployment extends PublishedApplication {
 export interface Instance {
   /** The application answers HTTP at this Unix socket. */
   readonly socket: string
-  /** It is `starting` until all services are up and the entrance answers. */
-  state(): 'starting' | 'running' | 'failing'
+  /** It is undefined in a cluster, which supervises the services itself. */
+  readonly supervisor?: Pick<Supervisor, 'follow' | 'isReady' | 'startFailure' | 'services'>
+  /** It is `running` while the entrance answers. */
+  state(): ReturnType<Supervisor['state']>
   /** Names the services that are down now. */
   problem(): string
-  /** Says why the instance cannot go on. It is empty otherwise. */
+  /** Says why the whole instance must be stopped. It is empty otherwise. */
   failure(): string
   /**
    * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
    * `slowMs` if that is more. Measured if `countMax` is set.
    */
   load(): number
-  /** Returns how long the state has lasted. */
-  stateMs(): number
+  /** An instance that the edge has adopted passes no traffic before this call. Further calls do nothing. */
+  resume?(): void
   /** Ends everything but the containers. */
   detach(): void
   /** Ends the programs, and removes the containers. */

@@ -73,8 +73,6 @@ const spareIntervalMs = 3000
 const decisionMs = 15_000
 /** This pause follows a failed start, and failed health checks. */
 const retryMs = 30_000
-/** A large program may take this long to pass its first health check. */
-const startMs = 120_000
 const startPollMs = 200
 const namesMax = 1000
 const unpaid = 'its owner has no funds'
@@ -419,13 +417,10 @@ export class Reconciler {
   async #watch(one: Hosted, running: Running): Promise<void> {
     const { clock, log } = this.#host
     const { instance } = running
-    const isSilent = instance.state() === 'failing' && instance.stateMs() >= retryMs
-    const failure = instance.failure() || (isSilent ? 'it does not answer its health check' : '')
+    const failure = instance.failure()
     if (failure === '') return
     log.warn({ application: running.name, what: failure }, 'an application is stopped, and started again')
     one.why = failure
-    // No other machine takes over from a writer, so it starts again at once, unless it has done so just now.
-    if (volumesOf(running.application).length > 0 && instance.stateMs() >= retryMs) return this.#end(one)
     one.retryAt = clock.now() + retryMs
     return this.#stop(one)
   }
@@ -492,14 +487,12 @@ export class Reconciler {
 
   /** Fault app/failed if a service fails, or the entrance passes no health check in time. */
   async #untilHealthy(one: Hosted, instance: Instance): Promise<void> {
-    for (; instance.state() !== 'running'; await this.#pause()) {
+    instance.supervisor?.follow({ orders: () => [], onExit() {} })
+    for (; !(instance.supervisor?.isReady ?? instance.state() === 'running'); await this.#pause()) {
       if (this.#mustLeave(one)) throw new Fault('app/failed', 'the volumes move to another machine')
       if (instance.failure() !== '') throw new Fault('app/failed', instance.failure())
-      if (instance.stateMs() > startMs)
-        throw new Fault(
-          'app/failed',
-          instance.problem() || `it has answered no health check for ${startMs / 1000} s`,
-        )
+      const failure = instance.supervisor?.startFailure()
+      if (failure) throw new Fault('app/failed', failure)
     }
   }
 

@@ -1,144 +1,411 @@
-// Starts the services of one application in the order of their dependencies, checks them, and starts again those that
-// end.
+// Supervises the services of one application one by one, by `restart`, `healthcheck` and `depends_on` of the Compose
+// Specification. What happens to one service never stops another one.
 
+import type { ServiceExit, ServiceOrder, ServiceState } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
-import type { FullService, HealthCheck } from './sealed-services.ts'
+import { EntranceHealth, type Probe } from './entrance-health.ts'
+import type { HealthCheck } from './sealed-services.ts'
+import { ServiceHealth } from './service-health.ts'
+import {
+  type Dependency,
+  type Ending,
+  type Exit,
+  endingOf,
+  Program,
+  type Supervised,
+} from './supervised-service.ts'
 
-export interface Exit {
-  readonly code: number
-  readonly isOutOfMemory: boolean
-}
+export type { Exit }
 
-/** The methods take the name of a service. Fault app/failed. */
+/** The methods take the name of a service. Calls for different services overlap. Fault app/failed. */
 export interface Containers {
   start(service: string): Promise<void>
+  /** Ends the program with its own signal and grace period. Its container stays. */
+  stop(service: string): Promise<void>
   /** Returns undefined while the program runs. */
   exitOf(service: string): Promise<Exit | undefined>
+  /** A check that takes longer than its `timeoutMs` has failed. */
   passes(service: string, check: HealthCheck): Promise<boolean>
+  /** Requests the path at the port for visitors. With an empty path, it only connects. */
+  probe(path: string): Promise<Probe>
 }
 
-type Supervised = Pick<FullService, 'name' | 'waitsFor' | 'health' | 'restart'>
+export interface Definition {
+  readonly services: readonly Supervised[]
+  /** This is `health` of `x-inxt`, or empty. */
+  readonly healthPath: string
+}
 
-class Program {
-  readonly service: Supervised
-  phase: 'waiting' | 'running' | 'done' = 'waiting'
-  /** It starts, or its health is checked, at this time. */
-  dueAt = 0
-  startedAt = 0
-  /** The health check has passed at this time. It is undefined if it has not since the start. */
-  passedAt: number | undefined
-  exits = 0
-  problem = ''
-
-  constructor(service: Supervised) {
-    this.service = service
-  }
-
-  get isHealthy(): boolean {
-    return this.phase === 'running' && (this.service.health === undefined || this.passedAt !== undefined)
-  }
+export interface Owner {
+  /** Returns the orders that apply now, the newest one last. */
+  orders(): readonly Pick<ServiceOrder, 'service' | 'action' | 'at'>[]
+  onExit(exit: Omit<ServiceExit, 'at'>): void
 }
 
 /** A program that ends within this time has not started. */
 const settleMs = 2000
 /** With pauses of 1, 2, 4, 8 and 16 s, a program has half a minute until the database that it needs answers. */
-const exitsMax = 5
-const pauseMsMax = 30_000
-/** A program that ran for this long starts again without a long pause. */
-const stableMs = 60_000
-/** Each check starts a process in the container. */
-const checkIntervalMsMin = 5000
+const quickExitsMax = 5
+/** Visitors wait for this many quick restarts of the entrance. */
+const awaitedExitsMax = 2
+/** The entrance is restarted when the owner's `health` path has failed for this long. */
+const silentMs = 30_000
+const updated: Ending = { cause: 'update', what: 'was stopped for an update' }
 
 export class Supervisor {
-  /** Whether all services have been up at once. */
+  /** Whether all services have been up at once, and the entrance has answered, since the last update. */
   isReady = false
-  /** Says why the application cannot start or go on. It is empty otherwise. */
-  failure = ''
-  readonly #programs: ReadonlyMap<string, Program>
+  /** The last request for the owner's `health` path took this long. */
+  answerMs = 0
+  #programs: ReadonlyMap<string, Program>
+  #healthPath: string
   readonly #containers: Containers
   readonly #now: () => number
+  #owner: Owner | undefined
+  #entrance = new EntranceHealth()
+  #isProbing = false
+  /** No program starts, and no check. */
+  #isPaused = false
+  readonly #bugs: unknown[] = []
 
-  /** Without `mustAllStart`, a service that keeps failing does not fail the application. */
-  constructor(
-    services: readonly Supervised[],
-    containers: Containers,
-    now: () => number,
-    mustAllStart = true,
-  ) {
+  constructor({ services, healthPath }: Definition, containers: Containers, now: () => number) {
     this.#programs = new Map(services.map(service => [service.name, new Program(service)]))
+    this.#healthPath = healthPath
     this.#containers = containers
     this.#now = now
-    this.isReady = !mustAllStart
   }
 
-  /** Names the services that are down now. */
-  problem(): string {
-    return [...this.#programs.values()].flatMap(({ problem }) => problem || []).join('; ')
+  /** Notes that a container was started before this edge was. If it has ended, its restart policy applies. */
+  adopt(service: string, found: { readonly runningMs: number } | { readonly exit: Exit }): void {
+    const program = this.#programs.get(service)!
+    this.#began(program)
+    program.isAdopted = true
+    if ('exit' in found) this.#ended(program, endingOf(found.exit), found.exit.code === 0)
+    else program.startedAt -= found.runningMs
   }
 
-  /** Call it about once a second. */
+  /** Supervision begins with the first call, so that a service that the owner has stopped never starts. */
+  follow(owner: Owner): void {
+    if (this.#owner !== undefined) return
+    this.#owner = owner
+    this.#obey(true)
+    this.#step()
+  }
+
+  /** Call it about once a second. It waits for no container, and throws the bugs of earlier turns. */
   async turn(): Promise<void> {
-    const programs = [...this.#programs.values()]
-    for (const program of programs) {
-      if (this.failure !== '') return
-      await this.#advance(program).catch(error => {
-        if (!isFault(error)) throw error
-        this.#ended(program, `cannot start: ${error.message}`, true)
-      })
-    }
+    if (this.#owner === undefined || this.#isPaused) return
+    this.#obey(false)
+    for (const program of this.#all) if (program.isRunning) this.#watch(program)
+    this.#watchEntrance()
+    this.#step()
     const isUp = (one: Program): boolean => one.isHealthy && this.#now() >= one.startedAt + settleMs
-    if (programs.every(({ phase }) => phase === 'done')) this.failure ||= 'all services have ended'
-    else this.isReady ||= programs.every(one => one.phase === 'done' || isUp(one))
+    this.isReady ||=
+      this.#all.every(one => one.isStopped || one.isCompleted || isUp(one)) &&
+      ['running', 'stopped'].includes(this.state())
+    if (this.#bugs.length > 0) throw this.#bugs.splice(0)[0]
   }
 
-  async #advance(program: Program): Promise<void> {
-    const { name, restart, waitsFor, health } = program.service
-    if (program.phase === 'done') return
-    if (program.phase === 'waiting') {
-      if (this.#now() < program.dueAt || !(program.exits > 0 || waitsFor.every(this.#isMet, this))) return
-      program.startedAt = this.#now()
-      await this.#containers.start(name)
-      program.phase = 'running'
-      program.passedAt = undefined
-      return
-    }
-    const exit = await this.#containers.exitOf(name)
-    if (exit === undefined) {
-      if (this.#now() >= program.startedAt + settleMs) program.problem = ''
-      if (health !== undefined && this.#now() >= program.dueAt) await this.#check(program, health)
-    } else if (exit.code === 0 && restart !== 'always') {
-      program.phase = 'done'
-      program.problem = ''
-    } else {
-      const cause = exit.isOutOfMemory ? ', because it needs more memory than its mem_limit' : ''
-      this.#ended(program, `ended with exit code ${exit.code}${cause}`, restart === 'no')
+  /**
+   * Stops the services that have changed or are gone, and calls `recreate` for their containers. The others go on.
+   * As with `docker compose up`, services that have ended start again.
+   */
+  async update(next: Definition, changed: readonly string[], recreate: () => Promise<void>): Promise<void> {
+    await this.#pause()
+    this.isReady = false
+    try {
+      const isKept = ({ service: { name } }: Program): boolean =>
+        !changed.includes(name) && next.services.some(one => one.name === name)
+      for (const program of this.#all)
+        if (!isKept(program)) this.#restart(program, updated)
+        else if (program.phase !== 'running') program.renew(updated)
+      await this.#endMarked()
+      await recreate()
+      const programOf = (service: Supervised): Program =>
+        Object.assign(this.#programs.get(service.name) ?? new Program(service), { service })
+      this.#programs = new Map(next.services.map(service => [service.name, programOf(service)]))
+      this.#healthPath = next.healthPath
+    } finally {
+      this.#isPaused = false
     }
   }
 
-  #isMet({ service, until }: Supervised['waitsFor'][number]): boolean {
+  /** Ends the supervision and all programs, each one before those that it depends on. */
+  async stopAll(): Promise<void> {
+    await this.#pause()
+    this.#owner = undefined
+    for (const program of this.#all) program.renew(updated)
+    await this.#endMarked()
+  }
+
+  /** Ends the supervision, and leaves the programs as they are. */
+  detach(): void {
+    this.#isPaused = true
+  }
+
+  /** The state is that of the entrance alone. Visitors wait while it is `starting`. */
+  state(): 'starting' | 'running' | 'failing' | 'stopped' {
+    const entrances = this.#entrances
+    if (this.#isOpen && this.#entrance.isAnswering) return 'running'
+    if (entrances.some(({ isStopped }) => isStopped)) return 'stopped'
+    const isDown = (one: Program): boolean =>
+      one.phase === 'exited' ||
+      (one.phase === 'restarting' && one.quickExits > awaitedExitsMax) ||
+      this.#failedDependencyOf(one) !== undefined
+    return this.#entrance.silentAt !== undefined || entrances.every(isDown) ? 'failing' : 'starting'
+  }
+
+  services(): ServiceState[] {
+    return this.#all.map(program => program.state())
+  }
+
+  /** Names what is wrong now. Everybody can read it. */
+  problem(): string {
+    const problems = this.#all.flatMap(program => this.#problemOf(program) ?? [])
+    if (this.#entrance.silentAt !== undefined) problems.push('it does not answer its health check')
+    else if (this.#isOpen && !this.#entrance.isAnswering && this.#isSettled)
+      problems.push('its port for visitors does not answer yet')
+    return problems.join('; ')
+  }
+
+  /** Says why `docker compose up --wait` would fail. It is empty otherwise, and once the application is ready. */
+  startFailure(): string {
+    if (this.isReady) return ''
+    const isOptional = ({ service: { name } }: Program): boolean => {
+      const uses = this.#all.flatMap(({ service }) => service.waitsFor.filter(one => one.service === name))
+      return uses.length > 0 && uses.every(one => one.isOptional)
+    }
+    const failed = this.#all.find(
+      one => !isOptional(one) && (hasFailed(one) || one.quickExits > quickExitsMax),
+    )
+    if (failed !== undefined) return `the service ${failed.service.name} ${failureOf(failed)}`
+    const isOver =
+      this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
+    return isOver ? this.problem() || 'the service for visitors has ended' : ''
+  }
+
+  get #all(): Program[] {
+    return [...this.#programs.values()]
+  }
+
+  get #entrances(): Program[] {
+    return this.#all.filter(({ service }) => service.isEntrance)
+  }
+
+  /** A new program gets visitors once its own health check has a result. */
+  get #isOpen(): boolean {
+    return this.#entrances.some(one => one.isRunning && (one.isAdopted || one.health?.state !== 'starting'))
+  }
+
+  get #isSettled(): boolean {
+    return this.#entrances.every(({ startedAt }) => this.#now() >= startedAt + settleMs)
+  }
+
+  #problemOf(program: Program): string | undefined {
+    const { service, phase, isStopped, isCompleted } = program
+    if (isStopped || (isCompleted && !this.#entrances.every(one => one === program))) return undefined
+    const awaited = this.#failedDependencyOf(program)
+    if (awaited !== undefined) return `the service ${service.name} waits for ${awaited.service}`
+    const isDown = phase === 'exited' || phase === 'restarting'
+    return isDown || hasFailed(program) ? `the service ${service.name} ${failureOf(program)}` : undefined
+  }
+
+  #failedDependencyOf({ phase, service }: Program): Dependency | undefined {
+    if (phase !== 'waiting') return undefined
+    return service.waitsFor.find(one => !this.#isMet(one) && hasFailed(this.#programs.get(one.service)!))
+  }
+
+  #isMet({ service, until, isOptional }: Dependency): boolean {
     const other = this.#programs.get(service)
-    if (other === undefined || other.phase === 'done') return true
-    return until === 'service_healthy'
-      ? other.isHealthy
-      : until === 'service_started' && other.phase === 'running'
+    if (other === undefined || other.isStopped || other.isCompleted) return true
+    if (isOptional && hasFailed(other)) return true
+    if (until === 'service_started') return other.phase !== 'waiting' && other.mustEnd === undefined
+    return until === 'service_healthy' && other.isHealthy
   }
 
-  /** An application that was up keeps trying, whatever its restart policy says, because nobody else would. */
-  #ended(program: Program, what: string, isFinal: boolean): void {
-    if (this.#now() >= program.startedAt + stableMs) program.exits = 0
-    program.problem = `the service ${program.service.name} ${what}`
+  /** Orders from before the supervision began only say whether a service is stopped. */
+  #obey(isFirst: boolean): void {
+    const orders = this.#owner!.orders()
+    for (const program of this.#all) {
+      const order = orders.findLast(({ service }) => service === '' || service === program.service.name)
+      const { action, at = 0 } = order ?? {}
+      if (at === program.orderedAt && program.isStopped === (action === 'stop')) continue
+      const wasStopped = program.isStopped
+      program.orderedAt = at
+      program.isStopped = action === 'stop'
+      if (action === 'stop') program.renew({ cause: 'order', what: 'was stopped by its owner' })
+      else if (isFirst) continue
+      else if (action === 'restart')
+        this.#restart(program, { cause: 'order', what: 'was restarted by its owner' })
+      else if (wasStopped || (action === 'start' && program.phase !== 'running')) program.renew(updated)
+    }
+  }
+
+  /** It includes the services that ask for it by `restart: true` in `depends_on`. */
+  #restart(program: Program, ending: Ending): void {
+    const all = new Set([program])
+    for (const { service } of all)
+      for (const other of this.#all)
+        if (other.service.waitsFor.some(one => one.service === service.name && one.restarts)) all.add(other)
+    for (const one of all) one.renew(ending)
+  }
+
+  /** Begins each start and stop that is due. */
+  #step(): void {
+    for (const program of this.#all) {
+      const { phase, service, restartAt } = program
+      if (program.task !== undefined) continue
+      if (program.mustEnd !== undefined) {
+        if (!this.#hasEndingDependent(program)) this.#run(program, () => this.#end(program))
+      } else if (program.isStopped || this.#isPaused || this.#owner === undefined) continue
+      else if (
+        phase === 'waiting'
+          ? service.waitsFor.every(this.#isMet, this)
+          : phase === 'restarting' && this.#now() >= restartAt
+      )
+        this.#run(program, () => this.#start(program))
+    }
+  }
+
+  /** The Compose reader refuses cycles, but a stranger may have written the description. */
+  #hasEndingDependent(program: Program): boolean {
+    const dependents = this.#dependentsOf(program)
+    return [...dependents].some(one => one.mustEnd !== undefined && !this.#dependentsOf(one).has(program))
+  }
+
+  #dependentsOf(program: Program): Set<Program> {
+    const found = new Set([program])
+    for (const { service } of found)
+      for (const other of this.#all)
+        if (other.service.waitsFor.some(one => one.service === service.name)) found.add(other)
+    return found
+  }
+
+  #run(program: Program, task: () => Promise<void>): void {
+    const done = (isFailed: boolean): void => {
+      program.task = undefined
+      if (!isFailed) this.#step()
+    }
+    program.task = task().then(
+      () => done(false),
+      error => {
+        if (!isFault(error)) this.#bugs.push(error)
+        done(true)
+      },
+    )
+  }
+
+  async #start(program: Program): Promise<void> {
+    if (program.phase === 'restarting') program.restarts++
+    program.startedAt = this.#now()
+    try {
+      await this.#containers.start(program.service.name)
+      this.#began(program)
+    } catch (error) {
+      if (!isFault(error)) throw error
+      this.#ended(program, { cause: 'start', what: `cannot start: ${error.message}` }, false)
+    }
+  }
+
+  #began(program: Program): void {
+    const { health, isEntrance } = program.service
+    program.phase = 'running'
+    program.isAdopted = false
+    program.startedAt = this.#now()
+    program.health = health && new ServiceHealth(health, this.#now())
+    if (isEntrance) this.#resetEntrance(program)
+  }
+
+  async #end(program: Program): Promise<void> {
+    const { service, mustEnd, phase } = program
+    if (phase === 'running') {
+      await this.#containers.stop(service.name)
+      this.#owner?.onExit({ service: service.name, ...mustEnd! })
+    }
+    program.mustEnd = program.health = undefined
     program.phase = 'waiting'
-    program.dueAt = this.#now() + Math.min(pauseMsMax, 1000 * 2 ** program.exits++)
-    if (!this.isReady && (isFinal || program.exits > exitsMax)) this.failure = program.problem
+    if (service.isEntrance) this.#resetEntrance(program)
   }
 
-  async #check(program: Program, check: HealthCheck): Promise<void> {
-    const intervalMs = Math.max(checkIntervalMsMin, check.intervalMs)
-    if (await this.#containers.passes(program.service.name, check)) program.passedAt = this.#now()
-    // Services that depend on this one wait for its first success.
-    program.dueAt = program.passedAt === undefined ? 0 : this.#now() + intervalMs
-    const sinceAt = program.passedAt ?? program.startedAt + check.startMs
-    if (this.#now() >= sinceAt + Math.max(1, check.retries) * intervalMs)
-      this.failure = `the service ${program.service.name} fails its health check`
+  #ended(program: Program, ending: Ending, isSuccess: boolean): void {
+    program.ended(isSuccess, this.#now())
+    program.lastEnding = ending.what
+    this.#owner?.onExit({ service: program.service.name, ...ending })
+    if (program.service.isEntrance) this.#resetEntrance(program)
   }
+
+  /** While another entrance runs, visitors go on until the next check fails. */
+  #resetEntrance(changed: Program): void {
+    const isAnswering =
+      this.#entrance.isAnswering && this.#entrances.some(one => one !== changed && one.isRunning)
+    this.#entrance = Object.assign(new EntranceHealth(), { isAnswering })
+  }
+
+  #watch(program: Program): void {
+    const { service, health } = program
+    if (program.task === undefined)
+      this.#run(program, async () => {
+        const exit = await this.#containers.exitOf(service.name)
+        if (exit !== undefined) this.#ended(program, endingOf(exit), exit.code === 0)
+      })
+    if (health === undefined || program.isChecking || this.#now() < health.dueAt) return
+    program.isChecking = true
+    void this.#orFailed(this.#containers.passes(service.name, health.check), false).then(hasPassed => {
+      const before = health.state
+      program.isChecking = false
+      health.add(hasPassed, this.#now())
+      if (program.health === health && health.state === 'unhealthy' && before !== 'unhealthy')
+        this.#owner?.onExit({
+          service: service.name,
+          cause: 'unhealthy',
+          what: 'became unhealthy, and goes on',
+        })
+      this.#step()
+    })
+  }
+
+  #watchEntrance(): void {
+    const [entrance, askedAt] = [this.#entrance, this.#now()]
+    if (entrance.hasAnswered && askedAt >= (entrance.silentAt ?? askedAt) + silentMs) {
+      const ending: Ending = { cause: 'check', what: `was restarted, because its health path failed` }
+      for (const program of this.#entrances) if (program.isRunning) program.renew(ending)
+    }
+    if (this.#isProbing || !this.#isOpen || (entrance.hasAnswered && this.#healthPath === '')) return
+    this.#isProbing = true
+    void this.#orFailed<Probe>(this.#containers.probe(this.#healthPath), 'closed').then(probe => {
+      this.#isProbing = false
+      this.answerMs = this.#healthPath === '' ? 0 : this.#now() - askedAt
+      if (probe !== 'well' && !entrance.hasAnswered) entrance.isAnswering = false
+      entrance.add(probe, this.#now())
+    })
+  }
+
+  #orFailed<T>(result: Promise<T>, failed: T): Promise<T> {
+    return result.catch(error => {
+      if (!isFault(error)) this.#bugs.push(error)
+      return failed
+    })
+  }
+
+  async #pause(): Promise<void> {
+    this.#isPaused = true
+    while (this.#all.some(({ task }) => task !== undefined))
+      await Promise.all(this.#all.map(({ task }) => task))
+  }
+
+  /** The caller removes the containers next, which ends a program whose stop has failed. */
+  async #endMarked(): Promise<void> {
+    this.#step()
+    await this.#pause()
+    for (const program of this.#all)
+      if (program.mustEnd !== undefined) [program.mustEnd, program.phase] = [undefined, 'waiting']
+  }
+}
+
+function hasFailed({ phase, isCompleted, health }: Program): boolean {
+  return phase === 'exited' ? !isCompleted : health?.state === 'unhealthy'
+}
+
+function failureOf({ health, lastEnding }: Program): string {
+  return health?.state === 'unhealthy' ? 'fails its health check' : lastEnding
 }

@@ -9,6 +9,7 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Instance } from '../deployment.ts'
 import type { Launch } from '../engine.ts'
+import { EntranceHealth } from '../entrance-health.ts'
 import { type ApplicationObjects, volumePodName } from '../kubernetes/application-objects.ts'
 import { idOf } from '../kubernetes/object-names.ts'
 import { containerOf, podOf, Rollout } from '../kubernetes/rollout.ts'
@@ -17,7 +18,7 @@ import { type ClusterApi, ClusterFault, pathOf } from './cluster-api.ts'
 import type { Execution } from './cluster-command.ts'
 import { ClusterLogs } from './cluster-logs.ts'
 import type { ClusterNamespace } from './cluster-namespace.ts'
-import { answers, EntranceHealth, slowMs } from './entrance-check.ts'
+import { probeEntrance, slowMs } from './entrance-check.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
 export interface ClusterInstanceOptions extends Launch {
@@ -39,6 +40,8 @@ const intervalMs = 1000
 /** The pods of an application that answers are read this often. */
 const steadyIntervalMs = 3000
 const volumePodMs = 120_000
+/** The application starts anew when the owner's `health` path has failed for this long. */
+const silentMs = 30_000
 
 export class ClusterInstance implements Instance {
   readonly socket: string
@@ -57,24 +60,23 @@ export class ClusterInstance implements Instance {
   #clusterProblem = ''
   #warning = ''
   #failure = ''
-  readonly #health: EntranceHealth
+  #health = new EntranceHealth()
   #load = 0
 
   constructor(options: ClusterInstanceOptions) {
-    const { api, namespace, services, stateFolder, pod, bytesPerSMax, onLine, now } = options
+    const { api, namespace, services, stateFolder, pod, bytesPerSMax, onLine } = options
     this.#options = options
     this.socket = join(stateFolder, `${pod}.sock`)
     // A cluster joins both streams of a container.
     this.#logs = new ClusterLogs(api, namespace.name, (service, text) => onLine(service, 'stdout', text))
     this.#paces = [createPacer(bytesPerSMax), createPacer(bytesPerSMax)]
     this.#rollout = new Rollout(services)
-    this.#health = new EntranceHealth(now)
   }
 
   async open(): Promise<void> {
     await this.#logs.readWarnings()
     await once(this.#server.listen(this.socket), 'listening')
-    const turnMs = (): number => (this.#health.state === 'running' ? steadyIntervalMs : intervalMs)
+    const turnMs = (): number => (this.state() === 'running' ? steadyIntervalMs : intervalMs)
     void this.#repeat(turnMs, () => this.#exclusively('', () => this.#turn()))
     void this.#repeat(
       () => intervalMs,
@@ -83,19 +85,16 @@ export class ClusterInstance implements Instance {
   }
 
   state(): ReturnType<Instance['state']> {
-    return this.#health.state
-  }
-
-  stateMs(): number {
-    return this.#health.stateMs
+    if (this.#health.isAnswering) return 'running'
+    return this.#health.silentAt === undefined ? 'starting' : 'failing'
   }
 
   problem(): string {
     const known = this.#clusterProblem || this.#rollout.problem()
-    if (known !== '' || this.#health.state === 'running') return known
+    if (known !== '' || this.state() === 'running') return known
     if (!this.#rollout.isReady) return this.#warning && `the cluster warns: ${this.#warning}`
     const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
-    return isReady && this.#health.isSilent ? 'its pod is ready, but the edge gets no answer from it' : ''
+    return isReady ? 'its pod is ready, but the edge gets no answer from it' : ''
   }
 
   failure(): string {
@@ -136,7 +135,7 @@ export class ClusterInstance implements Instance {
       if (this.#stopped.signal.aborted) throw new Fault('app/failed', 'the application has been stopped')
       this.#rollout = new Rollout(services)
       this.#due.clear()
-      this.#health.begin('starting')
+      this.#health = new EntranceHealth()
       try {
         await namespace.endPods()
         this.#pods = []
@@ -159,7 +158,7 @@ export class ClusterInstance implements Instance {
   /** Fault app/failed if the application does not answer again. */
   async untilRunning(): Promise<void> {
     const endsAt = performance.now() + volumePodMs
-    for (; this.#health.state !== 'running'; await delay(intervalMs))
+    for (; this.state() !== 'running'; await delay(intervalMs))
       if (this.#failure !== '' || this.#stopped.signal.aborted || performance.now() > endsAt) {
         this.#failure ||= this.problem() || 'it does not answer its health check'
         throw new Fault('app/failed', `the application did not start again: ${this.#failure}`)
@@ -196,7 +195,7 @@ export class ClusterInstance implements Instance {
       await api.apply(objects.workloads.get(service)!)
       this.#due.delete(service)
     }
-    if (this.#health.state !== 'running' || this.#rollout.problem() !== '')
+    if (this.state() !== 'running' || this.#rollout.problem() !== '')
       this.#warning = (await this.#logs.readWarnings()).at(-1) ?? this.#warning
     for (const service of finished) await api.remove(pathOf('Deployment', namespace.name, idOf(service)))
     if (this.#rollout.failure === '') return
@@ -208,10 +207,16 @@ export class ClusterInstance implements Instance {
     const { deployment, now } = this.#options
     const [rollout, askedAt] = [this.#rollout, now()]
     if (!rollout.isReady) return
-    const isHealthy = await answers(this.socket, deployment.application.entrance.health)
+    const path = deployment.application.entrance.health
+    // The kubelet connects to the port for the pod's readiness, so the edge need not go on with it.
+    const isKnown = path === '' && this.#health.isAnswering
+    const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
+    const probe = isKnown && isReady ? 'well' : await probeEntrance(this.socket, path)
     if (rollout !== this.#rollout) return
-    this.#load = 0.8 * this.#load + (0.2 * (now() - askedAt)) / slowMs
-    this.#health.add(isHealthy)
+    if (path !== '') this.#load = 0.8 * this.#load + (0.2 * (now() - askedAt)) / slowMs
+    this.#health.add(probe, now())
+    if (path !== '' && now() >= (this.#health.silentAt ?? now()) + silentMs)
+      this.#failure ||= 'it does not answer its health check'
   }
 
   /** The address of a pod that has ended may belong to another application already. */

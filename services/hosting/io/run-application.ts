@@ -15,7 +15,7 @@ import type { FullService } from '../sealed-services.ts'
 import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
 import { readCpuMs } from './cpu-time.ts'
-import { answers, EntranceHealth, slowMs } from './entrance-check.ts'
+import { probeEntrance, slowMs } from './entrance-check.ts'
 import { type Holding, holdResponses } from './hold-responses.ts'
 import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
 import { linksOf, type Outside, serveWaysOut, type WayOut } from './links.ts'
@@ -64,27 +64,29 @@ class PodInstance implements Instance {
   readonly #options: InstanceOptions
   readonly #names: readonly string[]
   readonly #isSealed: boolean
-  readonly #supervisor: Supervisor
+  readonly supervisor: Supervisor
+  #failure = ''
   /** These end with the process of the edge, while the files and logs end with the containers. */
   readonly #connections = new DisposableStack()
   readonly #files = new AsyncDisposableStack()
   readonly #stopped = new AbortController()
-  #watching: Promise<unknown> = Promise.resolve()
   #load: ReturnType<typeof measureLoad> | undefined
-  readonly #health: EntranceHealth
 
   constructor(options: InstanceOptions) {
     const { podman, pod, services, deployment, now } = options
     this.#options = options
     this.#names = services.map(({ name }) => name)
-    this.#health = new EntranceHealth(now)
     this.#direct = this.#file('sock')
     this.socket = options.holding === undefined ? this.#direct : this.#file('held')
     this.#isSealed = deployment.application.serviceKeys !== undefined
     const containers = containersOf(podman, pod, async (service, pid) => {
       if (this.#isSealed) await connectService(this.#pid, pid, this.#names.indexOf(service))
     })
-    this.#supervisor = new Supervisor(services, containers, now, this.#isSealed)
+    this.supervisor = new Supervisor(
+      { services, healthPath: deployment.application.entrance.health },
+      { ...containers, probe: path => probeEntrance(this.#direct, path) },
+      now,
+    )
   }
 
   async open(): Promise<void> {
@@ -145,26 +147,21 @@ class PodInstance implements Instance {
     if (holding !== undefined)
       this.#connections.defer(await holdResponses(this.socket, this.#direct, holding))
     if (application.countMax !== undefined) this.#load = measureLoad(this.#pid, application, now)
-    this.#health.begin('starting')
-    this.#watching = this.#repeat(checkIntervalMs, () => this.#supervisor.turn())
-    void this.#repeat(checkIntervalMs, () => this.#checkEntrance())
+    void this.#repeat(checkIntervalMs, () => this.supervisor.turn())
+    void this.#repeat(checkIntervalMs, async () => this.#load?.measure(this.supervisor.answerMs))
     void this.#repeat(diskIntervalMs, () => this.#checkDisk(layers))
   }
 
   state(): ReturnType<Instance['state']> {
-    return this.#health.state
-  }
-
-  stateMs(): number {
-    return this.#health.stateMs
+    return this.supervisor.state()
   }
 
   problem(): string {
-    return this.#supervisor.problem()
+    return this.supervisor.problem()
   }
 
   failure(): string {
-    return this.#supervisor.failure
+    return this.#failure
   }
 
   load(): number {
@@ -173,6 +170,7 @@ class PodInstance implements Instance {
 
   detach(): void {
     this.#stopped.abort()
+    this.supervisor.detach()
     this.#connections.dispose()
   }
 
@@ -180,9 +178,7 @@ class PodInstance implements Instance {
     const { podman, pod } = this.#options
     this.#stopped.abort()
     try {
-      // A turn that is under way could start a service again.
-      await this.#watching
-      await podman.stop(pod, this.#names)
+      await this.supervisor.stopAll()
     } finally {
       this.detach()
       await podman.remove(pod)
@@ -202,19 +198,10 @@ class PodInstance implements Instance {
       await task().catch(this.#options.onBug)
   }
 
-  async #checkEntrance(): Promise<void> {
-    const { deployment, now } = this.#options
-    const { health } = deployment.application.entrance
-    const askedAt = now()
-    const isHealthy = this.#supervisor.isReady && (await answers(this.#direct, health))
-    await this.#load?.measure(now() - askedAt)
-    this.#health.add(isHealthy)
-  }
-
   async #checkDisk(layers: WritableLayers): Promise<void> {
     const { writtenBytesMax } = this.#options
     if (await layers.areTooLarge())
-      this.#supervisor.failure = `its containers have written more than ${writtenBytesMax} bytes outside volumes`
+      this.#failure = `its containers have written more than ${writtenBytesMax} bytes outside volumes`
   }
 }
 
@@ -223,12 +210,13 @@ function containersOf(
   podman: Podman,
   pod: string,
   connect: (service: string, pid: number) => Promise<void>,
-): Containers {
+): Omit<Containers, 'probe'> {
   const pids = new Map<string, number>()
   const isAlive = (service: string): boolean => existsSync(`/proc/${pids.get(service)}`)
   return {
     start: async service =>
       void pids.set(service, await podman.start(pod, service, pid => connect(service, pid))),
+    stop: service => podman.stop(pod, [service]),
     exitOf: async service => (isAlive(service) ? undefined : podman.exitOf(pod, service)),
     passes: async (service, { command, timeoutMs }) =>
       (await podman.execute(pod, service, command, timeoutMs)).code === 0,

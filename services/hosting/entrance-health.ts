@@ -1,0 +1,31 @@
+// Whether the port for visitors answers. Without the owner's `health` path, it is only asked until it has opened.
+
+/** `sick`: the port is open, but the owner's path gives an error or no response. */
+export type Probe = 'closed' | 'sick' | 'well'
+
+/** An entrance that has answered is silent after this many failed checks in a row. */
+const failuresMax = 3
+/** A program that has opened its port has this long to answer at the owner's path. */
+const firstAnswerMs = 120_000
+
+/** It covers one run of the program behind the port. */
+export class EntranceHealth {
+  isAnswering = false
+  /** The owner's check has failed since this time. */
+  silentAt: number | undefined
+  hasAnswered = false
+  #failures = 0
+  #openedAt: number | undefined
+
+  add(probe: Probe, now: number): void {
+    this.#failures = probe === 'well' ? 0 : this.#failures + 1
+    if (probe !== 'closed') this.#openedAt ??= now
+    if (probe === 'well') [this.isAnswering, this.hasAnswered, this.silentAt] = [true, true, undefined]
+    else if (
+      this.hasAnswered ? this.#failures >= failuresMax : now > (this.#openedAt ?? now) + firstAnswerMs
+    ) {
+      this.isAnswering = false
+      this.silentAt ??= now
+    }
+  }
+}

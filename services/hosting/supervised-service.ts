@@ -1,0 +1,126 @@
+// One service under supervision: its state, its restart policy, and the orders of its owner.
+
+import type { ServiceExit, ServiceState } from '../../base/api/hosting.ts'
+import type { FullService } from './sealed-services.ts'
+import type { ServiceHealth } from './service-health.ts'
+
+export interface Exit {
+  /** A signal gives 128 plus its number. */
+  readonly code: number
+  readonly isOutOfMemory: boolean
+}
+
+export type Dependency = FullService['waitsFor'][number] & {
+  /** An update or an ordered restart of the dependency restarts this service too. */
+  readonly restarts?: boolean | undefined
+  /** The service also starts if the dependency has failed. */
+  readonly isOptional?: boolean | undefined
+}
+
+export interface Supervised
+  extends Pick<FullService, 'name' | 'restart' | 'restartsMax' | 'health' | 'isEntrance'> {
+  readonly waitsFor: readonly Dependency[]
+}
+
+export type Ending = Pick<ServiceExit, 'cause' | 'what'>
+
+const pauseMsMax = 30_000
+/** A program that ran for this long starts again without a long pause. */
+const stableMs = 10_000
+/** These numbers are the same on all architectures of Linux that run containers (signal(7)). */
+const signals: Readonly<Record<number, string>> = {
+  1: 'SIGHUP',
+  2: 'SIGINT',
+  3: 'SIGQUIT',
+  4: 'SIGILL',
+  6: 'SIGABRT',
+  7: 'SIGBUS',
+  8: 'SIGFPE',
+  9: 'SIGKILL',
+  11: 'SIGSEGV',
+  13: 'SIGPIPE',
+  15: 'SIGTERM',
+}
+
+export function endingOf({ code, isOutOfMemory }: Exit): Ending {
+  const what = `ended with exit code ${code}`
+  const signal = signals[code - 128]
+  if (isOutOfMemory && code !== 0) return { cause: 'memory', what: `${what}, because it ran out of memory` }
+  return signal === undefined ? { cause: 'exit', what } : { cause: 'signal', what: `${what} (${signal})` }
+}
+
+export class Program {
+  service: Supervised
+  /** `waiting`: for its dependencies. `restarting`: for the end of a pause. */
+  phase: Exclude<ServiceState['state'], 'stopped'> = 'waiting'
+  /** The owner has stopped it. */
+  isStopped = false
+  /** The program must be stopped for this reason. It then waits for its next start. */
+  mustEnd: Ending | undefined
+  /** It ran before this edge started. */
+  isAdopted = false
+  /** It has ended with exit code 0, and does not start again. */
+  isCompleted = false
+  health: ServiceHealth | undefined
+  startedAt = 0
+  restartAt = 0
+  /** Counts the restarts by its policy. */
+  restarts = 0
+  /** Counts the exits since it last ran for some time. */
+  quickExits = 0
+  /** The last order of the owner has this date. */
+  orderedAt = 0
+  /** Says how it ended last. */
+  lastEnding = ''
+  /** A start, a stop or a question for its exit is under way. */
+  task: Promise<void> | undefined
+  isChecking = false
+
+  constructor(service: Supervised) {
+    this.service = service
+  }
+
+  get isRunning(): boolean {
+    return this.phase === 'running' && this.mustEnd === undefined
+  }
+
+  get isHealthy(): boolean {
+    return this.isRunning && (this.health?.state ?? 'healthy') === 'healthy'
+  }
+
+  /** Makes it start like a new one. If it runs, it is stopped first. */
+  renew(ending: Ending): void {
+    if (this.phase === 'running' || this.task !== undefined) this.mustEnd ??= ending
+    else this.phase = 'waiting'
+    this.isCompleted = false
+    this.restarts = this.quickExits = 0
+    this.lastEnding = ''
+  }
+
+  /** Applies the restart policy. */
+  ended(isSuccess: boolean, now: number): void {
+    const { restart, restartsMax = 0 } = this.service
+    const mayRetry = !isSuccess && (restartsMax === 0 || this.restarts < restartsMax)
+    const restarts = restart === 'on-failure' ? mayRetry : restart !== 'no'
+    if (now >= this.startedAt + stableMs) this.quickExits = 0
+    this.phase = restarts ? 'restarting' : 'exited'
+    this.isCompleted = isSuccess && !restarts
+    this.restartAt = now + Math.min(pauseMsMax, 1000 * 2 ** this.quickExits++)
+    this.health = undefined
+  }
+
+  state(): ServiceState {
+    const { phase, restarts, orderedAt } = this
+    const state = this.isStopped && phase !== 'running' ? 'stopped' : phase
+    const health = phase === 'running' ? this.health?.state : undefined
+    // An order counts once its program has ended.
+    const isObeyed = orderedAt > 0 && this.mustEnd === undefined
+    return {
+      name: this.service.name,
+      state,
+      restarts,
+      ...(health && { health }),
+      ...(isObeyed && { orderedAt }),
+    }
+  }
+}
