@@ -88,7 +88,7 @@ export interface Service {
   readonly routes?: Routes
   readonly functions?: SiteFunctions
   /** Opens the origin that a rule such as `/api/* app:myapp` names. */
-  readonly application?: (name: string) => Origin & { close(): Promise<void> }
+  readonly application?: (rule: ApplicationRule) => Origin & { close(): Promise<void> }
   readonly proxy?: OtherEdges & {
     /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
     connect(pipeline: Handler): void
@@ -109,6 +109,14 @@ export interface Service {
     /** Sees every query before the edge does. */
     wrap(respond: Respond): Respond
   }
+}
+
+export interface ApplicationRule {
+  /** It follows `app:` in the rule. */
+  readonly target: string
+  /** The rule belongs to this site. */
+  readonly site: string
+  readonly http2: boolean
 }
 
 /** Describes the registered names. Addresses are in lower case, and an expired name counts as unregistered. */

@@ -8,13 +8,12 @@ import { createSiteStores } from '../../edge/cache/site-stores.ts'
 import { createBodyFiles } from '../../edge/io/body-files.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
-import type { Origin } from '../../edge/proxy/origin-messages.ts'
-import { originParts } from '../../edge/proxy/origin-messages.ts'
 import { createOriginPull, type OriginPull, type OriginPullOptions } from '../../edge/proxy/origin-pull.ts'
 import { queueSlots, withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { applicationHost } from '../../edge/sites/redirects.ts'
+import { applicationIn } from '../../edge/sites/redirects.ts'
+import type { Service } from '../../services/host.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
@@ -47,7 +46,7 @@ export function openProxy(url: string, context: Part): Handler {
 }
 
 /** Applications of the network, as origins of sites. */
-export type OpenApplication = (name: string) => Origin & { close(): Promise<void> }
+type OpenApplication = NonNullable<Service['application']>
 
 interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
   readonly openApplication?: OpenApplication | undefined
@@ -98,11 +97,11 @@ export function openOrigins(
       if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
       return isOff ? 'this edge contacts no origin servers' : refuses(url)
     },
-    open(url, connection) {
-      const name = applicationIn(url)
-      const isApplication = openApplication !== undefined && name !== undefined
+    open(url, site, connection) {
+      const target = applicationIn(url)
+      const isApplication = openApplication !== undefined && target !== undefined
       const origin = isApplication
-        ? openApplication(name)
+        ? openApplication({ target, site, http2: connection?.http2 ?? false })
         : createOrigin({ url, ...options, ...connection, guard })
       const reference = new WeakRef(origin)
       opened.add(reference)
@@ -110,12 +109,6 @@ export function openOrigins(
       return origin
     },
   })
-}
-
-/** The application that a rule such as `/api/* app:myapp` names. */
-function applicationIn(url: string): string | undefined {
-  const { hostname } = originParts(url)
-  return hostname.endsWith(applicationHost) ? hostname.slice(0, -applicationHost.length) : undefined
 }
 
 function proxyOptions({ settings, meter, log, folder }: Part) {

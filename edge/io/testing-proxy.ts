@@ -94,7 +94,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     meter,
     now: Date.now,
     after: realClock.after,
-    open(url, connection) {
+    open(url, _, connection) {
       const origin = createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000, ...connection })
       t.after(() => origin.close())
       return origin

@@ -23,7 +23,8 @@ export interface ConnectionSettings {
 export interface ServerSources {
   /** Why this edge does not contact an origin, as the end of "the site is to come from …:"; undefined if it does. */
   readonly refuses: (origin: string) => string | undefined
-  readonly open: (origin: string, connection?: ConnectionSettings) => Origin
+  /** `site` forwards the requests. */
+  readonly open: (origin: string, site: string, connection?: ConnectionSettings) => Origin
   readonly secretsOf?: SecretsOf | undefined
 }
 
@@ -47,7 +48,7 @@ export function openServer(
   let certificate: string | undefined
   const named = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
   const tlsName = settings.tlsName === 'visitor' ? undefined : named
-  const origin = sources.open(url, { tlsName, ca, http2, clientCertificate: () => certificate })
+  const origin = sources.open(url, label, { tlsName, ca, http2, clientCertificate: () => certificate })
   const send = (request: OriginRequest, secrets: Values) => {
     const missing = needed.find(name => !Object.hasOwn(secrets, name))
     if (missing !== undefined) return refusal(`the secret ${missing} is not set`)

@@ -14,6 +14,7 @@ import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Answer } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
+import { applicationIn } from '../sites/redirects.ts'
 import { overrideLifetime } from './apply-cache-rule.ts'
 import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
@@ -83,7 +84,9 @@ export class SiteOrigins {
       what: 'too many requests of the site are in progress',
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
-    const options = { ...this.#options, ...this.#cache, origin, passesHost: settings?.host === 'visitor' }
+    // An application has no host name of its own.
+    const passesHost = settings ? settings.host === 'visitor' : applicationIn(url) !== undefined
+    const options = { ...this.#options, ...this.#cache, origin, passesHost }
     const coalescer = new RequestCoalescer(options)
     const steps = [proxyCache(options, coalescer)]
     const shield = settings?.shield
@@ -94,7 +97,7 @@ export class SiteOrigins {
   }
 
   #open(url: string, settings: OriginSettings | undefined): Origin {
-    if (settings === undefined) return this.#options.open(url)
+    if (settings === undefined) return this.#options.open(url, this.#label)
     const servers = [url, ...settings.fallbacks].map(one =>
       openServer(one, settings, this.#label, this.#options),
     )

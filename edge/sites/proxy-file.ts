@@ -11,7 +11,7 @@ import { explain } from '../../base/schema.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
 import { parseAuthority } from '../semantics/host-and-port.ts'
 import { parsePattern } from './path-pattern.ts'
-import { applicationHost, type LineError } from './redirects.ts'
+import { applicationOrigin, type LineError } from './redirects.ts'
 
 export const proxyFileName = '_proxy.json'
 export const proxyFileBytesMax = 64 * 1024
@@ -71,8 +71,7 @@ const seconds = v.pipe(
 
 /** Returns scheme, host and port as `_redirects` has them. */
 export function originNameOf(text: string): string | undefined {
-  const application = /^app:([a-z0-9][a-z0-9-]{0,62})$/.exec(text)?.[1]
-  if (application !== undefined) return `http://${application}${applicationHost}`
+  if (text.startsWith('app:')) return applicationOrigin(text)
   const url = /^https?:\/\//i.test(text) ? URL.parse(text) : null
   return url !== null && url.href === `${url.origin}/` ? url.origin : undefined
 }

@@ -91,7 +91,20 @@ export interface Redirects {
 }
 
 /** End of the host names that stand for applications of the network. */
-export const applicationHost = '.app.internal'
+const applicationHost = '.app.internal'
+const applicationSyntax = /^app:((?:[a-z0-9][a-z0-9-]{0,29}\.)?[a-z0-9][a-z0-9-]{0,62})$/
+
+/** Returns the origin that stands for `app:NAME` or `app:ENTRANCE.NAME`. RFC 6762 appendix G lists `internal`. */
+export function applicationOrigin(text: string): string | undefined {
+  const target = applicationSyntax.exec(text)?.[1]
+  return target && `http://${target}${applicationHost}`
+}
+
+/** Returns what follows `app:` for the origin of an application, and else undefined. */
+export function applicationIn(origin: string): string | undefined {
+  const isApplication = origin.startsWith('http://') && origin.endsWith(applicationHost)
+  return isApplication ? origin.slice('http://'.length, -applicationHost.length) : undefined
+}
 
 export const redirectsBytesMax = 512 * 1024
 const staticMax = 10_000
@@ -323,18 +336,16 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
   }
 }
 
-/**
- * `app:myapp` is an application of the network, which the edge finds by this host name (RFC 6762 appendix G lists
- * `internal`). Without a path, the application receives that of the request.
- */
+/** Without a path, the application receives that of the request. */
 function applicationOf(
   to: string,
   from: string,
 ): { name: string; path: string } | { what: string } | undefined {
   if (!to.startsWith('app:')) return undefined
-  const [, name, path] = /^app:([a-z0-9][a-z0-9-]{0,62})(\/.*)?$/.exec(to) ?? []
+  const [target, path] = to.split(/(?=\/)(.*)/s)
+  const name = applicationOrigin(target!)
   if (name === undefined) return { what: `"${to}" does not name an application: write app:NAME` }
-  return { name: `http://${name}${applicationHost}`, path: path ?? samePath(from) }
+  return { name, path: path ?? samePath(from) }
 }
 
 /** Returns the target that leads to the path of the request. */

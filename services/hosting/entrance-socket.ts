@@ -1,6 +1,12 @@
-// Names the Unix sockets of the further entrances of an application.
+// Finds the further entrances of an application: by the target of a rule, and among the sockets of its instance.
 
 import { createHash } from 'node:crypto'
+
+/** A target is `NAME` or `ENTRANCE.NAME`. */
+export function splitTarget(target: string): { readonly name: string; readonly entrance: string } {
+  const at = target.lastIndexOf('.')
+  return { name: target.slice(at + 1), entrance: target.slice(0, Math.max(0, at)) }
+}
 
 /** `socket` is that of the main entrance, whose name is empty. The path of a socket may have only 107 bytes. */
 export function entranceSocket(socket: string, entrance: string): string {

@@ -75,13 +75,14 @@ export async function openHosting(
         execute: async (name, service, command) => requireRunner().execute(name, service, command),
       }),
     },
-    application: name =>
-      createAppOrigin(name, {
+    application: rule =>
+      createAppOrigin(rule, {
         settings,
+        sites,
         peers,
         find,
         states,
-        connect: (peer, timeoutMs) => connectToApplication(host, peer, name, timeoutMs),
+        connect: (peer, timeoutMs) => connectToApplication(host, peer, rule.target, timeoutMs),
         socketOf,
         onRequest(site, machine) {
           usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })

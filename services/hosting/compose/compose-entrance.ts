@@ -1,8 +1,9 @@
-// Chooses the port of an application that answers visitors.
+// Chooses the ports of an application that answer visitors.
 //
-// A Compose file also publishes ports for its developers, such as that of the database. Those are never chosen.
+// A Compose file also publishes ports for its developers, such as that of the database. Those are never chosen. A
+// choice among several candidates is always noted, because it may be wrong.
 
-import type { Application } from '../application.ts'
+import type { Application, FurtherEntrance } from '../application.ts'
 import type { Options } from './compose-options.ts'
 import type { ComposeProject } from './compose-project.ts'
 import type { ComposeService } from './compose-service.ts'
@@ -18,47 +19,91 @@ const tlsPorts = new Set([443, 8443, 9443])
 /** These programs give full access to data, often without a password of their own. */
 const databaseTools =
   /adminer|phpmyadmin|pgadmin|mongo-express|redis-?(commander|insight)|kibana|prometheus|mail(hog|pit)/
+/** These words in the name of a service say that it works in the background. */
+const workers = /(^|[-_.])(worker|runner|scheduler|cron|sidekiq|celery|queue)s?($|[-_.\d])/
 
+const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535
+const mayAnswerHttp = (port: number): boolean => !privatePorts.has(port) && !tlsPorts.has(port)
+
+/** `service` is undefined if the file names a port that no service declares. */
 export function findEntrance(
   services: readonly ComposeService[],
   { service: name, port, health }: Pick<Options, 'service' | 'port' | 'health'>,
+  further: readonly FurtherEntrance[],
   { problems, notes }: ComposeProject,
 ): Application['entrance'] & { readonly service: string | undefined } {
-  const all = services.flatMap(service => service.ports.map(one => ({ ...one, service })))
-  const needed = new Set(services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service)))
-  const rank = ({ published, service }: (typeof all)[number]): number =>
-    (published === undefined ? 4 : 0) + (needed.has(service.name) ? 2 : 0) + (published === '80' ? 0 : 1)
-  const isDatabase = ({ ports }: ComposeService): boolean =>
-    ports.length > 0 && ports.every(({ port }) => privatePorts.has(port))
-  const isTool = (service: ComposeService): boolean => {
-    const image = 'image' in service.source ? service.source.image : ''
-    // Beside nothing but databases, pgAdmin is the application. It has a login, unless this variable turns that off.
-    const hasLogin = image.includes('pgadmin') && !('PGADMIN_CONFIG_SERVER_MODE' in service.environment)
-    return (
-      databaseTools.test(image) && !(hasLogin && services.every(one => one === service || isDatabase(one)))
-    )
-  }
-  const [first] = all
-    .filter(({ port }) => !privatePorts.has(port) && !tlsPorts.has(port))
-    .filter(({ service }) => (name === undefined ? !isTool(service) : service.name === name))
-    .sort((a, b) => rank(a) - rank(b))
-  const found = port ?? first?.port ?? 0
-  if (!Number.isInteger(found) || found < 1 || found > 65_535) {
+  const all = rankedPorts(services)
+  const isFurther = (one: Candidate): boolean =>
+    further.some(({ service, port }) => service === one.service.name && port === one.port)
+  const candidates = all
+    .filter(one => (port === undefined ? mayAnswerHttp(one.port) : one.port === port))
+    .filter(({ service }) => service.name === (name ?? service.name))
+    .filter(({ service }) => (name ?? port) !== undefined || !isTool(service, services))
+  const first = candidates.find(one => !isFurther(one)) ?? candidates[0]
+  const found = { port: port ?? first?.port ?? 0, health, service: name ?? first?.service.name }
+  if (!isPort(found.port)) {
     const only = all.length > 0 ? ' for visitors' : ''
     problems.push(
       `services: none publishes a port${only}. Name the port that answers HTTP: x-inxt: { port: 8080 }`,
     )
   }
-  const others = new Set(
-    all.flatMap(({ port, published }) => (published === undefined || port === found ? [] : port)),
-  )
-  if (others.size > 0)
-    notes.push(
-      `visitors reach port ${found}, and not ${[...others].join(', ')}; x-inxt.port chooses another one`,
-    )
   if (name !== undefined && !services.some(service => service.name === name))
     problems.push(`x-inxt.service: the service ${name} does not exist or start`)
-  const [owner] =
-    port === undefined ? [first] : all.filter(one => one.port === port).sort((a, b) => rank(a) - rank(b))
-  return { port: found, health, service: name ?? owner?.service.name }
+  const others = all
+    .filter(one => (one.published !== undefined || candidates.includes(one)) && !isFurther(one))
+    .filter(one => one.service.name !== found.service || one.port !== found.port)
+    .map(one => `${one.service.name}:${one.port}`)
+  const reached =
+    found.service === undefined
+      ? `any service that listens at port ${found.port}`
+      : `${found.service}:${found.port}`
+  if (others.length > 0 || (found.service === undefined && services.length > 1))
+    notes.push(
+      `visitors reach ${reached}${others.length > 0 ? `, and not ${[...new Set(others)].join(', ')}` : ''}; ` +
+        'x-inxt.service and x-inxt.port choose the entrance, and x-inxt.entrances adds more',
+    )
+  return found
+}
+
+/** An entrance without a port gets the only one of its service that can answer HTTP. */
+export function findFurtherEntrances(
+  services: readonly ComposeService[],
+  entrances: Options['entrances'],
+  { problems }: ComposeProject,
+): FurtherEntrance[] {
+  return entrances.map(({ name, service, port }) => {
+    const declared = services.find(one => one.name === service)?.ports.map(one => one.port)
+    const ports = port === undefined ? [...new Set(declared)].filter(mayAnswerHttp) : [port]
+    if (declared === undefined)
+      problems.push(`x-inxt.entrances.${name}: the service ${service} does not exist or start`)
+    else if (ports.length !== 1 || !isPort(ports[0]!))
+      problems.push(
+        `x-inxt.entrances.${name}: name the port that answers HTTP, such as "${service}:${declared[0] ?? 8080}"`,
+      )
+    return { name, service, port: ports[0] ?? 0 }
+  })
+}
+
+type Candidate = ComposeService['ports'][number] & { readonly service: ComposeService }
+
+/** A published port comes first, then a service that is no worker, then one on which no other one depends. */
+function rankedPorts(services: readonly ComposeService[]): Candidate[] {
+  const needed = new Set(services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service)))
+  const rank = ({ published, service }: Candidate): number =>
+    (published === undefined ? 8 : 0) +
+    (workers.test(service.name) ? 4 : 0) +
+    (needed.has(service.name) ? 2 : 0) +
+    (published === '80' ? 0 : 1)
+  return services
+    .flatMap(service => service.ports.map(one => ({ ...one, service })))
+    .sort((a, b) => rank(a) - rank(b))
+}
+
+/** Beside nothing but databases, pgAdmin is the application. It has a login, unless a variable turns that off. */
+function isTool(service: ComposeService, services: readonly ComposeService[]): boolean {
+  const isDatabase = ({ ports }: ComposeService): boolean =>
+    ports.length > 0 && ports.every(({ port }) => privatePorts.has(port))
+  const image = 'image' in service.source ? service.source.image : ''
+  const hasLogin = image.includes('pgadmin') && !('PGADMIN_CONFIG_SERVER_MODE' in service.environment)
+  return databaseTools.test(image) && !(hasLogin && services.every(one => one === service || isDatabase(one)))
 }

@@ -43,6 +43,8 @@ x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth
       hasPrivateImages: false,
       insertedValues: ['test'],
       notes: [],
+      furtherEntrances: [],
+      folders: new Map(),
       count: 2,
       countMax: 5,
       priceMaxInxt: 3.5,
@@ -231,6 +233,62 @@ test('visitors reach the service in front, and never a database or its tool by a
   assert.equal(portOf({ api, web: { image: 'web', ports: [3000], depends_on: ['api'] } }), 3000)
 })
 
+test('a choice among several entrances is noted with its services', () => {
+  const read = (services: object, options = {}) =>
+    readCompose(JSON.stringify({ services, 'x-inxt': options }), {})
+  const web = { image: 'a', ports: ['8000:8000'] }
+  const other = { image: 'a', ports: ['8001:8000'], depends_on: ['web'] }
+  assert.deepEqual(read({ web, db: { image: 'b', expose: [5432] } }).notes, [])
+  assert.match(
+    `${read({ web, other }).notes}`,
+    /^visitors reach other:8000, and not web:8000; x-inxt.service/,
+  )
+  assert.match(`${read({ web, runner: other }).notes}`, /^visitors reach web:8000, and not runner:8000/)
+  const exposed = { image: 'a', expose: [80] }
+  assert.match(`${read({ a: exposed, b: exposed }).notes}`, /^visitors reach a:80, and not b:80/)
+  assert.match(
+    `${read({ a: exposed, b: exposed }, { port: 81 }).notes}`,
+    /any service that listens at port 81/,
+  )
+  const several = read({ web, other }, { entrances: { api: 'other', metrics: 'web:9100' } })
+  assert.deepEqual(several.furtherEntrances, [
+    { name: 'api', service: 'other', port: 8000 },
+    { name: 'metrics', service: 'web', port: 9100 },
+  ])
+  assert.deepEqual([several.notes, several.services.map(one => one.isEntrance)], [[], [true, false]])
+  for (const [entrances, problem] of [
+    [{ api: 'none' }, /entrances.api: the service none does not exist/],
+    [{ api: 'two' }, /entrances.api: name the port .* "two:80"/],
+    [{ api: 'web:0' }, /entrances.api: name the port/],
+    [{ 'A.b': 'web' }, /entrances: it must be short names/],
+    [['web'], /entrances: it must be short names/],
+  ] as const)
+    assert.throws(() => read({ web, two: { image: 'a', expose: [80, 81] } }, { entrances }), problem)
+})
+
+test('a service has only the limits and times that its file sets', () => {
+  const read = (keys: object) =>
+    readCompose(JSON.stringify({ services: { web: { image: 'a', ports: [80], ...keys } } }), {}).services[0]!
+  assert.deepEqual(read({}).unlimited, ['processors', 'memoryBytes'])
+  assert.deepEqual(read({ mem_limit: '1g', cpus: 0 }).unlimited, ['processors'])
+  assert.deepEqual(read({ deploy: { resources: { limits: { cpus: '2' } } } }).unlimited, ['memoryBytes'])
+  assert.equal(read({ restart: 'on-failure:0' }).restartsMax, undefined)
+  assert.equal(
+    read({ deploy: { restart_policy: { condition: 'on-failure', max_attempts: 2 } } }).restartsMax,
+    2,
+  )
+  assert.equal(read({ healthcheck: { start_interval: '2s' } }).health.startIntervalMs, 2000)
+})
+
+test('too many services are refused in the words of the file', () => {
+  const textOf = (length: number): string => {
+    const services = Array.from({ length }, (_, i) => [`s${i}`, { image: 'a', ports: [80] }])
+    return JSON.stringify({ services: Object.fromEntries(services) })
+  }
+  assert.deepEqual(problemsOf(textOf(32)), [])
+  assert.match(`${problemsOf(textOf(33))}`, /^services: there are 33, and an application may have 32/)
+})
+
 test('mounts, dependencies and health checks keep their meaning', () => {
   const { services } = readCompose(
     `
@@ -268,7 +326,7 @@ configs: { motto: { file: ./motto.txt } }`,
     },
     {
       aliases: ['shop-db', 'database'],
-      restart: 'always',
+      restart: 'unless-stopped',
       health: { command: ['/bin/sh', '-c', 'pg_isready -q'], intervalMs: 90_000, retries: 5 },
     },
   ])
@@ -286,7 +344,7 @@ describe('a file as people write it', () => {
       assert.partialDeepStrictEqual(readCompose(text.replaceAll('\n', end), {}, files), {
         count: 2,
         countMax: 3,
-        services: [{ restart: 'on-failure' }],
+        services: [{ restart: 'on-failure', restartsMax: 3 }],
       })
     }
   })

@@ -4,9 +4,9 @@
 // are listed at once.
 
 import { Fault } from '../../../base/fault.ts'
-import { type Application, volumesOf } from '../application.ts'
-import { findEntrance } from './compose-entrance.ts'
-import { readOptions } from './compose-options.ts'
+import { type Application, type FurtherEntrance, servicesMax, volumesMax, volumesOf } from '../application.ts'
+import { findEntrance, findFurtherEntrances } from './compose-entrance.ts'
+import { type FolderUse, readOptions } from './compose-options.ts'
 import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
 import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
@@ -14,6 +14,9 @@ import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
 export interface ComposeApplication
   extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance'> {
   readonly services: readonly ComposeService[]
+  readonly furtherEntrances: readonly FurtherEntrance[]
+  /** Says what becomes of writable folders, by their paths as the file has them. */
+  readonly folders: ReadonlyMap<string, FolderUse>
   /** The limit applies to one machine for one month. */
   readonly priceMaxInxt: number | undefined
   /** An empty list allows all countries. */
@@ -45,18 +48,27 @@ export function readCompose(
   const active = activeServices(project)
   if (active.length === 0)
     throw new Fault('config/invalid', listed(['the file has no services that start', ...problems]), {
-      hint: 'Write a Compose file: docs/publishing/hosting.md has an example.',
+      hint: 'Write a Compose file: docs/publishing/compose.md has an example.',
     })
   const services = active.map(([name, service]) => new ServiceReader(project, name, tableOf(service)).read())
   const { count, mostCount, ...options } = readOptions(root['x-inxt'], problems)
   const { priceMaxInxt, countries, bytesPerS, hasPrivateImages, waitForCopy } = options
-  const { service: front, ...entrance } = findEntrance(services, options, project)
+  const furtherEntrances = findFurtherEntrances(services, options.entrances, project)
+  const { service: front, ...entrance } = findEntrance(services, options, furtherEntrances, project)
   const architecture = findArchitecture(
     active.map(([, service]) => service),
     problems,
   )
   const linked = withLinks(services, project)
-  if (Math.max(count, mostCount ?? 1) > 1 && volumesOf({ services }).length > 0)
+  if (services.length > servicesMax)
+    problems.push(
+      `services: there are ${services.length}, and an application may have ${servicesMax}; ` +
+        'deploy some as another application, and reach it by external_links',
+    )
+  const volumes = volumesOf({ services }).length
+  if (volumes > volumesMax)
+    problems.push(`volumes: there are ${volumes}, and an application may have ${volumesMax}`)
+  if (Math.max(count, mostCount ?? 1) > 1 && volumes > 0)
     problems.push('x-inxt.count: an application with volumes runs on one machine at a time')
   if (Object.keys(tableOf(root['networks'])).length > 1)
     notes.push('networks: all services share one network, and can reach each other')
@@ -73,6 +85,8 @@ export function readCompose(
     hasPrivateImages,
     ...(waitForCopy && { waitForCopy }),
     entrance,
+    furtherEntrances,
+    folders: options.folders,
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
     insertedValues: [...project.interpolation.inserted],
     notes,

@@ -24,6 +24,8 @@ type Report = (key: string, what: string) => void
 
 /** Every system has these files, and containers mount them to get its time zone. */
 const timeZoneFiles = ['/etc/localtime', '/etc/timezone']
+/** The images of databases only read the scripts there, and their manuals mount them without `:ro`. */
+const scriptFolders = /^\/docker-entrypoint(-initdb)?\.d(\/|$)/
 const machinePaths = /^\/($|(var\/)?run\b|dev\b|proc\b|sys\b|etc\b|lib\b|boot\b|var\/(lib|log)\b)/
 
 export function readMounts(service: ComposeObject, project: ComposeProject, report: Report): Mounts {
@@ -38,7 +40,8 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
     else if (type === 'tmpfs') temporary.push(path)
     else if (type === 'bind' && machinePaths.test(source) && !timeZoneFiles.includes(source))
       report('volumes', `${source} belongs to the machine`)
-    else if (type === 'bind') copies.push({ from: { path: source }, path, isReadOnly })
+    else if (type === 'bind')
+      copies.push({ from: { path: source }, path, isReadOnly: isReadOnly || scriptFolders.test(path) })
     else if (type !== 'volume') report('volumes', `the type ${type} is not supported`)
     else if (source === '') unnamed.push(path)
     else if (driver !== 'local' || driver_opts !== undefined || isOn(external))

@@ -1,8 +1,16 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
-import { countMax, healthPattern, waitsForCopy } from '../application.ts'
+import {
+  countMax,
+  entranceNamePattern,
+  furtherEntrancesMax,
+  healthPattern,
+  waitsForCopy,
+} from '../application.ts'
 import { isObject, isOn, listOf, tableOf, textOf } from './compose-values.ts'
 
+/** A `volume` begins with the files of the folder. A `copy` loses what the service writes. */
+export type FolderUse = 'volume' | 'copy'
 export type Options = ReturnType<typeof readOptions>
 
 const optionNames = [
@@ -13,7 +21,9 @@ const optionNames = [
   'countries',
   'service',
   'port',
+  'entrances',
   'health',
+  'folders',
   'private-images',
   'wait-for-copy',
 ]
@@ -53,7 +63,26 @@ export function readOptions(value: unknown, problems: string[]) {
     hasPrivateImages || /^(false|no|off|n)$/i.test(`${options['private-images']}`),
     'true or false',
   )
+  const entrances = Object.entries(tableOf(options['entrances'])).map(([name, target]) => {
+    const [, service = '', port] = /^([^:]+)(?::(\d{1,5}))?$/.exec(textOf(target) ?? '') ?? []
+    return { name, service, port: numberOf(port) }
+  })
+  check(
+    'entrances',
+    isObject(options['entrances']) &&
+      entrances.every(({ name, service }) => entranceNamePattern.test(name) && service !== ''),
+    'short names of a-z, 0-9 and "-", each with a service or service:port, such as { admin: "web:9000" }',
+  )
+  check('entrances', entrances.length <= furtherEntrancesMax, `at most ${furtherEntrancesMax}`)
+  const folders = new Map(Object.entries(tableOf(options['folders'])))
+  check(
+    'folders',
+    isObject(options['folders']) && [...folders.values()].every(use => use === 'volume' || use === 'copy'),
+    'folders with "volume" or "copy", such as { ./data: volume }',
+  )
   return {
+    entrances,
+    folders: folders as ReadonlyMap<string, FolderUse>,
     waitForCopy,
     countries: countries ?? [],
     bytesPerS: bandwidth && 125_000 * bandwidth,

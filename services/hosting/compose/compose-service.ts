@@ -4,6 +4,8 @@ import {
   isApplicationName,
   memoryBytesMin,
   processorsMin,
+  type Resource,
+  resources,
   type Service,
   serviceNamePattern,
 } from '../application.ts'
@@ -40,7 +42,7 @@ export interface Recipe {
 
 export interface ComposeService
   extends Omit<Service, 'image' | keyof Mounts>,
-    Omit<Runtime, 'copies' | 'health' | 'waitsFor'>,
+    Omit<Runtime, 'copies' | 'seeds' | 'health' | 'waitsFor'>,
     Mounts {
   readonly source: { readonly image: string } | Recipe
   /** What is left out comes from the image. */
@@ -51,6 +53,7 @@ export interface ComposeService
   readonly ports: readonly { readonly port: number; readonly published: string | undefined }[]
 }
 
+/** The limits apply where a machine runs no service without limits. */
 const defaults = { processors: 0.25, memoryBytes: 256 * 1024 ** 2, stopMs: 10_000 }
 
 /** These keys would reach the machine itself, or other programs on it. */
@@ -123,7 +126,7 @@ export class ServiceReader {
       waitsFor: this.#waitsFor(links.map(([service]) => service)),
       isEntrance: false,
       health: this.#health(),
-      restart: this.#restart(),
+      ...this.#restart(),
       capabilities: this.#capabilities(),
       switches: (['read_only', 'init', 'tty', 'stdin_open'] as const).filter(key => isOn(keys[key])),
       stopSignal: textOf(keys['stop_signal']) ?? '',
@@ -194,17 +197,22 @@ export class ServiceReader {
     return definedPairs([...pairs, ...pairsOf(this.#keys['environment'], variables)])
   }
 
-  #limits(): Pick<ComposeService, 'processors' | 'memoryBytes' | 'sharedMemoryBytes'> {
+  #limits(): Pick<ComposeService, Resource | 'unlimited' | 'sharedMemoryBytes'> {
     const { limits, reservations } = tableOf(tableOf(this.#keys['deploy'])['resources'])
     if (tableOf(reservations)['devices'] !== undefined) this.#report('deploy', refused.get('devices')!)
-    const processors = Number(tableOf(limits)['cpus'] ?? this.#keys['cpus'] ?? defaults.processors)
+    // As in Docker, 0 means no limit.
+    const [cpus, memory] = [
+      tableOf(limits)['cpus'] ?? this.#keys['cpus'],
+      tableOf(limits)['memory'] ?? this.#keys['mem_limit'],
+    ].map(value => (/^0+(\.0+)?$/.test(`${value}`) ? undefined : (value ?? undefined)))
+    const unlimited = resources.filter(one => (one === 'processors' ? cpus : memory) === undefined)
+    const processors = Number(cpus ?? defaults.processors)
     if (!(processors >= processorsMin)) this.#report('cpus', `it must be at least ${processorsMin}`)
-    const memoryBytes =
-      sizeBytes(tableOf(limits)['memory'] ?? this.#keys['mem_limit'] ?? defaults.memoryBytes) ?? 0
+    const memoryBytes = sizeBytes(memory ?? defaults.memoryBytes) ?? 0
     if (memoryBytes < memoryBytesMin) this.#report('mem_limit', 'it must be at least 8m, such as 256m or 1g')
     const sharedMemoryBytes = sizeBytes(this.#keys['shm_size'] ?? '64m') ?? 0
     if (sharedMemoryBytes === 0) this.#report('shm_size', 'it must be a size, such as 128m')
-    return { processors, memoryBytes, sharedMemoryBytes }
+    return { processors, memoryBytes, unlimited, sharedMemoryBytes }
   }
 
   #externalLinks(): Runtime['externalLinks'] {
@@ -233,7 +241,9 @@ export class ServiceReader {
   }
 
   #health(): Partial<HealthCheck> {
-    const { test, disable, interval, timeout, start_period, retries } = tableOf(this.#keys['healthcheck'])
+    const { test, disable, interval, timeout, start_period, start_interval, retries } = tableOf(
+      this.#keys['healthcheck'],
+    )
     const words = isOn(disable) ? ['NONE'] : typeof test === 'string' ? ['CMD-SHELL', test] : listOf(test)
     const command = words && healthCommand(words)
     if (test !== undefined && command === undefined)
@@ -243,6 +253,7 @@ export class ServiceReader {
       intervalMs: this.#duration('healthcheck.interval', interval),
       timeoutMs: this.#duration('healthcheck.timeout', timeout),
       startMs: this.#duration('healthcheck.start_period', start_period),
+      startIntervalMs: this.#duration('healthcheck.start_interval', start_interval),
       retries: retries === undefined ? undefined : Number(retries),
     }
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
@@ -254,16 +265,21 @@ export class ServiceReader {
     return ms
   }
 
-  #restart(): Runtime['restart'] {
+  #restart(): Pick<Runtime, 'restart' | 'restartsMax'> {
     const policy = tableOf(this.#keys['deploy'])['restart_policy']
     const word =
       textOf(policy === undefined ? this.#keys['restart'] : (tableOf(policy)['condition'] ?? 'any')) ?? ''
-    if (['always', 'unless-stopped', 'any'].includes(word)) return 'always'
-    if (/^on-failure(:\d+)?$/.test(word)) return 'on-failure'
-    if (['', 'no', 'none', 'false'].includes(word)) return 'no'
+    if (word === 'always' || word === 'any') return { restart: 'always' }
+    if (word === 'unless-stopped') return { restart: word }
+    const [isOnFailure, count = tableOf(policy)['max_attempts']] =
+      /^on-failure(?::(\d{1,9}))?$/.exec(word) ?? []
+    // As in Docker, a count of 0 means no end.
+    if (isOnFailure)
+      return { restart: 'on-failure', ...(Number(count) > 0 && { restartsMax: Number(count) }) }
+    if (['', 'no', 'none', 'false'].includes(word)) return { restart: 'no' }
     if (policy === undefined) this.#report('restart', 'it must be no, always, on-failure or unless-stopped')
     else this.#report('deploy.restart_policy.condition', 'it must be none, on-failure or any')
-    return 'no'
+    return { restart: 'no' }
   }
 
   #capabilities(): Runtime['capabilities'] {

@@ -9,6 +9,7 @@ import { after, test } from 'node:test'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import type { Application } from '../application.ts'
+import { entranceSocket } from '../entrance-socket.ts'
 import type { InstanceState } from '../placement.ts'
 import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
 
@@ -34,6 +35,8 @@ const request: OriginRequest = {
   signal: new AbortController().signal,
 }
 
+const ruleFor = (target: string, site = 'stranger') => ({ target, site, http2: false })
+
 test('requests go to the nearest machine that runs the application, and to the next one if it has left', async () => {
   const running = new Map<string, InstanceState>([
     ['gone', 'running'],
@@ -43,6 +46,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   const requests: string[] = []
   const options: AppOriginOptions = {
     settings: settingsFrom([]),
+    sites: { belongTogether: () => false },
     peers: { self: 'self', rttMs: () => -1 },
     find: async name =>
       name === 'myapp'
@@ -58,7 +62,7 @@ test('requests go to the nearest machine that runs the application, and to the n
     socketOf: () => socket,
     onRequest: name => requests.push(name),
   }
-  const origin = createAppOrigin('myapp', options)
+  const origin = createAppOrigin(ruleFor('myapp'), options)
   const answer = await origin.request(request)
   assert('status' in answer)
   let text = ''
@@ -75,7 +79,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   assert.partialDeepStrictEqual(await held, { status: 200 }, 'it waits for a machine that is starting')
   await origin.close()
   let present = socket
-  const updated = createAppOrigin('myapp', { ...options, socketOf: () => present })
+  const updated = createAppOrigin(ruleFor('myapp'), { ...options, socketOf: () => present })
   const connected = once(server, 'connection')
   const earlier = await updated.request(request)
   assert('status' in earlier)
@@ -87,6 +91,35 @@ test('requests go to the nearest machine that runs the application, and to the n
   // The connection to the earlier version ends after its last response.
   await closed
   await updated.close()
-  const missing = createAppOrigin('other', options)
+  const missing = createAppOrigin(ruleFor('other'), options)
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
+})
+
+test('a further entrance has its own socket, and only sites of the owner reach what may be guarded', async t => {
+  const admin = createServer((_, response) => response.end('admin'))
+  await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
+  t.after(() => admin.close())
+  const ask = async (target: string, site: string, isGuarded = false): Promise<string> => {
+    const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }], isGuarded }
+    const origin = createAppOrigin(ruleFor(target, site), {
+      settings: settingsFrom([]),
+      sites: { belongTogether: site => site === 'own' },
+      peers: { self: 'self', rttMs: () => 0 },
+      find: async () => ({ root: 'r', application: application as unknown as Application }),
+      states: { refresh: async () => {}, answerOf: () => undefined, stateOf: () => 'running', failed() {} },
+      connect: () => assert.fail('the machine is this one'),
+      socketOf: () => socket,
+      onRequest() {},
+    })
+    const outcome = await origin.request(request)
+    const text = 'failure' in outcome ? outcome.what : await readText(outcome.body)
+    await origin.close()
+    return text
+  }
+  assert.equal(await ask('admin.myapp', 'own'), 'admin')
+  assert.equal(await ask('other.myapp', 'own'), 'myapp has no entrance other')
+  assert.equal(await ask('admin.myapp', 'stranger'), 'admin.myapp answers only the sites of its owner')
+  assert.equal(await ask('myapp', 'stranger'), 'myapp/a?b')
+  assert.equal(await ask('myapp', 'stranger', true), 'myapp answers only the sites of its owner')
+  assert.equal(await ask('myapp', 'myapp', true), 'myapp/a?b')
 })

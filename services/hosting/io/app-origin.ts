@@ -8,13 +8,16 @@ import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
-import type { Peers } from '../../host.ts'
+import type { ApplicationRule, HostedSites, Peers } from '../../host.ts'
+import type { Application } from '../application.ts'
 import type { FindApplication } from '../applications.ts'
+import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 import type { InstanceStates } from '../instance-states.ts'
 
 export interface AppOriginOptions {
   readonly settings: Settings
   readonly peers: Pick<Peers, 'self' | 'rttMs'>
+  readonly sites: Pick<HostedSites, 'belongTogether'>
   readonly find: FindApplication
   readonly states: InstanceStates
   /** Opens an encrypted connection to the application on another machine. */
@@ -37,7 +40,8 @@ const pollMs = 1000
  * Requests go to a healthy machine. If there is none, they wait for one that is starting. Otherwise they fail, and may
  * be retried at once.
  */
-export function createAppOrigin(name: string, options: AppOriginOptions): Client {
+export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions): Client {
+  const { name } = splitTarget(rule.target)
   const { peers, find, states } = options
   const clients = new Map<string, Client>()
   /** These clients of earlier versions and machines finish their requests. */
@@ -56,7 +60,7 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
     const key = keyOf(peer)
     if (!clients.has(key)) {
       closeOthers(machines.map(keyOf))
-      clients.set(key, openClient(name, peer, socketAt(peer), options))
+      clients.set(key, openClient(rule, peer, socketAt(peer), options))
     }
     return clients.get(key)!
   }
@@ -91,10 +95,12 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
   }
   let held = 0
   return {
-    name: `app:${name}`,
+    name: `app:${rule.target}`,
     async request(request) {
       const found = await find(name, request).catch(withoutFault)
       if (found === undefined) return { failure: 'refused', what: `there is no application ${name}` }
+      const what = refusalOf(rule, found.application, options.sites)
+      if (what !== undefined) return { failure: 'refused', what }
       const { machines } = found.application
       const endsAt = performance.now() + holdMs
       for (let tries = 0; cancellationOf(request).reason === undefined; tries++) {
@@ -117,8 +123,21 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
   }
 }
 
+/** A stranger's site must not lead around the access rules of the application's own sites. */
+function refusalOf(
+  { target, site }: ApplicationRule,
+  { furtherEntrances = [], isGuarded }: Application,
+  sites: AppOriginOptions['sites'],
+): string | undefined {
+  const { name, entrance } = splitTarget(target)
+  if (entrance !== '' && !furtherEntrances.some(one => one.name === entrance))
+    return `${name} has no entrance ${entrance}`
+  const isOpen = (entrance === '' && !isGuarded) || site === name || sites.belongTogether(site, name)
+  return isOpen ? undefined : `${target} answers only the sites of its owner`
+}
+
 function openClient(
-  name: string,
+  { target, http2 }: ApplicationRule,
   peer: string,
   socket: string | undefined,
   options: AppOriginOptions,
@@ -126,7 +145,9 @@ function openClient(
   const { settings, peers, connect } = options
   const connectMs = settings['origin.connectMs']
   const times = { connectMs, headMs: settings['origin.headMs'], idleMs: settings['origin.idleMs'] }
-  const common = { url: `http://${name}`, ...times }
-  if (peer === peers.self) return createOrigin({ ...common, socketPath: socket ?? '/nonexistent' })
+  const { name, entrance } = splitTarget(target)
+  const common = { url: `http://${name}`, http2, ...times }
+  if (peer === peers.self)
+    return createOrigin({ ...common, socketPath: entranceSocket(socket ?? '/nonexistent', entrance) })
   return createOrigin({ ...common, connect: () => connect(peer, connectMs) })
 }

@@ -13,6 +13,7 @@ import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
 import type { Host, Peers } from '../../host.ts'
 import { acceptChannel, type ChannelKeys, requestChannel } from '../../io/secure-channel.ts'
 import { acceptConnection, connectChannel } from '../../io/secure-socket.ts'
+import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 
 export interface ChannelHost extends Pick<Host, 'date'> {
   readonly peers: Pick<Peers, 'self' | 'members' | 'channel' | 'sign' | 'verify' | 'seal' | 'open'>
@@ -28,7 +29,7 @@ const service = 'application'
 /** Edges close idle connections before this time. */
 const idleMs = 600_000
 
-/** Faults: net/unreachable, app/failed. */
+/** `name` may also be `ENTRANCE.NAME`. Faults: net/unreachable, app/failed. */
 export async function connectToApplication(
   host: ChannelHost,
   peer: string,
@@ -55,11 +56,12 @@ export function acceptApplicationStreams(
   host: ChannelHost,
   local: () => LocalApplications | undefined,
 ): Routes {
-  const accept = (from: string, name: string): ((stream: Duplex) => void) => {
+  const accept = (from: string, target: string): ((stream: Duplex) => void) => {
+    const { name, entrance } = splitTarget(target)
     const path = local()?.socketOf(name)
     if (path === undefined) throw new Fault('app/failed', `${name} does not run here`)
     return stream => {
-      const application = connectLocally(path)
+      const application = connectLocally(entranceSocket(path, entrance))
       stream.pipe(application).pipe(stream)
       stream.on('data', () => local()?.visited(name, from)).on('close', () => application.destroy())
       application.on('error', () => stream.destroy())

@@ -12,7 +12,6 @@ import type { FullService } from '../sealed-services.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
 import type { Internet } from './internet-proxy.ts'
-import type { Outgoing } from './outgoing-connections.ts'
 import { linkAddress } from './pod-bridge.ts'
 
 export interface Links {
@@ -29,6 +28,12 @@ export interface Outside {
   /** It is undefined if applications may open no ordinary connections. */
   readonly outgoing: Outgoing | undefined
   readonly links: Links
+}
+
+export interface Outgoing {
+  readonly permits: (address: string) => boolean
+  /** Returns addresses in the form of `dns.getServers`. */
+  readonly nameServers: () => readonly string[]
 }
 
 export interface WayOut {

@@ -7,13 +7,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, isIPv6, type Socket } from 'node:net'
 import { decodeDestination, destinationBytes, dnsPort, outgoingPort } from '../outgoing-rules.ts'
-import type { WayOut } from './links.ts'
-
-export interface Outgoing {
-  readonly permits: (address: string) => boolean
-  /** Returns addresses in the form of `dns.getServers`. */
-  readonly nameServers: () => readonly string[]
-}
+import type { Outgoing, WayOut } from './links.ts'
 
 type Report = (text: string) => void
 
