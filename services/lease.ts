@@ -104,6 +104,16 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     this.#wantedUntil = now + wantedMs
   }
 
+  /**
+   * Continues an epoch that this member won before it restarted. It holds the lease again once a majority confirms,
+   * and a member that has voted in a later epoch does not.
+   */
+  resume(now: number): void {
+    this.#role = 'holder'
+    this.#confirmed.clear()
+    this.#electedAt = this.#renewAt = now
+  }
+
   /** Gives the lease up, and leaves the next election to the others for `abstainMs`. */
   release(now: number, abstainMs: number): Effects {
     const wasElected = this.isElected
@@ -204,9 +214,7 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     this.#votes.add(from)
     if (reachedByMajority(this.#options.members().map(one => Number(this.#votes.has(one)))) < 1) return []
     if (isTrial) return this.#stand('candidate', now)
-    this.#role = 'holder'
-    this.#confirmed.clear()
-    this.#electedAt = this.#renewAt = now
+    this.resume(now)
     return this.wake(now)
   }
 

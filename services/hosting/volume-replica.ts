@@ -8,11 +8,12 @@
 
 import * as v from 'valibot'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { within } from '../../base/concurrency/within.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Random } from '../../base/random.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { Host } from '../host.ts'
-import { isAtLeast, Lease, leaseMessages, type Position, position, type Vote } from '../lease.ts'
+import { isAtLeast, Lease, leaseMessages, leaseMs, type Position, position, type Vote } from '../lease.ts'
 import type { Application } from './application.ts'
 
 const membersMax = 3
@@ -36,6 +37,8 @@ const status = v.object({
   isLeaving: v.boolean(),
   /** This machine becomes a member once it has the holder's newest copy. */
   learner: v.optional(peerId),
+  /** The edge of the holder stops, and may be back soon. Its programs keep running. */
+  isSuspended: v.optional(v.boolean()),
 })
 export const replicaMessage = v.variant('kind', [...leaseMessages, status])
 export type ReplicaMessage = Infer<typeof replicaMessage>
@@ -64,6 +67,8 @@ export interface ReplicaOptions extends Pick<Host, 'clock' | 'date'> {
   readonly self: string
   readonly random: Random
   readonly store: CopyStore
+  /** Whether the programs keep running when the edge stops. */
+  readonly outlivesEdge?: boolean
   /** Messages may get lost, and keep their order otherwise. */
   readonly send: (peer: string, message: ReplicaMessage) => void
   readonly onError: (error: unknown, what: string) => void
@@ -82,6 +87,11 @@ const replaceMs = 60_000
 const orderMs = 15_000
 /** A member that fetches nothing for this long, for example with a full disk, must not hold up the responses. */
 const stuckMs = 30_000
+/** The members wait this long for a holder whose edge has stopped, because they cannot tell a restart from an end. */
+const suspendedMs = 20_000
+const lastCopyMs = 30_000
+/** The next snapshot is taken while the last one is on its way. */
+const travellingMax = 2
 const copyIntervalMs = 3000
 const retryMs = 1000
 const pruneMs = 2000
@@ -99,16 +109,24 @@ export class VolumeReplica {
   readonly #openedAt: number
   readonly #others = new Map<string, Status>()
   readonly #mutex = createKeyedMutex()
+  /** The owner has published these machines. */
+  #published: readonly string[] = []
+  /** The published machines, and then the standby machines. */
   #machines: readonly string[] = []
   #firstEpoch = 0
   #tasks = 0
   #isInUse = false
+  /** The epoch is that of an earlier process, and no majority has confirmed it yet. */
+  #isResuming: boolean
+  #isSuspended = false
   /** The volumes may have more than the newest copy. */
   #isUnsaved: boolean
   /** Counts how often the volumes were replaced by another machine's copy. */
   #restores = 0
   /** The last committed copy of the present epoch names these members. */
   #committedMembers: readonly string[] = []
+  /** This copy was the first with the present epoch and members. */
+  #membersAt: Position
   /** These wait for the next copy, and those for the commit of one. */
   readonly #uncopied: Waiter[] = []
   #uncommitted: { readonly at: Position; readonly waiters: readonly Waiter[] }[] = []
@@ -140,6 +158,11 @@ export class VolumeReplica {
       vote: () => store.vote,
       save: vote => store.saveVote(vote),
     })
+    this.#membersAt = this.head ?? nothing
+    // Only the winner of an epoch makes copies in it.
+    this.#isResuming = store.isOwn && store.vote.candidate === self && store.vote.epoch === this.head?.epoch
+    this.#isInUse = this.#isResuming
+    if (this.#isResuming) this.#lease.resume(this.#leaseNow)
     this.#tick()
   }
 
@@ -147,14 +170,31 @@ export class VolumeReplica {
     return this.#store.copies.at(-1)
   }
 
-  /** The programs may run only while this is true. */
+  /** Traffic may pass to and from the programs only while this is true. */
   get holds(): boolean {
     return this.#lease.holds(this.#leaseNow)
   }
 
+  /** The programs may run only while this is true. Those of an earlier process may stay until the members answer. */
+  get mayRun(): boolean {
+    return this.holds || (this.#isResuming && this.#lease.isElected)
+  }
+
+  /** Whether the edge of the holder has stopped, and neither it nor a successor has the lease yet. */
+  get awaitsHolder(): boolean {
+    const isSuspended = ({ isSuspended, at }: Status): boolean => isSuspended === true && at >= this.#heldAt
+    return this.#now < this.#heldAt + suspendedMs + silentMs && [...this.#others.values()].some(isSuspended)
+  }
+
+  /** These machines keep the copies. Three of them can replace a dead holder. */
+  get members(): readonly string[] {
+    return this.#newestMembers
+  }
+
   /** Whether no machine can get the lease, because too few members answer. */
   get lacksMajority(): boolean {
-    return this.#now > this.#heldAt + orderMs && !this.#hasMajority(this.#newestMembers)
+    if (this.#now <= this.#heldAt + orderMs || this.awaitsHolder) return false
+    return !this.#hasMajority(this.#newestMembers) || (this.#mayLackData() && this.#newer().length === 0)
   }
 
   /** Whether the newest copy has been on its way for some time. */
@@ -176,9 +216,16 @@ export class VolumeReplica {
     return this.#machines.includes(peer)
   }
 
-  /** Call it with each published version. */
-  follow({ machines, volumeEpoch = 0 }: Pick<Application, 'machines' | 'volumeEpoch'>): void {
-    this.#machines = machines
+  /** Call it with each published version. `standbys` become members only by fetching a copy from a holder. */
+  follow(
+    { machines, volumeEpoch = 0 }: Pick<Application, 'machines' | 'volumeEpoch'>,
+    standbys: readonly string[] = [],
+  ): void {
+    // The owner has given up the data of the silent machines.
+    if (volumeEpoch > this.#firstEpoch)
+      for (const peer of this.#others.keys()) if (!this.#isHeard(peer)) this.#others.delete(peer)
+    this.#published = machines
+    this.#machines = [...new Set([...machines, ...standbys])]
     this.#firstEpoch = volumeEpoch
     this.#lease.observe(volumeEpoch)
   }
@@ -201,7 +248,33 @@ export class VolumeReplica {
 
   /** Call it once the programs have ended. A last copy follows. */
   leave(): void {
-    this.#isInUse = false
+    this.#isInUse = this.#isResuming = false
+  }
+
+  /**
+   * Whether the programs stay here when the edge stops: if nobody could take over, or if the others can do so later
+   * without this machine. In a rolling restart, it waits for the third member to return.
+   */
+  async staysOnStop(): Promise<boolean> {
+    const { clock, outlivesEdge } = this.#options
+    for (const endAt = this.#now + orderMs; this.#isInUse && this.holds; ) {
+      const staying = this.#heard().filter(([, { isLeaving }]) => !isLeaving)
+      if (!staying.some(([, { isAble }]) => isAble)) return true
+      if (!outlivesEdge) break
+      const members = staying.filter(([peer]) => this.#committedMembers.includes(peer))
+      if (members.length === membersMax - 1) return true
+      const recent = [...this.#others.values()].filter(({ at }) => this.#now < at + replaceMs)
+      if (recent.length < membersMax - 1 || this.#now >= endAt) break
+      await new Promise<void>(resolve => clock.after(tickMs, resolve))
+    }
+    return false
+  }
+
+  /** Call it before `close` once no traffic passes. It makes a last copy, and `close` then keeps the lease a while. */
+  async suspend(): Promise<void> {
+    if (!this.#isInUse || !this.#isWriter) return
+    await within(this.#options.clock, lastCopyMs, this.barrier()().catch(withoutFault))
+    this.#isSuspended = this.#isWriter
   }
 
   /**
@@ -238,7 +311,9 @@ export class VolumeReplica {
       const isStuck = !isNew && before?.head?.id === message.head?.id && message.head?.id !== this.head?.id
       this.#others.set(from, { ...message, at, progressAt: isStuck ? before!.progressAt : at })
       this.#lease.observe(message.epoch)
-      if (message.isHolder) this.#heldAt = this.#now
+      if (message.isHolder) this.#heldAt = at
+      if (message.isSuspended)
+        this.#lease.follow(from, message.epoch, (at + suspendedMs) / leaseScale - leaseMs)
       if (isNew) this.#sendStatus()
     } else this.#sendAll(this.#lease.receive(message, from, this.#leaseNow))
     this.#advance()
@@ -247,7 +322,9 @@ export class VolumeReplica {
   /** Resolves when the store is no longer in use. */
   async close(): Promise<void> {
     this.#cancelTick?.()
-    this.#sendAll(this.#lease.release(this.#leaseNow, 0))
+    if (this.#isSuspended) this.#sendStatus()
+    const release = this.#lease.release(this.#leaseNow, 0)
+    if (!this.#isSuspended) this.#sendAll(release)
     this.#machines = []
     this.#retryAt = Number.POSITIVE_INFINITY
     this.#advance()
@@ -286,8 +363,17 @@ export class VolumeReplica {
   }
 
   #membersOf(copy: Copy | undefined): readonly string[] {
-    const isValid = copy !== undefined && copy.epoch >= this.#firstEpoch && copy.members.length > 0
-    return isValid ? copy.members : this.#machines.slice(0, membersMax)
+    if (copy === undefined || copy.epoch < this.#firstEpoch) return this.#published.slice(0, membersMax)
+    // A copy from a backup names no members, and standby machines may have newer ones.
+    return copy.members.length > 0 ? copy.members : this.#machines.slice(0, membersMax)
+  }
+
+  /** Machines that were added to the list must not outvote the one with the data, and begin with empty volumes. */
+  #mayLackData(): boolean {
+    const [first = this.#self] = this.#published
+    if (this.head !== undefined) return false
+    if (first !== this.#self && !this.#others.has(first)) return true
+    return this.#machines.some(peer => this.#others.get(peer)?.head !== undefined)
   }
 
   #isHeard(peer: string): boolean {
@@ -326,6 +412,7 @@ export class VolumeReplica {
     const members = this.#members
     if (!this.isAble || this.#isUnsaved || this.#newer().length > 0 || !this.#hasMajority(members))
       return false
+    if (this.#mayLackData()) return false
     const isAwaited = (peer: string): boolean =>
       this.#others.has(peer) ? this.#couldTakeOver(peer) : this.#now < this.#openedAt + silentMs
     return (
@@ -336,6 +423,7 @@ export class VolumeReplica {
   #tick(): void {
     const lease = this.#lease
     if (this.holds) this.#heldAt = this.#now
+    if (this.holds || !lease.isElected) this.#isResuming = false
     if (this.#isEligible()) lease.want(this.#leaseNow)
     const isDone = lease.isElected && !this.isAble && !this.#isUnsaved
     if (isDone && this.#members.some(peer => this.#couldTakeOver(peer)))
@@ -358,9 +446,10 @@ export class VolumeReplica {
     // Without a confirmation of the new member, the lease would end at the moment when the member is added.
     if (learner !== undefined) send(learner, { kind: 'renew', epoch, sentAt: this.#leaseNow })
     const ids = this.#store.copies.map(({ id }) => id)
+    const isSuspended = this.#isSuspended && isHolder
     for (const peer of this.#machines)
       if (peer !== this.#self)
-        send(peer, { kind: 'status', epoch, head, ids, isHolder, isAble, isLeaving, learner })
+        send(peer, { kind: 'status', epoch, head, ids, isHolder, isAble, isLeaving, learner, isSuspended })
     if (this.#machines.length > 0) this.#statusAt = this.#now + statusMs
   }
 
@@ -371,7 +460,7 @@ export class VolumeReplica {
       for (const { reject } of waiters) reject(lost())
       this.#uncommitted = []
       this.#committedMembers = []
-    } else if (this.#isCommitted(this.head!)) this.#committedMembers = this.#members
+    } else if (this.#isCommitted(this.#membersAt)) this.#committedMembers = this.#members
     while (this.#uncommitted[0] !== undefined && this.#isCommitted(this.#uncommitted[0].at))
       for (const { resolve } of this.#uncommitted.shift()!.waiters) resolve()
     const [what, task] = (this.#tasks === 0 && this.#now >= this.#retryAt && this.#nextTask()) || []
@@ -394,9 +483,14 @@ export class VolumeReplica {
       const members = this.#nextMembers()
       if (members !== undefined) return [copying, () => this.#add(this.head!.epoch, members)]
       const isShared = this.#members.length > 1 || this.#learner !== undefined
-      const isDue = this.#uncopied.length > 0 || (isShared && this.#isInUse && this.#now >= this.#copyAt)
-      // All who arrive while a copy is on its way share the next one.
-      return isDue && this.#isCommitted(this.head!) ? [copying, () => this.#copyForWaiters()] : undefined
+      const { epoch } = this.head!
+      const travelling = this.#store.copies.filter(copy => copy.epoch === epoch && !this.#isCommitted(copy))
+      // All who arrive meanwhile share the next copy.
+      const isDue =
+        this.#uncopied.length > 0
+          ? travelling.length < travellingMax
+          : travelling.length === 0 && isShared && this.#isInUse && this.#now >= this.#copyAt
+      return isDue ? [copying, () => this.#copyForWaiters()] : undefined
     }
     const newer = this.#newer()
     const isWanted =
@@ -462,6 +556,9 @@ export class VolumeReplica {
 
   async #add(epoch: number, members: readonly string[]): Promise<void> {
     const index = Math.max(Math.floor(this.#options.date()), (this.head?.index ?? 0) + 1)
+    const isNew = epoch !== this.head?.epoch || `${members}` !== `${this.head.members}`
+    // From here on, an older copy must not count for the new members.
+    if (isNew) this.#membersAt = { epoch, index }
     await this.#store.add({ epoch, index, members })
     this.#addedAt = this.#now
     this.#sendStatus()
