@@ -39,7 +39,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^daemon\/certificates\//, 'certificates'],
     [/^daemon\/gateway\//, 'gateway'],
     [/^content\//, 'blocks'],
-    [/\/(replicate-volumes|volume-\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
+    [/\/(replicate-volumes|volume-(?!handlers)\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
     [/\/run-application\.ts$/, 'hosting/sockets/app'],
     [/^services\/hosting\//, 'hosting'],

@@ -103,7 +103,7 @@ const leftOut = [
   'hosting/archives',
   'hosting/containers.conf',
   'hosting/.*',
-  // A backup has a snapshot in place of each disk (services/hosting/io/volume-backup.ts)
+  // A backup has a snapshot in place of each disk (services/hosting/privileged/volume-backup.ts)
   'hosting/volumes/*/*',
 ]
 

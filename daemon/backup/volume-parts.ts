@@ -1,10 +1,13 @@
 // Puts the volumes of all applications into the archive of a backup (archive.ts), and takes them out.
 
+import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { unlessMissing } from '../../base/io/file.ts'
-import { receiveVolumes, sendVolumes } from '../../services/hosting/io/volume-backup.ts'
+import { serviceFolder } from '../../services/hosting/privileged/places.ts'
+import { receiveVolumes, sendVolumes } from '../../services/hosting/privileged/volume-backup.ts'
+import { copiesFile } from '../../services/hosting/privileged/volume-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
 import { type AddFile, fileOf, type Manifest } from './archive.ts'
 
@@ -20,13 +23,20 @@ export async function tenuresIn(data: string): Promise<string[]> {
 export async function addVolumes(add: AddFile, data: string): Promise<Manifest['volumes']> {
   const volumes: Manifest['volumes'][number][] = []
   for (const tenure of await tenuresIn(data)) {
-    const copy = await sendVolumes(join(volumesIn(data), tenure), async stream => {
+    const copy = await sendVolumes(await diskFolderOf(data, tenure), async stream => {
       let count = 0
       for await (const part of inParts(stream)) await add(fileOf(`volumes/${tenure}/${count++}`, part))
     }).catch(naming(tenure))
     if (copy !== undefined) volumes.push({ tenure, copy })
   }
   return volumes
+}
+
+/** An edge without root has only its vote, and inxt-hosting.service has the disk. */
+async function diskFolderOf(data: string, tenure: string): Promise<string> {
+  const own = join(volumesIn(data), tenure)
+  const isOwn = existsSync(join(own, copiesFile)) || (await fs.stat(data)).uid === 0
+  return isOwn ? own : join(serviceFolder, 'volumes', tenure)
 }
 
 async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -21,7 +21,7 @@ import { readObjectLists } from '../../../content/io/object-lists.ts'
 import { backupProblem, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { openSqliteLogs } from '../../../services/cache/io/sqlite-logs.ts'
 import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
-import { VolumeDisk } from '../../../services/hosting/io/volume-disk.ts'
+import { VolumeDisk } from '../../../services/hosting/privileged/volume-disk.ts'
 import { backUp as backUpEdge } from './backup.ts'
 import { scheduleCommand, timerUnits } from './backup-timer.ts'
 import { restoreBackup, resumeSchedule } from './restore.ts'
@@ -308,9 +308,9 @@ test('the volumes of a running application return, with what no copy has yet', {
   const { at, backUp, stack } = await makeEdge(t)
   const open = async (data: string): Promise<VolumeDisk> => {
     const folder = at(`${data}/hosting/volumes/shop`)
-    const disk = await VolumeDisk.open({ folder, bytesMax: 32 * 1024 ** 2, request: () => assert.fail() })
+    const disk = new VolumeDisk(folder)
     stack.defer(() => disk.close())
-    await disk.restore()
+    await disk.restore(32 * 1024 ** 2)
     return disk
   }
   const old = await open('old')
@@ -325,7 +325,10 @@ test('the volumes of a running application return, with what no copy has yet', {
 
   await restoreBackup(file, { data: at('new') })
   const restored = await open('new')
-  assert.deepEqual({ ...restored.copies[0], id: '' }, { id: '', epoch: 3, index: 5, members: [] })
+  assert.deepEqual(
+    { ...(await restored.state()).copies[0], id: '' },
+    { id: '', epoch: 3, index: 5, members: [] },
+  )
   const path = join(await restored.volume('data', assert.fail), 'rows')
   assert.ok(rows.equals(await fs.readFile(path)))
   const { uid, mode } = await fs.stat(path)

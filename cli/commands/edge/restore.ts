@@ -27,7 +27,7 @@ import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/sc
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
-import { requireVolumeTools } from '../../../services/hosting/io/volume-backup.ts'
+import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installBackupTimer, scheduleCommand } from './backup-timer.ts'

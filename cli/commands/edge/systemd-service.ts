@@ -9,7 +9,7 @@ import { Fault } from '../../../base/fault.ts'
 import { requireGlibc } from '../../../base/io/c-library.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
-import { diskFile } from '../../../services/hosting/io/volume-disk.ts'
+import { diskFile } from '../../../services/hosting/privileged/volume-files.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'

@@ -12,14 +12,14 @@ import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { copy, copyId, type ReplicaMessage, replicaMessage, type VolumeReplica } from '../volume-replica.ts'
-import type { CopyStream, VolumeDisk } from './volume-disk.ts'
+import type { CopyStream, VolumeStore } from './volume-store.ts'
 
 export type ExchangeHost = Pick<Host, 'log'> & {
   readonly peers: Pick<Host['peers'], 'channel'>
   readonly tenures: Pick<Host['tenures'], 'keyOf' | 'ownerOf' | 'isCurrent'>
 }
 
-type Find = (tenure: string) => { readonly replica: VolumeReplica; readonly disk: VolumeDisk } | undefined
+type Find = (tenure: string) => { readonly replica: VolumeReplica; readonly store: VolumeStore } | undefined
 
 const about = { name: v.string(), owner: v.optional(v.string()) }
 const envelope = v.object({ ...about, message: replicaMessage })
@@ -35,6 +35,7 @@ export class CopyExchange {
   readonly #messages: PeerRequests
   /** A machine gets one copy of an application at a time. */
   readonly #served = new Map<string, Duplex>()
+  readonly #sending = new Set<Promise<unknown>>()
 
   constructor(host: ExchangeHost, find: Find) {
     const { channel } = host.peers
@@ -69,7 +70,16 @@ export class CopyExchange {
 
   send(tenure: string, peer: string, message: ReplicaMessage): void {
     if (!this.#host.tenures.isCurrent(tenure)) return
-    this.#messages.ask(peer, encode({ ...this.#about(tenure), message })).catch(() => {})
+    const sent: Promise<unknown> = this.#messages
+      .ask(peer, encode({ ...this.#about(tenure), message }))
+      .catch(() => {})
+      .then(() => this.#sending.delete(sent))
+    this.#sending.add(sent)
+  }
+
+  /** Resolves when the messages so far have arrived or failed. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#sending)
   }
 
   /** Faults: net/unreachable, content/missing, bytes/malformed. */
@@ -93,12 +103,12 @@ export class CopyExchange {
 
   async #serve(stream: Duplex, from: string): Promise<void> {
     const { ids, ...about } = decode(request, await next(stream))
-    const { disk } = this.#open(about, from)
+    const { store } = this.#open(about, from)
     const key = `${from} ${about.name}`
     this.#served.get(key)?.destroy()
     this.#served.set(key, stream)
     stream.once('close', () => this.#served.get(key) === stream && this.#served.delete(key))
-    await disk.read(ids, async ({ copy, parts }) => {
+    await store.read(ids, async ({ copy, parts }) => {
       writeMessage(stream, 0, encode(copy))
       for await (const part of parts)
         for (let at = 0; at < part.length; at += messageBytesMax) {

@@ -4,8 +4,8 @@
 // archives for earlier edges that stand by.
 
 import { createHash } from 'node:crypto'
-import { createReadStream, createWriteStream, existsSync } from 'node:fs'
-import { chown, mkdir, readdir, rm } from 'node:fs/promises'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { hostingApi, type VolumeSnapshot } from '../../../base/api/hosting.ts'
@@ -17,19 +17,11 @@ import type { Host } from '../../host.ts'
 import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
 import type { EarlierHolder } from '../engine.ts'
+import type { Runtime } from '../privileged/client.ts'
+import { volumeOperations } from '../privileged/volume-operations.ts'
 import { limitBytes } from './limit-bytes.ts'
-import { firstUser, type Podman } from './podman.ts'
-import { runTool } from './run-tool.ts'
-import {
-  archiveVolume,
-  decryptArchive,
-  encryptArchive,
-  extractVolume,
-  openUserNamespace,
-} from './volume-archive.ts'
-import { checked, type VolumeDisk } from './volume-disk.ts'
-
-export type PodmanVolumes = Pick<Podman, 'volumesFolder' | 'removeVolumes'>
+import { decryptArchive, encryptArchive } from './volume-archive.ts'
+import type { VolumeStore } from './volume-store.ts'
 
 export const earlierStateFile = 'state.json'
 const intervalMs = 10_000
@@ -45,30 +37,30 @@ export class EarlierCopies {
   /** Earlier edges can fetch these archives. */
   offered: VolumeSnapshot | undefined
   readonly #host: Host
-  readonly #disk: VolumeDisk
+  readonly #store: VolumeStore
   readonly #folder: string
   #offerAt = 0
 
-  constructor(host: Host, disk: VolumeDisk, folder: string) {
+  constructor(host: Host, store: VolumeStore, folder: string) {
     this.#host = host
-    this.#disk = disk
+    this.#store = store
     this.#folder = folder
   }
 
   /** Moves what the release stored to the disk, and deletes it afterwards. */
-  async migrate(deployment: Deployment, podman: PodmanVolumes): Promise<void> {
+  async migrate(deployment: Deployment, runtime: Runtime): Promise<void> {
     const file = join(this.#folder, earlierStateFile)
     const { snapshot, isOwn } = ((await readJson(file)) ?? {}) as { snapshot?: unknown; isOwn?: boolean }
     if (!isSnapshot(snapshot)) return
-    const names = [...new Set([...Object.keys(snapshot.hashes), ...volumesOf(deployment.application)])]
-    const own = names
-      .map(name => [name, join(podman.volumesFolder, `${deployment.tenure}.${name}`, '_data')] as const)
-      .filter(([, folder]) => isOwn === true && existsSync(folder))
+    const { tenure, application } = deployment
+    const names = [...Object.keys(snapshot.hashes), ...volumesOf(application)]
+    const stored = isOwn === true ? await runtime.call(volumeOperations.listEarlier, { tenure }) : []
+    const own = stored.filter(name => names.includes(name))
     // The volumes have more than their last archive.
     const at = snapshot.at + Number(own.length > 0)
-    if (at > this.#index) await this.#adopt(deployment, { ...snapshot, at }, new Map(own))
+    if (at > this.#index) await this.#adopt(deployment, { ...snapshot, at }, own)
     await rm(file)
-    await removeEarlierVolumes(podman, deployment.tenure)
+    await runtime.call(volumeOperations.deleteEarlier, { tenure })
     await this.#removeArchives()
   }
 
@@ -81,13 +73,12 @@ export class EarlierCopies {
 
   /** No program may run. Fault net/unreachable. */
   async fetch(deployment: Deployment, from: EarlierHolder): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     try {
       for (const hash of Object.values(from.snapshot.hashes)) {
         const path = targetOf(hostingApi.volume, { params: { name: deployment.name, hash } })
         await download(from, path, join(this.#folder, hash), this.#bytesMax)
       }
-      await this.#adopt(deployment, from.snapshot, new Map())
+      await this.#adopt(deployment, from.snapshot, [])
     } finally {
       await this.#removeArchives()
     }
@@ -101,13 +92,10 @@ export class EarlierCopies {
     this.#offerAt = Number.POSITIVE_INFINITY
     const archive = join(this.#folder, 'offered.tar')
     try {
-      await using snapshot = await this.#disk.snapshot()
-      using users = await openUserNamespace()
+      await using snapshot = await this.#store.snapshot()
       const hashes: Record<string, string> = {}
       for (const name of volumesOf(deployment.application)) {
-        await archiveVolume(users.pid, await checked(join(snapshot.folder, name)), parts =>
-          pipeline(parts, createWriteStream(archive, { mode: 0o600 })),
-        )
+        await pipeline(snapshot.export(name), createWriteStream(archive, { mode: 0o600 }))
         hashes[name] = await encryptArchive(archive, this.#keyOf(deployment), this.#folder)
       }
       this.offered = { at, hashes }
@@ -125,31 +113,28 @@ export class EarlierCopies {
   }
 
   get #index(): number {
-    return this.#disk.copies.at(-1)?.index ?? 0
+    return this.#store.copies.at(-1)?.index ?? 0
   }
 
   get #bytesMax(): number {
     return this.#host.settings['hosting.volumeBytesMax']
   }
 
-  /** `folders` has the volumes that need no archive. */
+  /** Podman has the volumes in `own`, which need no archive. */
   async #adopt(
     deployment: Deployment,
     { at, hashes }: VolumeSnapshot,
-    folders: ReadonlyMap<string, string>,
+    own: readonly string[],
   ): Promise<void> {
-    await using draft = await this.#disk.draft({ isLimited: false })
-    using users = await openUserNamespace()
-    for (const [name, folder] of folders) await runTool('cp', '--archive', folder, join(draft.folder, name))
-    for (const [name, hash] of Object.entries(hashes).filter(([name]) => !folders.has(name))) {
-      const [archive, folder] = [join(this.#folder, `${name}.tar`), join(draft.folder, name)]
+    await using draft = await this.#store.draft({ isLimited: false })
+    for (const name of own) await draft.importEarlier(name)
+    for (const [name, hash] of Object.entries(hashes).filter(([name]) => !own.includes(name))) {
+      const archive = join(this.#folder, `${name}.tar`)
       await decryptArchive(join(this.#folder, hash), this.#keyOf(deployment), archive, 2 * this.#bytesMax)
-      await mkdir(folder)
-      await chown(folder, firstUser, firstUser)
-      await extractVolume(users.pid, createReadStream(archive), folder).finally(() => rm(archive))
+      await draft.import(name, createReadStream(archive)).finally(() => rm(archive))
     }
-    const { epoch = 0, members = [] } = this.#disk.copies.at(-1) ?? {}
-    await this.#disk.replace(draft, { epoch, index: at, members })
+    const { epoch = 0, members = [] } = this.#store.copies.at(-1) ?? {}
+    await draft.apply({ epoch, index: at, members })
   }
 
   async #removeArchives(): Promise<void> {
@@ -165,11 +150,6 @@ export class EarlierCopies {
     const box = Buffer.from(application.volumeKeys?.[peers.self] ?? '', 'base64url')
     return peers.open(box, volumePurpose(name))
   }
-}
-
-export async function removeEarlierVolumes(podman: PodmanVolumes, tenure: string): Promise<void> {
-  const names = existsSync(podman.volumesFolder) ? await readdir(podman.volumesFolder) : []
-  await podman.removeVolumes(names.filter(name => name.startsWith(`${tenure}.`)))
 }
 
 /** The names become paths, and other machines choose them. */

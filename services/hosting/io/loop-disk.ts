@@ -1,29 +1,13 @@
 // A file system in a file, whose size bounds what an application can write.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { mkdir, open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder } from '../../../base/io/file.ts'
-import { isInstalled, lastWords, runTool, shellLine } from './run-tool.ts'
+import { isInstalled, runTool } from './run-tool.ts'
 
-export interface MountedDisk extends AsyncDisposable {
-  /** Works like `runTool`, one program at a time. A small shell starts programs much faster than the edge does. */
-  run(...words: readonly string[]): Promise<string>
-}
-
-/**
- * The edge holds the input of this shell open. So the disk is unmounted also if the edge is killed. `mount` reuses the
- * loop device of a file, and the lock keeps the edge and a backup from making two at the same moment.
- */
-const holder = `trap '' PIPE
-flock -o "$1" mount -t "$0" -o loop,noatime,nodev,nosuid,discard "$1" "$2" 2>&1 || exit
-printf '\\0%s\\0' 0
-while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done
-umount -l "$2"`
+const mountOptions = 'loop,noatime,nodev,nosuid,discard'
 const formats = {
   btrfs: ['mkfs.btrfs', '--quiet', '--metadata', 'single', '--nodiscard'],
   // These files end with their containers, so they need no journal.
@@ -36,17 +20,20 @@ export async function diskProblem(type: keyof typeof formats): Promise<string | 
   if (!isInstalled(program)) return `${program} is not installed`
   return open('/dev/loop-control', 'r+').then(
     handle => handle.close().then(() => undefined),
-    () => 'the edge may not use loop devices',
+    () => 'loop devices are not available',
   )
 }
 
-/** Creates the file if it is missing, and enlarges a smaller one. It takes only the space in use. Fault app/failed. */
+/**
+ * Creates the file if it is missing, and enlarges a smaller one. It takes only the space in use. The disk stays mounted
+ * when the process ends. Fault app/failed.
+ */
 export async function mountDisk(
   type: keyof typeof formats,
   file: string,
   sizeBytes: number,
   folder: string,
-): Promise<MountedDisk> {
+): Promise<AsyncDisposable> {
   await unmount(folder)
   await mkdir(folder, { recursive: true })
   if (!existsSync(file)) {
@@ -59,38 +46,28 @@ export async function mountDisk(
     await handle.sync()
     await rename(draft, file)
     await syncFolder(dirname(file))
-  } else if ((await stat(file)).size < sizeBytes) await truncate(file, sizeBytes)
-  // A signal to the group of the edge must not unmount the disk before the edge has made its last copy.
-  const child = spawn('sh', ['-c', holder, type, file, folder], {
-    detached: true,
-    stdio: ['pipe', 'pipe', 'ignore'],
+  } else await growDisk(file, sizeBytes)
+  // `mount` reuses the loop device of a file. The lock keeps the runtime and a backup from making two at one moment.
+  await runTool('flock', '-o', file, 'mount', '-t', type, '-o', mountOptions, file, folder).catch(cause => {
+    throw new Fault(
+      'app/failed',
+      `the machine cannot mount a disk: ${cause.message.replace('flock: ', '')}`,
+      { cause },
+    )
   })
-  const ended = once(child, 'exit')
-  const parts = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
-  const result = async (what: string): Promise<string> => {
-    for (let text = ''; ; ) {
-      const { done, value = '' } = await parts.next()
-      text += value
-      const [output, code, rest] = text.split('\0')
-      if (rest !== undefined && code === '0') return output!
-      if (rest !== undefined || done)
-        throw new Fault('app/failed', `${what}: ${lastWords(output!) || 'it failed'}`)
-    }
-  }
-  child.stdin.on('error', () => {})
-  await result('the machine cannot mount a disk')
-  const inTurn = createKeyedMutex()
-  return {
-    run: (...words) =>
-      inTurn('', () => {
-        child.stdin.write(`${shellLine(words)}\n`)
-        return result(words[0]!)
-      }),
-    async [Symbol.asyncDispose]() {
-      child.stdin.end()
-      await ended
-    },
-  }
+  return { [Symbol.asyncDispose]: () => unmount(folder) }
+}
+
+/** Enlarges a smaller file, also while it is mounted. Its file system keeps its size. Fault app/failed. */
+export async function growDisk(file: string, sizeBytes: number): Promise<void> {
+  if ((await stat(file)).size >= sizeBytes) return
+  await truncate(file, sizeBytes)
+  const devices = await runTool('losetup', '--noheadings', '--output', 'NAME', '--associated', file)
+  for (const device of devices.match(/\S+/g) ?? []) await runTool('losetup', '--set-capacity', device)
+}
+
+export function isMounted(folder: string): boolean {
+  return existsSync(folder) && statSync(folder).dev !== statSync(dirname(folder)).dev
 }
 
 /** Succeeds also if nothing is mounted there. */

@@ -10,6 +10,8 @@ import type { Host } from '../../host.ts'
 import { volumesOf } from '../application.ts'
 import type { Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch, ServiceUsage } from '../engine.ts'
+import { type OpenRuntime, openRuntime } from '../privileged/open-runtime.ts'
+import { VolumeDisk } from '../privileged/volume-disk.ts'
 import type { Outside } from './links.ts'
 import { diskProblem } from './loop-disk.ts'
 import { firstUser, Podman } from './podman.ts'
@@ -25,6 +27,7 @@ export class PodmanEngine implements Engine {
   readonly copies: Volumes | undefined
   readonly #host: Host
   readonly #podman: Podman
+  readonly #runtime: OpenRuntime
   readonly #folder: string
   readonly #outside: Outside
   /** Holds the CPU time of each container at the last measurement. Podman counts from the start of a container. */
@@ -35,22 +38,24 @@ export class PodmanEngine implements Engine {
     const podman = await Podman.open(folder)
     await removeWritableLayers(join(folder, 'layers'))
     // The volumes are opened in any case, so that those of an earlier version stay with their owner.
-    const volumes = await Volumes.open(host, podman, join(folder, 'volumes'))
-    const problem = await diskProblem('btrfs')
-    if (problem !== undefined)
-      host.log.warn({ what: problem }, 'this machine runs no applications with volumes')
-    return new PodmanEngine(host, podman, problem === undefined ? volumes : undefined, folder, outside)
+    const runtime = await openRuntime(folder)
+    const volumes = await Volumes.open(host, runtime, join(folder, 'volumes'))
+    const { problem } = volumes
+    if (problem !== '') host.log.warn({ what: problem }, 'this machine runs no applications with volumes')
+    return new PodmanEngine(host, podman, runtime, problem === '' ? volumes : undefined, folder, outside)
   }
 
   private constructor(
     host: Host,
     podman: Podman,
+    runtime: OpenRuntime,
     volumes: Volumes | undefined,
     folder: string,
     outside: Outside,
   ) {
     this.#host = host
     this.#podman = podman
+    this.#runtime = runtime
     this.volumes = this.copies = volumes
     this.#folder = folder
     this.#outside = outside
@@ -121,6 +126,7 @@ export class PodmanEngine implements Engine {
     await this.#podman.close()
     await removeWritableLayers(join(this.#folder, 'layers'))
     await this.volumes?.closeAll()
+    await this.#runtime[Symbol.asyncDispose]()
   }
 
   /** A new volume begins with what the first image that mounts it has at that path, as in Docker. */
@@ -130,7 +136,7 @@ export class PodmanEngine implements Engine {
       for (const { name, path } of volumes) {
         const fill = (folder: string) =>
           this.#podman.withImage(imageId, root => copyFromImage(root, path, folder))
-        folders.set(name, await this.volumes!.of(tenure).disk.volume(name, fill))
+        folders.set(name, await new VolumeDisk(join(this.#folder, 'volumes', tenure)).volume(name, fill))
       }
     return folders
   }

@@ -4,7 +4,18 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import {
+  chown,
+  mkdir,
+  mkdtemp,
+  open,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -13,15 +24,20 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { silentLog } from '../../../base/io/log.ts'
 import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Host } from '../../host.ts'
 import { ann, bob, TestNetwork } from '../../testing-host.ts'
 import type { Deployment, Running } from '../deployment.ts'
+import { connectToSocket, createRuntimeClient } from '../privileged/client.ts'
+import { serveOperations } from '../privileged/server.ts'
+import { receiveVolumes, sendVolumes } from '../privileged/volume-backup.ts'
+import { openVolumes } from '../privileged/volume-handlers.ts'
+import { volumeOperations } from '../privileged/volume-operations.ts'
 import { diskProblem } from './loop-disk.ts'
 import { firstUser } from './podman.ts'
 import { Volumes } from './replicate-volumes.ts'
 import { decryptArchive, encryptArchive } from './volume-archive.ts'
-import { receiveVolumes, sendVolumes } from './volume-backup.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 const key = new Uint8Array(32).fill(7)
@@ -32,7 +48,7 @@ async function until(isDone: () => unknown): Promise<void> {
   for (const signal = AbortSignal.timeout(120_000); !isDone(); await delay(50)) signal.throwIfAborted()
 }
 
-/** `prepare` fills the folder of a machine before its first start. */
+/** `prepare` fills the folder of a machine before its first start. Its runtime has the folder `runtime` in there. */
 async function openMachines(t: TestContext, count: number, prepare?: (folder: string) => Promise<void>) {
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())
@@ -53,24 +69,52 @@ async function openMachines(t: TestContext, count: number, prepare?: (folder: st
     const removeVolumes = async (names: readonly string[]): Promise<void> => {
       for (const name of names) await rm(join(volumesFolder, name), { recursive: true })
     }
+    const socket = join(root, `${i}.sock`)
+    const startRuntime = async () => {
+      const part = await openVolumes({ folder: join(folder, 'runtime') }, { volumesFolder, removeVolumes })
+      const find = async (name: string) => part.handlers.find(({ operation }) => operation.name === name)
+      return { ...part, ...(await serveOperations(socket, find, silentLog)) }
+    }
+    let served = await startRuntime()
+    stack.defer(() => served.close().then(served.unmountAll))
+    const runtime = { ...createRuntimeClient(() => connectToSocket(socket)), isChild: false }
     const withClock = Object.create(host, { clock: { value: realClock } })
-    const volumes = await Volumes.open(withClock, { volumesFolder, removeVolumes }, join(folder, 'volumes'))
-    stack.defer(() => volumes.closeAll())
+    const volumes = await Volumes.open(withClock, runtime, join(folder, 'volumes'))
+    stack.defer(() => volumes.close(deployment.tenure))
     await host.tenures.endMigration()
     const deployment = { name: 'app', tenure: host.tenures.keyOf('app'), application } as unknown as Running
-    const replica = await volumes.open(deployment)
-    replica.follow(deployment.application)
-    /** Takes the lease, and returns the folder of the volume. */
-    const take = async (): Promise<string> => {
-      replica.isAble = true
-      await until(() => replica.holds)
-      await replica.take()
-      return volumes.of(deployment.tenure).disk.volume('data', async path => {
-        await mkdir(path)
-        await chown(path, firstUser, firstUser)
-      })
+    const openReplica = async () => {
+      const replica = await volumes.open(deployment)
+      replica.follow(deployment.application)
+      return replica
     }
-    return { folder, host, volumes, deployment, replica, take }
+    const machine = {
+      folder,
+      host,
+      runtime,
+      volumes,
+      deployment,
+      replica: await openReplica(),
+      /** Takes the lease, and returns the folder of the volume. */
+      async take(): Promise<string> {
+        machine.replica.isAble = true
+        await until(() => machine.replica.holds)
+        await machine.replica.take()
+        return served.volumeFolder(deployment.tenure, 'data', async path => {
+          await mkdir(path)
+          await chown(path, firstUser, firstUser)
+        })
+      },
+      /** Restarts the edge and its runtime. */
+      async restart(whileStopped: () => Promise<void>): Promise<void> {
+        await volumes.closeAll()
+        await served.close()
+        await whileStopped()
+        served = await startRuntime()
+        machine.replica = await openReplica()
+      },
+    }
+    return machine
   })
   return { network, machines: await Promise.all(machines) }
 }
@@ -106,18 +150,70 @@ test('a volume has a quota, and moves with all that was written', { skip }, asyn
   assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'three rows')
   await importing(archive)
   await writeFile(join(folder, 'last'), 'unconfirmed')
-  await symlink('/', join(folder, '../link'))
   first.replica.isAble = false
   first.replica.leave()
   const moved = await second.take()
   assert.equal(await readFile(join(moved, 'rows'), 'utf8'), 'two rows')
   assert.deepEqual(await readdir(moved), ['last', 'rows'])
   await assert.rejects(first.replica.barrier()(), /lost the lease/)
-  await assert.rejects(
-    second.volumes.of(second.deployment.tenure).disk.volume('link', assert.fail),
-    /damaged/,
-  )
   assert.deepEqual(network.errors, [])
+})
+
+test('the volumes stay in use while the edge of their writer restarts', { skip }, async t => {
+  const { machines, network } = await openMachines(t, 3)
+  const [writer, ...others] = machines as [(typeof machines)[0], ...typeof machines]
+  const rows = join(await writer.take(), 'rows')
+  for (const { replica } of others) replica.isAble = true
+  await using file = await open(rows, 'a')
+  await file.write('before ')
+  const { epoch } = writer.replica.head!
+  assert.ok(await writer.replica.staysOnStop())
+  await writer.restart(async () => {
+    const { id } = writer.replica.head!
+    assert.ok(others.some(({ replica }) => replica.head?.id === id))
+    assert.ok(others.every(({ replica }) => replica.awaitsHolder))
+    await file.write('meanwhile ')
+  })
+  assert.ok(writer.replica.mayRun)
+  await writer.take()
+  await file.write('after')
+  await writer.replica.barrier()()
+  assert.equal(writer.replica.head!.epoch, epoch)
+  const { folder, deployment, replica } = others.find(
+    one => one.replica.head?.id === writer.replica.head!.id,
+  )!
+  const copy = join(folder, 'runtime/volumes', deployment.tenure, 'disk/copies', replica.head!.id)
+  assert.equal(await readFile(join(copy, 'data/rows'), 'utf8'), 'before meanwhile after')
+  assert.deepEqual(network.errors, [])
+})
+
+test('the runtime keeps requests and copies within the disk', { skip }, async t => {
+  const { folder, runtime, deployment, take, replica } = (await openMachines(t, 1)).machines[0]!
+  const { tenure } = deployment
+  const { add, restore, send, receive, keep, snapshot, export: archive } = volumeOperations
+  const live = join(await take(), '..')
+  const malformed = { code: 'bytes/malformed' }
+  const draft = await runtime.call(snapshot, { tenure })
+  await assert.rejects(runtime.call(restore, { tenure: '../other', bytesMax }), malformed)
+  await assert.rejects(runtime.call(send, { tenure, id: '../../live' }), malformed)
+  await assert.rejects(runtime.call(archive, { tenure, draft, volume: '..' }), malformed)
+  const copy = { ...replica.head!, id: '0'.repeat(16) }
+  const input = [Buffer.from('no stream of btrfs')]
+  await assert.rejects(runtime.call(receive, { tenure, bytesMax, id: copy.id }, { input }), /btrfs/)
+  await assert.rejects(runtime.call(keep, { tenure, copy }), /damaged/)
+  await symlink(folder, join(live, 'link'))
+  await runtime.call(add, { tenure, about: { epoch: 1, index: 1, members: [] } })
+  await assert.rejects(runtime.call(restore, { tenure, bytesMax }), /damaged/)
+  const linked = await runtime.call(snapshot, { tenure })
+  await assert.rejects(runtime.call(archive, { tenure, draft: linked, volume: 'link' }), /damaged/)
+})
+
+test('an edge begins no empty volumes while its own folder has their disk', { skip }, async t => {
+  const opening = openMachines(t, 1, async folder => {
+    await mkdir(join(folder, 'volumes', 'app'), { recursive: true })
+    await writeFile(join(folder, 'volumes', 'app', 'copies.json'), '{}')
+  })
+  await assert.rejects(opening, /edge join --hosting/)
 })
 
 test('a machine that is restored from a backup runs its volumes alone', { skip }, async t => {
@@ -125,9 +221,10 @@ test('a machine that is restored from a backup runs its volumes alone', { skip }
   await writeFile(join(await old.take(), 'rows'), 'in no copy')
   const { machines, network } = await openMachines(t, 1, async folder => {
     let bytes = Buffer.alloc(0)
-    const from = join(old.folder, 'volumes', old.deployment.tenure)
+    const from = join(old.folder, 'runtime', 'volumes', old.deployment.tenure)
     const copy = await sendVolumes(from, async parts => void (bytes = await buffer(parts)))
-    await receiveVolumes(join(folder, 'volumes', 'app'), copy!, Readable.from([bytes]), bytesMax)
+    await mkdir(join(folder, 'volumes', 'app'), { recursive: true })
+    await receiveVolumes(join(folder, 'runtime', 'volumes', 'app'), copy!, Readable.from([bytes]), bytesMax)
   })
   assert.equal(await readFile(join(await machines[0]!.take(), 'rows'), 'utf8'), 'in no copy')
   assert.deepEqual(network.errors, [])
@@ -186,5 +283,5 @@ for (const isOwn of [false, true])
       await network.pass(days * dayMs, dayMs)
       await volumes.clean(new Set([host.tenures.keyOf('app')]))
     }
-    assert.deepEqual(await readdir(join(folder, 'volumes')), [])
+    for (const path of ['volumes', 'runtime/volumes']) assert.deepEqual(await readdir(join(folder, path)), [])
   })

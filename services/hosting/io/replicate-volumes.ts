@@ -1,69 +1,79 @@
-// The volumes of all applications on this machine: opens the disk and the replica of each, exports and imports volumes,
+// The volumes of all applications on this machine: opens the store and the replica of each, exports and imports volumes,
 // and deletes those that are no longer used.
 
-import { randomUUID } from 'node:crypto'
-import { createReadStream, createWriteStream, existsSync } from 'node:fs'
-import { chown, mkdir, readdir, rm, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
 import type { VolumeSnapshot } from '../../../base/api/hosting.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { within } from '../../../base/concurrency/within.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import type { Deployment } from '../deployment.ts'
 import type { Copies, EarlierHolder, EngineVolumes } from '../engine.ts'
+import type { OpenRuntime } from '../privileged/open-runtime.ts'
+import { copiesFile } from '../privileged/volume-files.ts'
+import { volumeOperations } from '../privileged/volume-operations.ts'
 import { VolumeReplica } from '../volume-replica.ts'
 import { CopyExchange } from './copy-exchange.ts'
-import {
-  EarlierCopies,
-  earlierStateFile,
-  type PodmanVolumes,
-  removeEarlierVolumes,
-} from './earlier-copies.ts'
+import { EarlierCopies, earlierStateFile } from './earlier-copies.ts'
 import { limitBytes } from './limit-bytes.ts'
-import { unmount } from './loop-disk.ts'
-import { firstUser } from './podman.ts'
-import { archiveVolume, extractVolume, openUserNamespace } from './volume-archive.ts'
-import { checked, copiesFile, VolumeDisk } from './volume-disk.ts'
+import { VolumeStore } from './volume-store.ts'
+
+type VolumesRuntime = Omit<OpenRuntime, typeof Symbol.asyncDispose>
 
 interface Opened {
   readonly replica: VolumeReplica
-  readonly disk: VolumeDisk
+  readonly store: VolumeStore
   readonly earlier: EarlierCopies
 }
 
 const unusedMs = 7 * 86_400_000
 /** This file has the date since which no application has used the volumes. */
 const unusedFile = 'unused'
-/** No tenure has this key. */
-const draftsFolder = '.drafts'
+/** The last messages of an edge that stops have this long to arrive. */
+const flushMs = 2000
 /** A failure that repeats is logged this often. */
 const warningMs = 30_000
 
 /** Volumes and their copies are stored under the key of a tenure (services/tenures.ts). */
 export class Volumes implements Copies, EngineVolumes {
+  /** Says why this machine keeps no volumes. It is empty if it does. */
+  readonly problem: string
   readonly #host: Host
-  readonly #podman: PodmanVolumes
+  readonly #runtime: VolumesRuntime
   readonly #folder: string
   readonly #exchange: CopyExchange
   readonly #opened = new Map<string, Opened>()
+  /** The runtime has copies of these tenures. */
+  readonly #stored: Set<string>
   #warnAt = 0
 
-  static async open(host: Host, podman: PodmanVolumes, folder: string): Promise<Volumes> {
-    await rm(join(folder, draftsFolder), { recursive: true, force: true })
+  /** `folder` belongs to the edge, and has a folder with the vote for each tenure. */
+  static async open(host: Host, runtime: VolumesRuntime, folder: string): Promise<Volumes> {
+    // Release 0.3.0 stored imports there.
+    await rm(join(folder, '.drafts'), { recursive: true, force: true })
     await makeFolder(folder, 0o700)
+    const listed = await runtime.call(volumeOperations.list, {})
     const tenures = await readdir(folder)
     host.tenures.adopt(() => tenures)
-    return new Volumes(host, podman, folder)
+    return new Volumes(host, runtime, folder, listed)
   }
 
-  private constructor(host: Host, podman: PodmanVolumes, folder: string) {
+  private constructor(
+    host: Host,
+    runtime: VolumesRuntime,
+    folder: string,
+    { tenures, problem }: { readonly tenures: readonly string[]; readonly problem: string },
+  ) {
+    this.problem = problem
     this.#host = host
-    this.#podman = podman
+    this.#runtime = runtime
     this.#folder = folder
+    this.#stored = new Set(tenures)
     this.#exchange = new CopyExchange(host, tenure => this.#opened.get(tenure))
   }
 
@@ -71,39 +81,42 @@ export class Volumes implements Copies, EngineVolumes {
     const { peers, clock, date, settings } = this.#host
     const { tenure } = deployment
     const folder = join(this.#folder, tenure)
-    const disk = await VolumeDisk.open({
+    const store = await VolumeStore.open({
+      runtime: this.#runtime,
+      tenure,
       folder,
       bytesMax: settings['hosting.volumeBytesMax'],
       request: (peer, ids) => this.#exchange.request(tenure, peer, ids),
     })
-    const earlier = new EarlierCopies(this.#host, disk, folder)
-    await earlier.migrate(deployment, this.#podman).catch(async error => {
-      await disk.close()
-      throw error
-    })
+    const earlier = new EarlierCopies(this.#host, store, folder)
+    await earlier.migrate(deployment, this.#runtime)
     const replica = new VolumeReplica({
       self: peers.self,
       clock,
       date,
       random: realRandom,
-      store: disk,
+      store,
+      outlivesEdge: !this.#runtime.isChild,
       send: (peer, message) => this.#exchange.send(tenure, peer, message),
       onError: (error, what) => this.#report(tenure, error, what),
     })
-    this.#opened.set(tenure, { replica, disk, earlier })
+    this.#opened.set(tenure, { replica, store, earlier })
     return replica
   }
 
   async close(tenure: string): Promise<void> {
-    const { replica, disk } = this.#opened.get(tenure) ?? {}
-    this.#opened.delete(tenure)
-    disk?.interrupt()
-    await replica?.close()
-    await disk?.close()
+    await this.#closeReplica(tenure)
+    await this.#runtime.call(volumeOperations.close, { tenure }).catch(withoutFault)
   }
 
+  /** Call it when the edge stops, once no traffic passes. The disks stay mounted. */
   async closeAll(): Promise<void> {
-    await Promise.all([...this.#opened.keys()].map(tenure => this.close(tenure)))
+    await Promise.all(
+      [...this.#opened].map(([tenure, { replica }]) =>
+        replica.suspend().then(() => this.#closeReplica(tenure)),
+      ),
+    )
+    await within(this.#host.clock, flushMs, this.#exchange.flush())
   }
 
   /** Fault app/failed unless the volumes are open. */
@@ -117,7 +130,9 @@ export class Volumes implements Copies, EngineVolumes {
     const { replica, earlier } = this.#opened.get(tenure) ?? {}
     if (replica !== undefined)
       return earlier?.offered ?? (replica.head && { at: replica.head.index, hashes: {} })
-    const isStored = [copiesFile, earlierStateFile].some(name => existsSync(join(this.#folder, tenure, name)))
+    const isStored =
+      this.#stored.has(tenure) ||
+      [copiesFile, earlierStateFile].some(name => existsSync(join(this.#folder, tenure, name)))
     return isStored ? { at: 0, hashes: {} } : undefined
   }
 
@@ -146,9 +161,9 @@ export class Volumes implements Copies, EngineVolumes {
     volume: string,
     send: (archive: Readable) => Promise<void>,
   ): Promise<void> {
-    await using snapshot = await this.of(tenure).disk.snapshot()
-    using users = await openUserNamespace()
-    await archiveVolume(users.pid, await checked(join(snapshot.folder, volume)), send)
+    await using snapshot = await this.of(tenure).store.snapshot()
+    const archive = snapshot.export(volume).on('error', () => {})
+    await send(archive).finally(() => archive.destroy())
   }
 
   async import(
@@ -157,16 +172,17 @@ export class Volumes implements Copies, EngineVolumes {
     archive: Readable,
     restart: (whileStopped: () => Promise<void>) => Promise<void>,
   ): Promise<void> {
-    const { replica, disk } = this.of(tenure)
-    await using draft = await disk.draft({ isLimited: true })
-    await this.#unpack(archive, join(draft.folder, volume)).catch(error => {
+    const { replica, store } = this.of(tenure)
+    const limited = limitBytes(this.#host.settings['hosting.volumeBytesMax'])
+    await using draft = await store.draft({ isLimited: true })
+    await draft.import(volume, limited(archive.iterator({ destroyOnReturn: false }))).catch(error => {
       throw isFault(error) ? new Fault(error.code, `${volume} is unchanged: ${error.message}`) : error
     })
     await restart(() =>
       replica.change(async () => {
         if (!replica.holds) throw new Fault('app/failed', `${volume} is unchanged: the application has moved`)
         const { epoch, index, members } = replica.head!
-        await disk.replace(draft, { epoch, index: index + 1, members })
+        await draft.apply({ epoch, index: index + 1, members })
       }),
     )
     await replica.barrier()()
@@ -174,35 +190,25 @@ export class Volumes implements Copies, EngineVolumes {
 
   async clean(used: ReadonlySet<string>): Promise<void> {
     const date = this.#host.date()
-    for (const tenure of await readdir(this.#folder)) {
-      if (tenure === draftsFolder) continue
+    for (const tenure of new Set([...(await readdir(this.#folder)), ...this.#stored])) {
       const [folder, file] = [join(this.#folder, tenure), join(this.#folder, tenure, unusedFile)]
       const since = await readOptionalText(file)
       if (used.has(tenure) || this.#opened.has(tenure)) await rm(file, { force: true })
       else if (since === undefined) await writeWhole(file, `${date}`)
       else if (date >= Number(since) + unusedMs) {
-        await removeEarlierVolumes(this.#podman, tenure)
-        await unmount(join(folder, 'disk'))
+        await this.#runtime.call(volumeOperations.delete, { tenure })
+        this.#stored.delete(tenure)
         await rm(folder, { recursive: true, force: true })
       }
     }
   }
 
-  /** The archive is stored first, because tar takes one that breaks off between two files for complete. */
-  async #unpack(archive: Readable, folder: string): Promise<void> {
-    const bytesMax = this.#host.settings['hosting.volumeBytesMax']
-    const file = join(this.#folder, draftsFolder, randomUUID())
-    await mkdir(join(this.#folder, draftsFolder), { recursive: true })
-    try {
-      await pipeline(archive, limitBytes(bytesMax), createWriteStream(file, { mode: 0o600 }))
-      if ((await stat(file)).size === 0) throw new Fault('bytes/malformed', 'the archive is empty')
-      await mkdir(folder)
-      await chown(folder, firstUser, firstUser)
-      using users = await openUserNamespace()
-      await extractVolume(users.pid, createReadStream(file), folder)
-    } finally {
-      await rm(file, { force: true })
-    }
+  async #closeReplica(tenure: string): Promise<void> {
+    const { replica, store } = this.#opened.get(tenure) ?? {}
+    this.#opened.delete(tenure)
+    store?.interrupt()
+    await replica?.close()
+    if (replica?.head !== undefined) this.#stored.add(tenure)
   }
 
   #report(tenure: string, err: unknown, what: string): void {

@@ -1,29 +1,28 @@
 // Takes the volumes of an application out of their disk for a backup, and makes a new disk from that.
 //
-// The backup is a process of its own, and works whether or not the edge runs. It mounts the disk a second time, which
-// shares the file system with the edge, and sends a snapshot from `backups/`, where the edge deletes nothing.
+// The backup is a command of root, and works whether or not the runtime runs. It mounts the disk a second time, which
+// shares the file system with the runtime, and sends a snapshot from `backups/`, where the runtime deletes nothing.
 
 import { spawn } from 'node:child_process'
 import { lstat, mkdir, mkdtemp, readdir, rename, rmdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream/promises'
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import { isAlive, unlessMissing, writeWhole } from '../../../base/io/file.ts'
+import { Fault } from '../../../base/fault.ts'
+import { isAlive, unlessMissing } from '../../../base/io/file.ts'
+import { diskProblem, mountDisk } from '../io/loop-disk.ts'
 import type { Copy } from '../volume-replica.ts'
-import { diskProblem, mountDisk } from './loop-disk.ts'
-import { endOf } from './run-tool.ts'
 import {
   btrfs,
-  btrfsFailure,
   checked,
-  copiesFile,
   discard,
   diskBytesOf,
   diskFile,
   newId,
   readDiskState,
-} from './volume-disk.ts'
+  receiveSubvolume,
+  sendSubvolume,
+  writeDiskState,
+} from './volume-files.ts'
 
 const attemptsMax = 10
 
@@ -48,21 +47,13 @@ export async function sendVolumes(
   const snapshot = join(backups, name)
   stack.defer(() => discard(snapshot))
   const { epoch, index } = await takeSnapshot(folder, disk, snapshot)
-  const child = spawn('btrfs', ['--quiet', 'send', snapshot])
-  const ended = endOf(child, btrfsFailure)
-  stack.defer(async () => {
-    child.kill()
-    child.stdout.destroy()
-    await ended.catch(withoutFault)
-  })
-  // Without a listener, Node.js drops the unread output of a program that has ended.
-  await Promise.all([send(child.stdout.on('readable', () => {})), ended])
+  await sendSubvolume([snapshot], send)
   // With its members of today, an old copy could later be a majority by itself, and outrank newer ones. The id is new,
   // because no other machine can send the difference to this snapshot.
   return { id: newId(), epoch, index, members: [] }
 }
 
-/** Only an edge that runs as root makes disks. The kernel must not be given a file system of another user. */
+/** Only root makes disks. The kernel must not be given a file system of another user. */
 async function requireOwnDisk(path: string): Promise<void> {
   const stats = await lstat(path).catch(unlessMissing)
   if (stats === undefined) throw new Fault('app/failed', `${diskFile} is missing`)
@@ -76,12 +67,12 @@ async function requireOwnDisk(path: string): Promise<void> {
 async function takeSnapshot(folder: string, disk: string, snapshot: string): Promise<Copy> {
   for (let attempt = 1; ; attempt++) {
     const before = await readDiskState(folder)
-    const [head, isOwn] = [before.copies.at(-1)!, before.generation !== undefined]
+    const [head, isOwn] = [before.copies.at(-1)!, before.isOwn]
     try {
       const source = await checked(isOwn ? join(disk, 'live') : join(disk, 'copies', head.id))
       await btrfs('subvolume', 'snapshot', '-r', source, snapshot)
-      const { copies, generation } = await readDiskState(folder)
-      if (!isOwn || (generation !== undefined && copies.at(-1)!.epoch === head.epoch)) return head
+      const after = await readDiskState(folder)
+      if (!isOwn || (after.isOwn && after.copies.at(-1)!.epoch === head.epoch)) return head
       await discard(snapshot)
       throw new Fault('app/failed', 'the application keeps moving between machines')
     } catch (error) {
@@ -103,18 +94,11 @@ export async function receiveVolumes(
   // A quota counts only what was written after it was enabled.
   await btrfs('quota', 'enable', join(copies, '..'))
   await mkdir(copies)
-  // The archive chooses the paths in the stream, so the program sees the copies only.
-  const child = spawn('btrfs', ['--quiet', 'receive', '--chroot', copies])
-  const [sent, received] = await Promise.allSettled([
-    pipeline(parts, child.stdin),
-    endOf(child, btrfsFailure),
-  ])
-  if (received.status === 'rejected') throw received.reason
-  if (sent.status === 'rejected') throw sent.reason
+  await receiveSubvolume(copies, parts)
   const [name = ''] = await readdir(copies)
   await rename(await checked(join(copies, name)), join(copies, copy.id))
   await btrfs('filesystem', 'sync', copies)
-  await writeWhole(join(folder, copiesFile), JSON.stringify({ version: 2, copies: [copy] }))
+  await writeDiskState(folder, { copies: [copy], isOwn: false })
 }
 
 /** Fault tool/missing. */
@@ -130,8 +114,14 @@ async function mount(stack: AsyncDisposableStack, folder: string, sizeBytes: num
   await requireVolumeTools()
   const own = await mkdtemp(join(tmpdir(), 'inxt-volumes-'))
   const disk = join(own, 'disk')
-  // Nothing is deleted recursively, because the disk is still mounted if its shell was killed.
+  // Nothing is deleted recursively, because the disk is still mounted if unmounting has failed.
   for (const path of [own, disk]) stack.defer(() => rmdir(path).catch(() => {}))
+  // This shell unmounts the disk if the command is killed.
+  const guard = spawn('sh', ['-c', 'read line; umount -l "$0"', disk], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  })
+  stack.defer(() => void guard.kill())
   stack.use(await mountDisk('btrfs', join(folder, diskFile), sizeBytes, disk))
   return disk
 }
