@@ -23,6 +23,7 @@ const terms = about(
   v.optional(
     v.object({
       allowsUnlimited: about(v.boolean(), 'Whether a service may run without limits for memory and CPU.'),
+      memoryBytes: about(nonNegative, 'All applications of the machine share this much memory.'),
       outgoing: about(
         knownWord(['direct', 'proxy', 'none'], 'none'),
         'How applications reach other servers: by ordinary connections, by an HTTP proxy, or not at all.',

@@ -32,13 +32,6 @@ export async function logs(typed: string | undefined, options: LogOptions): Prom
   await withLogRequest(await siteLabel(typed), options, request => show(request, options))
 }
 
-export function readLastLines(
-  name: string,
-  options: AccountOptions,
-): Promise<{ edge: string; text: string }[]> {
-  return withLogRequest(name, options, request => openFunctionLog(request)())
-}
-
 async function withLogRequest<T>(
   name: string,
   options: AccountOptions,

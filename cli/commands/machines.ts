@@ -2,10 +2,10 @@
 
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { readMachines } from '../../client/applications/machines.ts'
 import { mbitOf, misfit, monthlyPrice } from '../../services/hosting/placement.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson } from '../terminal.ts'
-import { readMachines } from './app/machines.ts'
 
 interface MachinesOptions extends NetworkOptions {
   cpu: number

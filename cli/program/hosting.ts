@@ -49,7 +49,7 @@ export function addHosting(program: Command): void {
 
   example(changing(app.command('deploy')), 'inxt app deploy compose.yaml myapp')
     .description('run the services of a Compose file on the nearest machines that fit')
-    .argument('<file>', 'Compose file; docs/publishing/hosting.md says what it may contain')
+    .argument('<file>', 'Compose file; docs/publishing/compose.md says what it may contain')
     .argument(...nameWords)
     .option(...nearOption)
     .addOption(

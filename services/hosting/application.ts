@@ -16,6 +16,8 @@ export interface Application {
   readonly count: number
   /** At most this many machines run it under high load. The default is `count`. */
   readonly countMax?: number
+  /** Machines that join later must be in one of these. An empty list allows all. Release 0.3.0 wrote none. */
+  readonly countries?: readonly string[]
   /** This port answers requests. `health` is a path; without one, an open port is enough. */
   readonly entrance: { readonly port: number; readonly health: string }
   /** A rule such as `app:admin.shop` leads to one of these. */
@@ -138,6 +140,7 @@ function problemOf(value: Application): string | undefined {
   if (!isWhole(count, 1, countMax)) return `"count" must be from 1 to ${countMax}`
   if (value.countMax !== undefined && !isWhole(value.countMax, count, volumes.length > 0 ? 1 : countMax))
     return `"countMax" must be from ${count} to ${countMax}, and 1 with volumes`
+  if (!isList(value.countries ?? [], 300)) return '"countries" must be a list'
   if (!isWhole(entrance.port, 1, 65_535)) return '"port" must be from 1 to 65535'
   if (!healthPattern.test(entrance.health)) return '"health" must be a path'
   if (!Array.isArray(services) || services.length < 1 || services.length > servicesMax)
@@ -241,13 +244,14 @@ export function limitsOf(
   return { processors: limit('processors'), memoryBytes: limit('memoryBytes') }
 }
 
-/** Returns what a machine reserves for all services together. A service without a limit reserves nothing. */
+/** Returns what a machine reserves for all services together. A service without a limit reserves next to nothing. */
 export function needsOf({ services }: Pick<Application, 'services'>): {
   processors: number
   memoryBytes: number
 } {
-  const sum = (one: Resource) => services.reduce((total, service) => total + (limitsOf(service)[one] ?? 0), 0)
-  return { processors: sum('processors'), memoryBytes: sum('memoryBytes') }
+  const sum = (one: Resource, least: number): number =>
+    services.reduce((total, service) => total + (limitsOf(service)[one] ?? least), 0)
+  return { processors: sum('processors', 0), memoryBytes: sum('memoryBytes', memoryBytesMin) }
 }
 
 /** The name of an application is a label of the registry. */

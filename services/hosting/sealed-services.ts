@@ -60,7 +60,15 @@ const runtime = v.object({
   ),
   // If the Compose file does not say which service has the port for visitors, it is true for all.
   isEntrance: v.boolean(),
-  waitsFor: listOf(v.object({ service: v.string(), until: v.picklist(conditions) })),
+  waitsFor: listOf(
+    v.object({
+      service: v.string(),
+      until: v.picklist(conditions),
+      // These are `restart: true` and `required: false` of `depends_on`.
+      restarts: v.optional(v.boolean()),
+      isOptional: v.optional(v.boolean()),
+    }),
+  ),
   health: v.optional(healthCheck),
   restart: v.picklist(['no', 'on-failure', 'always', 'unless-stopped']),
   // The count of `on-failure:3`. Without it, there is no end to the restarts.
@@ -129,9 +137,17 @@ function needsNewerMachine({
   return unlimited.length + seeds.length > 0 || hasNewPolicy || health?.startIntervalMs !== undefined
 }
 
+/** Leaves out the details of supervision that a machine of release 0.3.0 lacks. */
+export function forEarlierMachines({ restartsMax: _, health, ...service }: FullService): FullService {
+  const { startIntervalMs: __, ...check } = health ?? {}
+  const restart = service.restart === 'unless-stopped' ? 'always' : service.restart
+  return { ...service, restart, health: health && (check as HealthCheck) }
+}
+
 /** Machines of release 0.3.0 refuse a text without `services`. */
 export function formatSealedServices({ services, ...rest }: SealedServices): string {
-  return JSON.stringify({ ...rest, [services.some(needsNewerMachine) ? 'services2' : 'services']: services })
+  const key = services.some(needsNewerMachine) ? 'services2' : 'services'
+  return JSON.stringify({ version: 2, ...rest, [key]: services })
 }
 
 /** The public part decides about resources and volumes, because machines were chosen by it. Fault bytes/malformed. */
@@ -142,12 +158,25 @@ export function parseSealedServices(
   if (Buffer.byteLength(text) > servicesBytesMax)
     throw malformed(`their commands and variables have more than ${servicesBytesMax} bytes`)
   try {
-    const sealed = JSON.parse(text) as SealedServices & { services2?: SealedServices['services'] }
+    const sealed = JSON.parse(text) as SealedServices & {
+      version?: 2
+      services2?: SealedServices['services']
+    }
     const { owner, hasPrivateImages, services2: services = sealed.services } = sealed
     const full = application.services.map((open, i) => {
       const { name, processors, memoryBytes, unlimited, volumes = [] } = open
       const { unlimited: _, ...own } = services[i]!
-      const service = { ...own, name, processors, memoryBytes, volumes, ...(unlimited && { unlimited }) }
+      // Release 0.3.0 restarted every service that failed, and its applications rely on that.
+      const restart = sealed.version === undefined && own.restart === 'no' ? 'on-failure' : own.restart
+      const service = {
+        ...own,
+        restart,
+        name,
+        processors,
+        memoryBytes,
+        volumes,
+        ...(unlimited && { unlimited }),
+      }
       const { issues } = v.safeParse(runtime, service)
       const problem = issues ? `${v.getDotPath(issues[0])} is not valid` : serviceProblem(service)
       if (problem !== undefined) throw malformed(`service "${name}": ${problem}`)

@@ -5,6 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { Fault } from '../../../base/fault.ts'
+import { fullImageName } from '../../../client/applications/images.ts'
+import { findFolderVolumes } from '../../../client/applications/mounted-folders.ts'
+import { packServices } from '../../../client/applications/pack-services.ts'
+import { type Project, readProject } from '../../../client/applications/project.ts'
 import { hostingSettings } from '../../../config/hosting-settings.ts'
 import { isApplicationName } from '../../../services/hosting/application.ts'
 import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
@@ -14,9 +18,6 @@ import { ApplicationObjects } from '../../../services/hosting/kubernetes/applica
 import { type ClusterPlan, checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
 import { idOf, namespacePrefix } from '../../../services/hosting/kubernetes/object-names.ts'
 import { printWarning, quiet } from '../../terminal.ts'
-import { fullImageName } from './images.ts'
-import { packServices } from './pack-services.ts'
-import { readProject } from './project.ts'
 
 interface ExportOptions {
   registry: string
@@ -33,9 +34,13 @@ export async function appExport(file: string, name: string, options: ExportOptio
 export async function exportedText(file: string, name: string, options: ExportOptions): Promise<string> {
   if (!isApplicationName(name))
     throw new Fault('input/invalid', `${JSON.stringify(name)} is not a valid name: use a-z, 0-9 and "-"`)
-  const compose = withOneEntrance(await readProject(file))
+  const project = await readProject(file)
+  for (const note of project.compose.notes) printWarning(note)
+  const compose = withOneEntrance(project.compose)
+  if (compose.furtherEntrances.length > 0)
+    printWarning('x-inxt.entrances: the objects have the main entrance only')
   const { entrance, count, architecture, insertedValues } = compose
-  const packed = await pack(file, compose, ({ name: service, source }) =>
+  const packed = await pack({ ...project, compose }, ({ name: service, source }) =>
     'image' in source && !/^(oci|oci-archive|docker-archive):/.test(source.image)
       ? fullImageName(source.image)
       : `${options.registry}/${name}-${service}`,
@@ -78,20 +83,19 @@ function withOneEntrance(compose: ComposeApplication): ComposeApplication {
 }
 
 async function pack(
-  file: string,
-  compose: ComposeApplication,
+  project: Project,
   nameImage: (service: ComposeService) => string,
 ): Promise<Pick<ClusterPlan, 'services' | 'copies'>> {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-app-'))
   try {
     await mkdir(join(folder, 'images'))
     const services = await packServices({
-      file,
-      compose,
+      ...project,
       architecture: '',
-      before: undefined,
+      folderVolumes: await findFolderVolumes(project, undefined),
       folder,
-      terminal: quiet,
+      steps: quiet,
+      warn: printWarning,
       nameImage,
     })
     return { services, copies: await readCopies(folder, services) }

@@ -1,14 +1,15 @@
 // `inxt app scale`: changes the number of machines that run an application.
 
 import { Fault } from '../../../base/fault.ts'
+import { awaitApplication } from '../../../client/applications/await-application.ts'
 import { readApplication, readPublished } from '../../../client/applications/read-application.ts'
 import { replaceFile } from '../../../client/publish/replace-file.ts'
 import { applicationFile, countMax, parseApplication } from '../../../services/hosting/application.ts'
 import { findEdges } from '../../open-chain.ts'
-import { createTerminal, quiet } from '../../terminal.ts'
+import { createTerminal, printJson, quiet } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
 import { refuseEarly } from '../refuse-early.ts'
-import { finish } from './deploy.ts'
+import { printRunning } from './deploy.ts'
 
 export async function appScale(name: string, count: number, options: PublishingOptions): Promise<void> {
   if (count < 1 || count > countMax)
@@ -26,5 +27,7 @@ export async function appScale(name: string, count: number, options: PublishingO
   const changed = JSON.stringify({ ...before, count, ...most })
   parseApplication(changed) // with volumes there can be one machine only
   await replaceFile({ ...session, name, root, file: applicationFile, bytes: Buffer.from(changed) })
-  await finish(network, name, options, terminal)
+  const running = await awaitApplication(session, name)
+  if (options.json) printJson(running)
+  else printRunning(terminal, running)
 }

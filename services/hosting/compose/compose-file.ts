@@ -112,8 +112,8 @@ function withLinks(services: readonly ComposeService[], { problems }: ComposePro
   const linked = services.map(service => ({
     ...service,
     aliases: [...new Set([...service.aliases, ...(links.get(service.name) ?? []).map(({ alias }) => alias)])],
-    waitsFor: service.waitsFor.filter(({ service: other, isRequired }) => {
-      if (isRequired && !names.has(other))
+    waitsFor: service.waitsFor.filter(({ service: other, isOptional }) => {
+      if (!isOptional && !names.has(other))
         problems.push(`services.${service.name}.depends_on: the service ${other} does not exist or start`)
       return names.has(other)
     }),

@@ -42,12 +42,11 @@ export interface Recipe {
 
 export interface ComposeService
   extends Omit<Service, 'image' | keyof Mounts>,
-    Omit<Runtime, 'copies' | 'seeds' | 'health' | 'waitsFor'>,
+    Omit<Runtime, 'copies' | 'seeds' | 'health'>,
     Mounts {
   readonly source: { readonly image: string } | Recipe
   /** What is left out comes from the image. */
   readonly health: Partial<HealthCheck>
-  readonly waitsFor: readonly (Runtime['waitsFor'][number] & { readonly isRequired: boolean })[]
   readonly links: readonly { readonly service: string; readonly alias: string }[]
   /** `published` is the port of the user's machine, or empty for any. It is undefined for `expose`. */
   readonly ports: readonly { readonly port: number; readonly published: string | undefined }[]
@@ -233,10 +232,15 @@ export class ServiceReader {
       ? Object.entries(value)
       : entriesOf(value).map(name => [`${name}`, {}] as const)
     return [...new Map([...linked.map(name => [name, {}] as const), ...named])].map(([service, terms]) => {
-      const { condition = conditions[0], required = true } = tableOf(terms)
+      const { condition = conditions[0], required = true, restart } = tableOf(terms)
       const until = conditions.find(one => one === condition)
       if (until === undefined) this.#report('depends_on', `the conditions are ${conditions.join(', ')}`)
-      return { service, until: until!, isRequired: isOn(required) }
+      return {
+        service,
+        until: until!,
+        ...(isOn(restart) && { restarts: true }),
+        ...(!isOn(required) && { isOptional: true }),
+      }
     })
   }
 

@@ -15,8 +15,8 @@ export function grantedTerms({
 }: Pick<Host, 'settings' | 'isPrivateNetwork'>): MachineTerms {
   const internet = settings['hosting.internet']
   const allowsUnlimited = isPrivateNetwork && settings['hosting.engine'] === 'podman'
-  if (allowsUnlimited && internet !== 'off') return { allowsUnlimited, outgoing: 'direct' }
-  return { allowsUnlimited, outgoing: internet === 'on' ? 'proxy' : 'none' }
+  const outgoing = allowsUnlimited && internet !== 'off' ? 'direct' : internet === 'on' ? 'proxy' : 'none'
+  return { allowsUnlimited, memoryBytes: settings['hosting.memoryBytesMax'], outgoing }
 }
 
 export function outsideOf(host: Host, links: Links): Outside {

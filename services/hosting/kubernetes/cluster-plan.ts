@@ -84,6 +84,10 @@ export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | '
       problems.push(`${key}.user: a cluster needs numbers, such as 1000:1000`)
     if (entrypoint[0] === '' && command.length === 0)
       problems.push(`${key}: it has no entrypoint and no command`)
+    if (service.seeds?.length)
+      problems.push(
+        `${key}.volumes: in a cluster, a volume cannot begin with a folder; put its files into the image`,
+      )
     if (service.externalLinks?.length)
       problems.push(`${key}.external_links: a cluster has no links to other applications`)
     for (const host of storeHosts.filter(one => mentions(service, one)))

@@ -3,12 +3,12 @@
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { Fault } from '../../../base/fault.ts'
-import { settingsFolder } from '../../../base/io/environment-variables.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
-import { sealBox } from '../../../overlay/io/sealed-box.ts'
-import { publicKeyOf } from '../../../overlay/peer-id.ts'
-import { volumePurpose } from '../../../services/hosting/application.ts'
+import { Fault } from '../../base/fault.ts'
+import { settingsFolder } from '../../base/io/environment-variables.ts'
+import { readJson, writeWhole } from '../../base/io/file.ts'
+import { sealBox } from '../../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { volumePurpose } from '../../services/hosting/application.ts'
 
 export interface VolumeMachines {
   readonly peers: readonly string[]

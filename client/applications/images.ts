@@ -9,9 +9,8 @@ import { cp, mkdir, readFile, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import ignorePackage from 'ignore'
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import type { ComposeService, Recipe } from '../../../services/hosting/compose/compose-service.ts'
-import { printWarning } from '../../terminal.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { ComposeService, Recipe } from '../../services/hosting/compose/compose-service.ts'
 import { pathBeside } from './project.ts'
 
 /** The fields have the names of an image's configuration. */
@@ -19,7 +18,7 @@ export interface ImageSettings {
   readonly Volumes?: Readonly<Record<string, unknown>> | null
   readonly Healthcheck?:
     | ({ readonly Test?: readonly string[] } & Partial<
-        Record<'Interval' | 'Timeout' | 'StartPeriod' | 'Retries', number>
+        Record<'Interval' | 'Timeout' | 'StartPeriod' | 'StartInterval' | 'Retries', number>
       >)
     | undefined
 }
@@ -30,6 +29,7 @@ export interface ImageOptions {
   readonly folder: string
   readonly architecture: string
   readonly isPrivate: boolean
+  readonly warn: (text: string) => void
 }
 
 interface PackedImage {
@@ -150,7 +150,7 @@ async function build(
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
   if (!options.isPrivate) await refuseEnvFile(tool, context, file)
   if (!options.isPrivate && Object.keys(args).length > 0)
-    printWarning(`everybody can read the build arguments ${Object.keys(args).join(', ')} in the image`)
+    options.warn(`everybody can read the build arguments ${Object.keys(args).join(', ')} in the image`)
   const output = await runTool(tool, [
     'build',
     '--quiet',

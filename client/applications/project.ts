@@ -3,15 +3,23 @@
 import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
-import { fromUtf8 } from '../../../base/bytes.ts'
-import { Fault } from '../../../base/fault.ts'
-import { readTextFile } from '../../../base/io/file.ts'
-import { type ComposeApplication, readCompose } from '../../../services/hosting/compose/compose-file.ts'
-import { composeBytesMax } from '../../../services/hosting/compose/compose-yaml.ts'
-import { printWarning } from '../../terminal.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { readTextFile } from '../../base/io/file.ts'
+import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { type ComposeApplication, readCompose } from '../../services/hosting/compose/compose-file.ts'
+import { composeBytesMax } from '../../services/hosting/compose/compose-yaml.ts'
 
-/** Prints the differences from Compose. Faults: config/invalid, config/unreadable. */
-export async function readProject(file: string): Promise<ComposeApplication> {
+export interface Project {
+  /** The path of the Compose file. */
+  readonly file: string
+  readonly compose: ComposeApplication
+  /** The text of the `_proxy.json` beside it. */
+  readonly proxyText: string | undefined
+}
+
+/** Faults: config/invalid, config/unreadable. */
+export async function readProject(file: string): Promise<Project> {
   const readText = (path: string): string | undefined => {
     const found = statSync(pathBeside(file, path), { throwIfNoEntry: false })
     // Python's virtual environments are often a folder named `.env`.
@@ -20,9 +28,8 @@ export async function readProject(file: string): Promise<ComposeApplication> {
     if (text !== undefined && !text.includes('\0')) return text
     throw new Fault('config/invalid', `${path} must be text in UTF-8 of at most ${composeBytesMax} bytes`)
   }
-  const application = readCompose(await readTextFile(file, composeBytesMax), process.env, { readText })
-  for (const note of application.notes) printWarning(note)
-  return application
+  const compose = readCompose(await readTextFile(file, composeBytesMax), process.env, { readText })
+  return { file, compose, proxyText: readText(proxyFileName) }
 }
 
 /** Returns the absolute form of a path that the Compose file `file` names. */

@@ -1,32 +1,29 @@
 // Packs the services of a Compose file into the folder that is published: their images, the files that they mount, and
 // their description.
 
-import { cp, mkdir, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, posix, relative, sep } from 'node:path'
-import { Fault } from '../../../base/fault.ts'
-import { type Application, type Volume, volumesOf } from '../../../services/hosting/application.ts'
-import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
+import { join, posix } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import type { Volume } from '../../services/hosting/application.ts'
 import {
   type ComposeCopy,
   volumeNameFor,
   withoutLastSlash,
-} from '../../../services/hosting/compose/compose-mounts.ts'
-import { type ComposeService, healthCommand } from '../../../services/hosting/compose/compose-service.ts'
-import { copiesFile, type FullService, type HealthCheck } from '../../../services/hosting/sealed-services.ts'
-import { printWarning, type Terminal } from '../../terminal.ts'
+} from '../../services/hosting/compose/compose-mounts.ts'
+import { type ComposeService, healthCommand } from '../../services/hosting/compose/compose-service.ts'
+import { copiesFile, type FullService, type HealthCheck } from '../../services/hosting/sealed-services.ts'
+import type { Steps } from '../progress.ts'
 import { type ImageSettings, runTool, writeImage } from './images.ts'
-import { pathBeside } from './project.ts'
+import type { FolderVolume } from './mounted-folders.ts'
+import { type Project, pathBeside } from './project.ts'
 
-export interface PackOptions {
-  /** The Compose file. */
-  readonly file: string
-  readonly compose: ComposeApplication
+export interface PackOptions extends Pick<Project, 'file' | 'compose'> {
   readonly architecture: string
-  /** This version is published now. */
-  readonly before: Application | undefined
+  readonly folderVolumes: ReadonlyMap<string, FolderVolume>
   readonly folder: string
-  readonly terminal: Terminal
+  readonly steps: Steps
+  readonly warn: (text: string) => void
   /** With this, images are only named. Their volumes and health checks are unknown then. */
   readonly nameImage?: (service: ComposeService) => string
 }
@@ -43,7 +40,7 @@ export async function packServices(options: PackOptions): Promise<FullService[]>
       for (const { service, until } of waitsFor)
         if (until === 'service_healthy' && services.find(one => one.name === service)?.health === undefined)
           throw new Fault('input/invalid', `services.${name}.depends_on: ${service} has no healthcheck`)
-    if (services.some(({ copies }) => copies.length > 0))
+    if (services.some(({ copies, seeds = [] }) => copies.length + seeds.length > 0))
       await runTool('tar', ['-C', copiesFolder, '-cf', join(folder, copiesFile), '.'])
     return services
   } finally {
@@ -59,6 +56,8 @@ export function unpackedService(service: ComposeService): FullService {
 class Packer {
   readonly #options: PackOptions
   readonly #copiesFolder: string
+  /** Holds the entry of each volume that begins with a folder. */
+  readonly #seeds = new Map<string, number>()
   #entries = 0
 
   constructor(options: PackOptions, copiesFolder: string) {
@@ -67,16 +66,17 @@ class Packer {
   }
 
   async pack(service: ComposeService): Promise<FullService> {
-    const { file, folder, architecture, terminal, compose, nameImage } = this.#options
+    const { file, folder, architecture, steps, warn, compose, folderVolumes, nameImage } = this.#options
     const { name } = service
     const { image, settings } = nameImage
       ? { image: nameImage(service), settings: {} as ImageSettings }
-      : await terminal.step(`image of ${name} is packed`, () =>
+      : await steps.step(`image of ${name} is packed`, () =>
           writeImage(name, service.source, {
             file,
             folder,
             architecture,
             isPrivate: compose.hasPrivateImages,
+            warn,
           }),
         )
     const mounted = [...service.temporary, ...[...service.volumes, ...service.copies].map(({ path }) => path)]
@@ -84,44 +84,33 @@ class Packer {
     const unnamed = [...new Set([...service.unnamed, ...declared])].filter(path => !mounted.includes(path))
     const isReplicated = Math.max(compose.count, compose.countMax ?? 1) > 1
     if (isReplicated && unnamed.length > 0)
-      printWarning(
-        `${name}: each machine has its own ${unnamed.join(', ')}, and loses it with each new version`,
-      )
+      warn(`${name}: each machine has its own ${unnamed.join(', ')}, and loses it with each new version`)
     const volumes: Volume[] = [...service.volumes]
     for (const path of isReplicated ? [] : unnamed)
       volumes.push({ name: volumeNameFor(`${name} ${path}`), path })
     const copies: FullService['copies'][number][] = []
+    const seeds: { entry: number; volume: string }[] = []
     for (const copy of service.copies) {
-      const { path, isReadOnly } = copy
-      const volume = await this.#volumeOf(copy)
-      if (volume !== undefined) volumes.push({ name: volume, path })
-      else copies.push({ entry: await this.#copy(name, copy, [...mounted, ...unnamed]), path, isReadOnly })
+      const { from, path, isReadOnly } = copy
+      const volume = 'path' in from ? folderVolumes.get(pathBeside(file, from.path)) : undefined
+      if (volume === undefined) {
+        copies.push({ entry: await this.#copy(name, copy, [...mounted, ...unnamed]), path, isReadOnly })
+        if (!isReadOnly && 'path' in from)
+          warn(`${name} gets a copy of ${from.path}; what it writes there is lost`)
+        continue
+      }
+      volumes.push({ name: volume.name, path, ...(isReadOnly && { isReadOnly }) })
+      if (!volume.isSeeded) continue
+      const entry = this.#seeds.get(volume.name) ?? (await this.#copy(name, copy, []))
+      this.#seeds.set(volume.name, entry)
+      seeds.push({ entry, volume: volume.name })
     }
-    return { ...unpackedService(service), image, volumes, copies, health: healthOf(service.health, settings) }
-  }
-
-  /**
-   * A writable folder that is missing or empty here is meant for the application's data, so it becomes a volume. It
-   * stays one when a local run of the application has filled it.
-   */
-  async #volumeOf({ from, isReadOnly }: ComposeCopy): Promise<string | undefined> {
-    if (isReadOnly || !('path' in from)) return undefined
-    const { file, before } = this.#options
-    const source = pathBeside(file, from.path)
-    const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
-    if (before !== undefined && volumesOf(before).includes(name)) return name
-    const found = await stat(source).catch(() => undefined)
-    return found === undefined || (found.isDirectory() && (await readdir(source)).length === 0)
-      ? name
-      : undefined
+    const health = healthOf(service.health, settings)
+    return { ...unpackedService(service), image, volumes, copies, health, ...(seeds.length > 0 && { seeds }) }
   }
 
   /** Returns the entry. What other mounts of the service cover is left out. */
-  async #copy(
-    service: string,
-    { from, path, isReadOnly }: ComposeCopy,
-    mounted: readonly string[],
-  ): Promise<number> {
+  async #copy(service: string, { from, path }: ComposeCopy, mounted: readonly string[]): Promise<number> {
     const entry = this.#entries++
     const to = join(this.#copiesFolder, `${entry}`)
     if ('text' in from) return writeFile(to, from.text).then(() => entry)
@@ -148,10 +137,6 @@ class Packer {
         cause,
       })
     }
-    if (!isReadOnly)
-      printWarning(
-        `${service} gets a copy of ${from.path}; what it writes there is lost, unlike in a named volume`,
-      )
     return entry
   }
 }
@@ -167,6 +152,7 @@ function healthOf(
     intervalMs: msOf(image.Interval) || 30_000,
     timeoutMs: msOf(image.Timeout) || 30_000,
     startMs: msOf(image.StartPeriod),
+    ...(image.StartInterval && { startIntervalMs: msOf(image.StartInterval) }),
     retries: image.Retries || 3,
     ...own,
   }

@@ -1,10 +1,10 @@
 // The machines of a network that run applications, as the edge that answers first sees them.
 
-import { hostingApi } from '../../../base/api/hosting.ts'
-import { Fault } from '../../../base/fault.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
-import type { Network } from '../../../client/network-profile.ts'
-import { byDistance, type Machine, type Needs } from '../../../services/hosting/placement.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { byDistance, type Machine, type Needs } from '../../services/hosting/placement.ts'
+import type { Network } from '../network-profile.ts'
 
 const timeoutMs = 10_000
 /** `inxt app deploy` takes at most 24 machines. */

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { openIdentity } from '../../../overlay/io/identity.ts'
+import { openIdentity } from '../../overlay/io/identity.ts'
 import { sealVolumeKeys } from './volume-keys.ts'
 
 test('a colleague deploys an application with volumes without the key of the first publisher', async t => {

@@ -1,0 +1,81 @@
+// Waits until the machines of an application run its published version.
+
+import type { ApplicationResponse } from '../../base/api/hosting.ts'
+import { Fault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
+import { refuses } from '../../services/hosting/placement.ts'
+import { openFunctionLog } from '../function-log.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { createSteps } from '../progress.ts'
+import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
+import { machinesText } from './choose-machines.ts'
+import { readApplication, urlOf } from './read-application.ts'
+
+export interface RunningApplication {
+  readonly name: string
+  readonly url: string
+  /** The machines are named by their IP address. */
+  readonly machines: readonly string[]
+}
+
+const pollMs = 300
+const defaultDeadlineMs = 180_000
+
+/** The services may take `startMs` beyond the deadline. Faults: app/failed, publish/timeout. */
+export async function awaitApplication(
+  options: SessionOptions,
+  name: string,
+  startMs = 0,
+): Promise<RunningApplication> {
+  const { network, deadlineMs = defaultDeadlineMs } = options
+  const machines = await createSteps(options.onProgress).step('its machines run it', async () => {
+    const endsAt = performance.now() + deadlineMs + startMs
+    for (;;) {
+      const { count, root, machines } = await readApplication(network, name)
+      const ready = machines.filter(one => one.state === 'running' && one.root === root)
+      if (ready.length >= count) return ready.map(({ edge }) => edge)
+      const failed = machines.find(({ failedRoot }) => failedRoot === root)
+      if (failed !== undefined) throw await failureOf(name, failed, options)
+      const refusals = machines.filter(one => refuses(one, root))
+      const isLost = machines.length - refusals.length < count
+      if (isLost || performance.now() > endsAt) {
+        const reasons = (isLost ? refusals : machines).map(
+          ({ edge, state, why }) => `${edge}: ${why || state}`,
+        )
+        const what = `${ready.length} of ${machinesText(count)} run ${name}`
+        throw new Fault(isLost ? 'app/failed' : 'publish/timeout', [what, ...reasons].join('\n'))
+      }
+      await delay(pollMs)
+    }
+  })
+  return { name, url: urlOf(network, name), machines }
+}
+
+/** Only the owner may read what the programs printed, so the machine does not put it into its public state. */
+async function failureOf(
+  name: string,
+  { edge, why, state, root }: ApplicationResponse['machines'][number],
+  options: SessionOptions,
+): Promise<Fault> {
+  const lines = await readLog(name, options).then(
+    all => all.flatMap(line => (line.edge === edge ? `  ${printableLines(line.text)}` : [])).slice(-20),
+    (error: Error) => [`Its last lines cannot be read: ${error.message}`],
+  )
+  const hint =
+    state === 'refused'
+      ? 'Correct the cause, and deploy again.'
+      : root === ''
+        ? 'There is no version to return to, so the other services go on. Correct the cause, and deploy again.'
+        : `The machines return to the previous version until their edges restart. To keep it: inxt rollback ${name}`
+  return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
+}
+
+async function readLog(name: string, options: SessionOptions) {
+  const { edges } = options.network
+  await using chain = await openChainOf(options, edges)
+  const wallet = await chain.openWallet()
+  await using channel = await PrivateEdges.open(chain)
+  const way = await channel.wayTo(edges, () => {})
+  return await openFunctionLog({ ...way, wallet, name, now: Date.now, onMissing() {} })()
+}

@@ -1,0 +1,362 @@
+// Runs the application of a Compose file on machines of the network.
+//
+// The description and the images are published under the name as a site is, so the name's owner decides about them, and
+// they travel by hash. The chosen machines read them from there. Building images takes long, so everything that can be
+// refused without them is refused first.
+
+import { randomBytes, randomUUID } from 'node:crypto'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { EngineName } from '../../base/api/hosting.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import {
+  type Application,
+  applicationFile,
+  needsOf,
+  parseApplication,
+  resources,
+  versionOf,
+  volumesOf,
+} from '../../services/hosting/application.ts'
+import { EngineChoice, isCluster } from '../../services/hosting/engine-choice.ts'
+import { readCopies } from '../../services/hosting/io/read-copies.ts'
+import { sealFiles } from '../../services/hosting/io/sealed-files.ts'
+import { checkPlan } from '../../services/hosting/kubernetes/cluster-plan.ts'
+import { imageArchitecture, type Machine, type Needs } from '../../services/hosting/placement.ts'
+import {
+  type FullService,
+  formatSealedServices,
+  parseSealedServices,
+  publicPartOf,
+  sealingPurpose,
+  servicesFile,
+} from '../../services/hosting/sealed-services.ts'
+import { addressesOf } from '../network-profile.ts'
+import { createSteps } from '../progress.ts'
+import { publishRuleFiles, writeFiles } from '../proxy/publish-rule-files.ts'
+import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
+import { publishFolder } from '../publish/publish.ts'
+import { type EntranceSite, findEntranceSites, hasAccessRules, siteFilesOf } from './application-sites.ts'
+import { awaitApplication, type RunningApplication } from './await-application.ts'
+import {
+  chooseMachines,
+  findMachines,
+  machinesText,
+  volumeEpochAfter,
+  withData,
+  withMajority,
+  withOwnRoom,
+} from './choose-machines.ts'
+import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
+import { findFolderVolumes } from './mounted-folders.ts'
+import { packServices, unpackedService } from './pack-services.ts'
+import type { Project } from './project.ts'
+import { type Published, readBefore, urlOf } from './read-application.ts'
+import { sealKey, sealVolumeKeys } from './volume-keys.ts'
+
+export interface DeployRequest extends SessionOptions {
+  readonly project: Project
+  readonly name: string
+  /** Machines near the edges that store this site are preferred. */
+  readonly near?: string | undefined
+  readonly engine?: EngineName
+  /** The new version may lack volumes of the running one. */
+  readonly dropVolumes: boolean
+  /** Machines that do not answer are given up, with the data that only they have. */
+  readonly dropSilentMachines: boolean
+  /** Gets each warning and note at once, so also those of a deployment that fails. */
+  readonly onRemark?: (kind: 'warning' | 'note', text: string) => void
+}
+
+export interface DeployedApplication extends RunningApplication {
+  /** The main entrance is the first, and has an empty name. Without a service, any one may listen at its port. */
+  readonly entrances: readonly {
+    readonly name: string
+    readonly service: string | undefined
+    readonly port: number
+    readonly url: string
+  }[]
+  /** They name what may not be as the owner expects. Those of the project are not repeated. */
+  readonly warnings: readonly string[]
+  /** They name the limits and settings that apply. */
+  readonly notes: readonly string[]
+}
+
+/** Faults: config/invalid, input/invalid, build/failed, tool/missing, app/failed, and those of `publishFolder`. */
+export async function deployApplication(request: DeployRequest): Promise<DeployedApplication> {
+  return new Deployment(request, await readBefore(request.network, request.name)).run()
+}
+
+/** Refuses a project that machines would refuse. It needs no network. Fault config/invalid. */
+export function checkProject(project: Project, name: string): void {
+  describe(project, name, project.compose.services.map(unpackedService))
+}
+
+interface Offers {
+  readonly all: readonly Machine[]
+  readonly needs: Needs & { readonly architecture: string }
+  readonly terms: Terms
+}
+
+class Deployment {
+  readonly #request: DeployRequest
+  readonly #before: Published | undefined
+  readonly #choice: EngineChoice
+  readonly #remarks = { warning: [] as string[], note: [] as string[] }
+
+  constructor(request: DeployRequest, before: Published | undefined) {
+    this.#request = request
+    this.#before = before
+    this.#choice = new EngineChoice(before, request)
+  }
+
+  async run(): Promise<DeployedApplication> {
+    const request = this.#request
+    const { project, name, network } = request
+    const folderVolumes = await findFolderVolumes(project, this.#before)
+    const offers = await this.#findOffers()
+    const { owner, sites } = await this.#readNames()
+    await using temporary = await mkdtempDisposable(join(tmpdir(), 'inxt-app-'))
+    const folder = temporary.path
+    const packed = await packServices({
+      ...project,
+      architecture: offers.needs.architecture,
+      folderVolumes,
+      folder,
+      steps: createSteps(request.onProgress),
+      warn: text => this.#remark('warning', text),
+    })
+    const services = packed.map(service => withTerms(service, offers.terms))
+    const described = describe(project, name, services)
+    this.#refuseLostVolumes(described)
+    this.#checkEarlierMachines(described, packed, offers.terms)
+    const chosen = await this.#choose(offers, folder, services)
+    this.#remarkOn(described, services, chosen, sites)
+    const application = await this.#seal(folder, { described, services, owner }, chosen, offers.all)
+    await this.#publish(folder, application, sites)
+    const running = await awaitApplication(request, name, startMsOf(services))
+    const [front, ...others] = services.filter(({ isEntrance }) => isEntrance)
+    const service = others.length === 0 ? front?.name : undefined
+    const entrances = [
+      { name: '', service, port: described.entrance.port, url: running.url },
+      ...sites.map(({ name, service, port, site }) => ({ name, service, port, url: urlOf(network, site) })),
+    ]
+    return { ...running, entrances, warnings: this.#remarks.warning, notes: this.#remarks.note }
+  }
+
+  #remark(kind: 'warning' | 'note', text: string): void {
+    this.#remarks[kind].push(text)
+    this.#request.onRemark?.(kind, text)
+  }
+
+  /** What the services need depends on whether the machines let them run without limits. */
+  async #findOffers(): Promise<Offers> {
+    const { project, network, near } = this.#request
+    const { compose } = project
+    const isPrivate = isPrivateNetwork(await addressesOf(network))
+    const { priceMaxInxt, countries, bytesPerS } = compose
+    // Images of this machine run on machines of its kind.
+    const architecture = compose.architecture ?? imageArchitecture(process.arch)
+    const needsWith = (terms: Terms) => {
+      const services = compose.services.map(service => withTerms(unpackedService(service), terms))
+      return { ...needsOf({ services }), priceMaxInxt, countries, bytesPerS, architecture }
+    }
+    const least = needsWith({ unlimited: isPrivate ? resources : [], earlier: [] })
+    const all = await findMachines(network, least, near, isPrivate)
+    const candidates = this.#candidates(all)
+    const terms = termsOf(chooseMachines(candidates, least, compose), compose)
+    const needs = needsWith(terms)
+    chooseMachines(candidates, needs, compose)
+    return { all, needs, terms }
+  }
+
+  #candidates(all: readonly Machine[]): Machine[] {
+    return this.#choice.allowed(withOwnRoom(all, this.#before))
+  }
+
+  /** `owner` owns the name once it is published. A deploy key publishes for somebody else. */
+  async #readNames(): Promise<{ owner: string; sites: readonly EntranceSite[] }> {
+    const { name, network, project } = this.#request
+    await using chain = await openChainOf(this.#request, network.edges)
+    const record = await readName(chain.reader, chain.addresses, name)
+    const [isOwned, entrances] = [record.expiresAt > Date.now(), project.compose.furtherEntrances]
+    if (isOwned && entrances.length === 0) return { owner: record.owner, sites: [] }
+    const address = (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
+    const account = address.toLowerCase()
+    const owner = isOwned ? record.owner : account
+    return { owner, sites: await findEntranceSites(network, chain, { name, owner, account }, entrances) }
+  }
+
+  #refuseLostVolumes(described: Application): void {
+    const kept = this.#before === undefined ? [] : volumesOf(this.#before)
+    const dropped = kept.filter(volume => !volumesOf(described).includes(volume))
+    if (dropped.length === 0 || this.#request.dropVolumes) return
+    const what = `the new version lacks the volumes ${dropped.join(', ')}, and would lose their data`
+    throw new Fault('input/invalid', what, {
+      hint: 'Keep their names, services and paths in the Compose file, or add --drop-volumes.',
+    })
+  }
+
+  #checkEarlierMachines(described: Application, services: readonly FullService[], { earlier }: Terms): void {
+    if (earlier.length === 0) return
+    const who = `${earlier.join(', ')} may run release 0.3.0 or an earlier one`
+    if (described.version === 3 || services.some(({ seeds }) => seeds !== undefined))
+      throw new Fault('app/failed', `${who}, which cannot run this application`, {
+        meaning:
+          'It lacks further entrances, access rules, volumes that begin with a folder, and room for more than 8 ' +
+          'services or volumes.',
+        hint: 'Upgrade all edges, and deploy again.',
+      })
+    const what = 'services have limits, are restarted after each failure, and open no ordinary connections there'
+    this.#remark('warning', `${who}: ${what}`)
+  }
+
+  async #choose(
+    { all, needs }: Offers,
+    folder: string,
+    services: FullService[],
+  ): Promise<readonly Machine[]> {
+    const { compose } = this.#request.project
+    const candidates = this.#candidates(all)
+    const hasVolumes = volumesOf({ services }).length > 0
+    const allNeeds = { ...needs, hasVolumes }
+    const { refusal, notes } = candidates.some(isCluster)
+      ? await checkForCluster(folder, services, compose.furtherEntrances.length)
+      : { notes: [] }
+    const narrowed = this.#choice.narrow(candidates, allNeeds, hasVolumes, refusal)
+    const fitting = chooseMachines(narrowed, allNeeds, compose)
+    if (fitting.some(isCluster)) for (const note of notes) this.#remark('warning', note)
+    return hasVolumes ? withMajority(fitting) : fitting
+  }
+
+  #remarkOn(
+    { isGuarded }: Application,
+    services: readonly FullService[],
+    machines: readonly Machine[],
+    sites: readonly EntranceSite[],
+  ): void {
+    const { project, name } = this.#request
+    for (const note of limitNotes(project.compose, services, machines)) this.#remark('note', note)
+    const awaited = services.flatMap(({ waitsFor }) => waitsFor)
+    const isTask = (one: FullService): boolean =>
+      awaited.some(({ service, until }) => service === one.name && until === 'service_completed_successfully')
+    const once = services.filter(one => one.restart === 'no' && !isTask(one)).map(({ name }) => name)
+    if (once.length > 0)
+      this.#remark(
+        'note',
+        `${once.join(', ')}: without "restart", a service stays down after a crash, as in Compose`,
+      )
+    if (project.proxyText !== undefined) this.#remark('note', `${name} has the settings of ${proxyFileName}`)
+    for (const { site } of isGuarded ? sites : [])
+      this.#remark(
+        'warning',
+        `the access rules of ${proxyFileName} do not protect ${site}; it has its own: inxt origin ${site} --rules FILE`,
+      )
+  }
+
+  /** Encrypts the private files in `folder` for the machines, and returns the whole public part. */
+  async #seal(
+    folder: string,
+    { described, services, owner }: { described: Application; services: FullService[]; owner: string },
+    chosen: readonly Machine[],
+    all: readonly Machine[],
+  ): Promise<Application> {
+    const { name, network, project, dropSilentMachines } = this.#request
+    const { hasPrivateImages } = project.compose
+    const [before, hasVolumes] = [this.#before, volumesOf(described).length > 0]
+    const continued = this.#choice.isMove ? undefined : before
+    const isInCluster = hasVolumes && isCluster(chosen[0]!)
+    const machines = withData(isInCluster ? undefined : continued, chosen, dropSilentMachines)
+    if (hasVolumes && !isInCluster && machines.length < 3)
+      this.#remark(
+        'warning',
+        `with ${machinesText(machines.length)} for its volumes, ${name} stops if the running one dies`,
+      )
+    const key = randomBytes(32)
+    await writeFile(join(folder, servicesFile), formatSealedServices({ owner, hasPrivateImages, services }))
+    await sealFiles(folder, key, hasPrivateImages)
+    const hadCopies =
+      before !== undefined && volumesOf(before).length > 0 && before.volumeEngine === undefined
+    return {
+      ...described,
+      machines,
+      ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
+      serviceKeys: sealKey(key, machines, sealingPurpose(name)),
+      ...(hasVolumes && {
+        volumeKeys: await sealVolumeKeys(name, network.suffix, {
+          peers: machines,
+          before: hadCopies ? (before.volumeKeys ?? {}) : undefined,
+          hasEarlier: all.some(({ peer, engine }) => machines.includes(peer) && engine === undefined),
+        }),
+        volumeEpoch: volumeEpochAfter(continued, dropSilentMachines),
+      }),
+    }
+  }
+
+  async #publish(folder: string, application: Application, sites: readonly EntranceSite[]): Promise<void> {
+    const request = this.#request
+    const text = JSON.stringify(application)
+    parseApplication(text)
+    await writeFiles(
+      folder,
+      new Map(siteFilesOf(request.name, request.project.proxyText)).set(applicationFile, text),
+    )
+    const [skipped] = (await publishFolder({ ...request, folder })).skipped
+    if (skipped !== undefined)
+      throw new Fault('config/invalid', `${skipped.path} of an image cannot be published`)
+    for (const { site, files } of sites) if (files) await publishRuleFiles(files, { ...request, name: site })
+  }
+}
+
+/** Returns the public part, without machines. */
+function describe(
+  { compose, proxyText }: Project,
+  name: string,
+  services: readonly FullService[],
+): Application {
+  const { count, countMax, countries, entrance, furtherEntrances, waitForCopy } = compose
+  const parts = {
+    services: services.map(publicPartOf),
+    ...(furtherEntrances.length > 0 && { furtherEntrances }),
+    ...(hasAccessRules(name, proxyText) && { isGuarded: true }),
+  }
+  const common = { build: randomUUID(), machines: [], count, countMax, countries, entrance, waitForCopy }
+  const text = JSON.stringify({ version: versionOf(parts), ...common, ...parts })
+  try {
+    const application = parseApplication(text)
+    parseSealedServices(JSON.stringify({ services }), application)
+    return application
+  } catch (error) {
+    if (!isFault(error, 'bytes/malformed')) throw error
+    // The owner has never seen the published files that the beginning of the message names.
+    throw new Fault('config/invalid', error.message.replace(/^.*?: /, 'the application cannot run: '), {
+      hint: 'Correct the Compose file. docs/publishing/compose.md lists its limits.',
+    })
+  }
+}
+
+async function checkForCluster(
+  folder: string,
+  services: readonly FullService[],
+  furtherEntrances: number,
+): Promise<{ notes: string[]; refusal?: Fault }> {
+  if (furtherEntrances > 0)
+    return { notes: [], refusal: new Fault('config/invalid', 'x-inxt.entrances: a cluster has one entrance') }
+  try {
+    return { notes: checkPlan({ services, copies: await readCopies(folder, services) }) }
+  } catch (error) {
+    if (!isFault(error, 'config/invalid')) throw error
+    return { notes: [], refusal: error }
+  }
+}
+
+/** Each service may wait for the one before, and is unhealthy only after its start period and all its retries. */
+export function startMsOf(services: readonly Pick<FullService, 'health'>[]): number {
+  const checks = services.flatMap(({ health }) => health ?? [])
+  return checks.reduce((sum, { startMs, retries, intervalMs }) => sum + startMs + retries * intervalMs, 0)
+}

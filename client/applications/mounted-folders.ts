@@ -1,0 +1,73 @@
+// Decides what becomes of the owner's folders that services can write to: a volume, or with consent a copy.
+
+import { readdir, stat } from 'node:fs/promises'
+import { relative, sep } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { type Application, volumesOf } from '../../services/hosting/application.ts'
+import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
+import { type Project, pathBeside } from './project.ts'
+
+export interface FolderVolume {
+  readonly name: string
+  /** A new volume begins with the files of the folder. */
+  readonly isSeeded: boolean
+}
+
+/** Git cannot keep an empty folder, so people put one of these into it. */
+const placeholders = ['.gitkeep', '.keep', '.gitignore', '.DS_Store']
+
+/**
+ * Returns the volumes by the absolute path of their folder. A folder that is missing or empty is meant for data. It
+ * stays a volume when a local run has filled it. Fault config/invalid.
+ */
+export async function findFolderVolumes(
+  { file, compose }: Project,
+  before: Application | undefined,
+): Promise<ReadonlyMap<string, FolderVolume>> {
+  const uses = new Map([...compose.folders].map(([path, use]) => [pathBeside(file, path), use]))
+  const writable = compose.services.flatMap(({ name: service, copies }) =>
+    copies.flatMap(({ from, isReadOnly }) =>
+      isReadOnly || !('path' in from)
+        ? []
+        : { service, path: from.path, source: pathBeside(file, from.path) },
+    ),
+  )
+  const problems = [...compose.folders.keys()]
+    .filter(path => !writable.some(({ source }) => source === pathBeside(file, path)))
+    .map(path => `x-inxt.folders: no service can write to ${path}`)
+  const volumes = new Map<string, FolderVolume>()
+  const undecided: string[] = []
+  for (const { service, path, source } of writable) {
+    const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
+    const [use, content] = [uses.get(source), await contentOf(source)]
+    const isKept = before !== undefined && volumesOf(before).includes(name)
+    if (use === 'volume' && content === 'file') problems.push(`x-inxt.folders: ${path} is no folder`)
+    else if (use === 'volume' || (use === undefined && (isKept || content === 'nothing'))) {
+      volumes.set(source, { name, isSeeded: use === 'volume' && content === 'files' })
+      if (Math.max(compose.count, compose.countMax ?? 1) > 1)
+        problems.push(`services.${service}.volumes: ${path} would be a volume, which needs x-inxt.count 1`)
+    } else if (use === undefined && content === 'files') {
+      problems.push(
+        `services.${service}.volumes: it can write to ${path}, and would lose that at its next start`,
+      )
+      undecided.push(path)
+    }
+  }
+  if (problems.length === 0) return volumes
+  const [path = './data'] = undecided
+  throw new Fault('config/invalid', problems.join('\n'), {
+    meaning: 'A machine cannot mount a folder of yours. It gets a volume or a copy.',
+    hint:
+      `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it writes, ` +
+      'in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
+  })
+}
+
+async function contentOf(path: string): Promise<'nothing' | 'file' | 'files'> {
+  const found = await stat(path).catch(() => undefined)
+  if (found === undefined) return 'nothing'
+  if (!found.isDirectory()) return 'file'
+  // A database that has run here leaves a folder that only its own user can read.
+  const names = await readdir(path).catch(() => undefined)
+  return names?.every(name => placeholders.includes(name)) ? 'nothing' : 'files'
+}
