@@ -7,14 +7,19 @@ import type { Session } from './io/sessions.ts'
 import type { FullService } from './sealed-services.ts'
 import type { VolumeReplica } from './volume-replica.ts'
 
-/** An engine removes the containers of an earlier run when it opens. Its methods fail with Fault app/failed. */
+/** Its methods fail with Fault app/failed. */
 export interface Engine {
   readonly name: EngineName
   /** It is undefined if applications with volumes cannot run here. */
   readonly volumes: EngineVolumes | undefined
   /** Without copies, an application with volumes must have this machine as its only one. */
   readonly copies?: Copies | undefined
-  /** Nothing is left after a failure. Further faults: bytes/malformed, bytes/too-large. */
+  /** Returns the applications that have outlived an earlier process of the edge. Without it, none do. */
+  adopt?(reportsOf: (deployment: Deployment) => Reports): Promise<Running[]>
+  /**
+   * Returns the instance of `launch.before` after an update in place, which also remains after a failure. Otherwise
+   * nothing is left after a failure. Further faults: bytes/malformed, bytes/too-large.
+   */
   start(launch: Launch): Promise<Instance>
   /** Runs a command in the container of a service, with limits of time and output. */
   execute(running: Running, service: string, command: readonly string[]): Promise<CommandResponse>
@@ -23,7 +28,7 @@ export interface Engine {
   usage(): Promise<readonly ServiceUsage[]>
   /** Removes what no instance uses any more, except volumes. */
   prune(): Promise<void>
-  /** Removes all containers. */
+  /** Removes the containers, unless the next process of the edge can adopt them. */
   close(): Promise<void>
 }
 
@@ -60,7 +65,13 @@ export interface EarlierHolder {
   readonly snapshot: VolumeSnapshot
 }
 
-export interface Launch {
+export interface Reports {
+  /** `at` is in ms since the epoch, and defaults to now. */
+  readonly onLine: (service: string, stream: string, text: string, at?: number) => void
+  readonly onBug: (error: unknown) => void
+}
+
+export interface Launch extends Reports {
   readonly deployment: Deployment
   /** The name is unique among the instances of this machine. */
   readonly pod: string
@@ -69,10 +80,12 @@ export interface Launch {
   readonly folder: string
   /** The socket and other files of the instance go into this folder. */
   readonly stateFolder: string
-  /** The engine calls it once it has the images, and before it starts a container. */
-  readonly makeRoom: () => Promise<void>
-  readonly onLine: (service: string, stream: string, text: string) => void
-  readonly onBug: (error: unknown) => void
+  /** This version of the application runs here now. */
+  readonly before: Running | undefined
+  /** The two versions cannot run at once. */
+  readonly mustReplace: boolean
+  /** The engine calls it once it has the images, and before it changes a container. */
+  readonly makeRoom: (isInPlace: boolean) => Promise<void>
 }
 
 export interface Command {

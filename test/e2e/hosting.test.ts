@@ -14,7 +14,7 @@ import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
 import { OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
-import { runningFolder } from '../../services/hosting/io/podman.ts'
+import { runningFolder } from '../../services/hosting/privileged/container-podman.ts'
 import { toolsMissing } from '../tools.ts'
 import { compose, containerTools, password, writeImage, writeStorage } from './container-image.ts'
 import {

@@ -31,7 +31,7 @@ import {
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
-import { containerProblem } from '../../../services/hosting/io/podman.ts'
+import { containerProblem } from '../../../services/hosting/privileged/container-podman.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
 import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'

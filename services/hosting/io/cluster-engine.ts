@@ -160,7 +160,7 @@ export class ClusterEngine implements Engine {
       await namespace.create(objects, labels)
       await this.volumes.claim(tenure, objects)
     } else await api.userName()
-    await launch.makeRoom()
+    await launch.makeRoom(false)
     try {
       await this.#inNamespace(namespace.name, async () => {
         this.#used.add(namespace.name)

@@ -1,45 +1,35 @@
-// Reads new lines of the log of a container while it is written: `TIME STREAM F TEXT` (the format of Kubernetes). A
-// line that the program wrote in pieces has `P` for all but its last one.
+// Turns the log of a container into lines: `TIME STREAM F TEXT` (the format of Kubernetes). A line that the program
+// wrote in pieces has `P` for all but its last one.
 
-import { open } from 'node:fs/promises'
+import type { containerOperations, LogCursor } from '../privileged/container-operations.ts'
+import type { ResultOf } from '../privileged/operation.ts'
 
-const intervalMs = 1000
-/** If a container prints more than this between two reads, the rest is left out. */
-const bytesPerReadMax = 64 * 1024
 const lineCharactersMax = 8000
 
-/** `onLine` receives the name of the stream and the text. The returned function reads the last lines, and ends it. */
-export function followLog(path: string, onLine: (stream: string, text: string) => void): () => Promise<void> {
-  let offset = 0
-  const begun = new Map<string, string>()
-  const read = async (): Promise<void> => {
-    await using file = await open(path, 'r')
-    const { size } = await file.stat()
-    if (size < offset) offset = 0 // the file was full, and a new one began
-    offset = Math.max(offset, size - bytesPerReadMax)
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(size - offset), 0, size - offset, offset)
-    const whole = buffer.subarray(0, buffer.subarray(0, bytesRead).lastIndexOf('\n') + 1)
-    offset += whole.length
-    for (const [, stream, tag, piece] of whole
-      .toString()
-      .matchAll(/^\S+ (stdout|stderr) ([FP]) ([^\n]*)$/gm)) {
-      const text = (begun.get(stream!) ?? '') + piece
-      begun.delete(stream!)
-      if (tag === 'P' && text.length < lineCharactersMax) begun.set(stream!, text)
-      else onLine(stream!, text)
+/** An edge keeps logs in memory. So a new process begins with the last lines of the file, which have their times. */
+export class ContainerLog {
+  cursor: LogCursor | undefined
+  readonly #begun = new Map<string, string>()
+  readonly #onLine: (stream: string, text: string, at?: number) => void
+
+  constructor(onLine: (stream: string, text: string, at?: number) => void) {
+    this.#onLine = onLine
+  }
+
+  add({ text, cursor, skippedBytes }: ResultOf<typeof containerOperations.readLog>): void {
+    if (skippedBytes > 0) this.end()
+    this.cursor = cursor
+    for (const [, time, stream, tag, piece] of text.matchAll(/^(\S+) (stdout|stderr) ([FP]) ([^\n]*)$/gm)) {
+      const line = (this.#begun.get(stream!) ?? '') + piece
+      this.#begun.delete(stream!)
+      if (tag === 'P' && line.length < lineCharactersMax) this.#begun.set(stream!, line)
+      else this.#onLine(stream!, line, Date.parse(time!) || undefined)
     }
   }
-  let reading: Promise<void> | undefined
-  // The file appears with the first line.
-  const readOnce = (): Promise<void> =>
-    (reading ??= read()
-      .catch(() => {})
-      .finally(() => (reading = undefined)))
-  const timer = setInterval(readOnce, intervalMs).unref()
-  return async () => {
-    clearInterval(timer)
-    await reading
-    await readOnce()
-    for (const [stream, text] of begun) onLine(stream, text)
+
+  /** Passes on the lines that have no end. */
+  end(): void {
+    for (const [stream, text] of this.#begun) this.#onLine(stream, text)
+    this.#begun.clear()
   }
 }

@@ -1,18 +1,17 @@
 // The ways out of the network of an application: to the store of its name, and to its owner's other applications.
 //
 // Each way is a port at an address of the application's bridge. The forwarder there (port-forwarder.ts) passes its
-// connections on to one Unix socket, and begins each with a byte that has the number of the way.
+// connections on to the edge (forwarder-control.ts).
 
-import { once } from 'node:events'
-import { createServer, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
+import { linkAddress } from '../pod-addresses.ts'
 import type { FullService } from '../sealed-services.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
 import type { Internet } from './internet-proxy.ts'
-import { linkAddress } from './pod-bridge.ts'
 
 export interface Links {
   /** Serves a Redis client. With `site`, the client uses that site's store without a password. */
@@ -44,8 +43,6 @@ export interface WayOut {
 
 const redisPort = 6379
 const httpPort = 80
-/** Each service may keep a pool of connections to a database elsewhere. */
-const connectionsMax = 2000
 
 /** Returns the ways with their host names. */
 export function linksOf(
@@ -97,27 +94,6 @@ export async function connectApplications(
   const [nearest] = peers.nearest(running(), 1)
   if (nearest === undefined) throw new Fault('app/failed', `no machine runs ${to} at the moment`)
   return connectToApplication(host, nearest.peer, to, connectMs)
-}
-
-/** The returned function ends the server and its connections. */
-export async function serveWaysOut(path: string, ways: readonly WayOut[]): Promise<() => void> {
-  const open = new Set<Socket>()
-  const server = createServer({ allowHalfOpen: true }, socket => {
-    open.add(socket)
-    socket.on('close', () => open.delete(socket)).on('error', () => {})
-    socket.once('readable', () => {
-      const way = ways[socket.read(1)?.[0]]
-      if (way === undefined) socket.destroy()
-      // The stream cannot flow until its listener of `readable` is gone.
-      else setImmediate(way.accept, socket)
-    })
-  })
-  server.maxConnections = connectionsMax
-  await once(server.listen(path), 'listening')
-  return () => {
-    server.close()
-    for (const socket of open) socket.destroy()
-  }
 }
 
 async function join(socket: Socket, connecting: Promise<Duplex>): Promise<void> {

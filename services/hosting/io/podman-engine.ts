@@ -1,159 +1,254 @@
-// The engine that runs applications on this machine, with Podman.
+// The engine that runs applications on this machine. The hosting runtime (privileged/) does what needs root.
 
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { chmod, chown, mkdir, realpath, stat } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import type { Host } from '../../host.ts'
 import { volumesOf } from '../application.ts'
-import type { Instance, Running } from '../deployment.ts'
-import type { Command, Engine, Launch, ServiceUsage } from '../engine.ts'
+import type { Deployment, Instance, Running } from '../deployment.ts'
+import type { Command, Engine, Launch, Reports, ServiceUsage } from '../engine.ts'
+import { containerOperations as operations } from '../privileged/container-operations.ts'
 import { type OpenRuntime, openRuntime } from '../privileged/open-runtime.ts'
-import { VolumeDisk } from '../privileged/volume-disk.ts'
+import { copiesFile } from '../sealed-services.ts'
+import { identifyCopies } from './identify-copies.ts'
 import type { Outside } from './links.ts'
-import { diskProblem } from './loop-disk.ts'
-import { firstUser, Podman } from './podman.ts'
+import type { Ask } from './pod-containers.ts'
+import { type PodVersion, parseNote, sharesLoopback, withSlots } from './pod-version.ts'
 import { Volumes } from './replicate-volumes.ts'
-import { type InstanceOptions, startInstance } from './run-application.ts'
+import { PodInstance } from './run-application.ts'
+import { endOf, lastWords } from './run-tool.ts'
 import type { Session } from './sessions.ts'
-import { extractVolume, openUserNamespace } from './volume-archive.ts'
-import { removeWritableLayers } from './writable-layers.ts'
+
+/** A command that an owner runs without a session may take this long. */
+const executeMs = 60_000
+const retryMs = 200
 
 export class PodmanEngine implements Engine {
   readonly name = 'podman'
   readonly volumes: Volumes | undefined
   readonly copies: Volumes | undefined
   readonly #host: Host
-  readonly #podman: Podman
   readonly #runtime: OpenRuntime
+  readonly #volumes: Volumes
   readonly #folder: string
   readonly #outside: Outside
-  /** Holds the CPU time of each container at the last measurement. Podman counts from the start of a container. */
-  #cpuMs: ReadonlyMap<string, number> = new Map()
+  readonly #instances = new Map<string, PodInstance>()
+  /** Pods of an earlier process that nothing wants may still have volumes open. */
+  #removingLeftovers: Promise<unknown> = Promise.resolve()
+  readonly #closed = new AbortController()
 
-  /** Faults: tool/missing, app/failed. */
+  /** Faults: tool/missing, app/failed, net/unreachable. */
   static async open(host: Host, folder: string, outside: Outside): Promise<PodmanEngine> {
-    const podman = await Podman.open(folder)
-    await removeWritableLayers(join(folder, 'layers'))
-    // The volumes are opened in any case, so that those of an earlier version stay with their owner.
     const runtime = await openRuntime(folder)
-    const volumes = await Volumes.open(host, runtime, join(folder, 'volumes'))
-    const { problem } = volumes
-    if (problem !== '') host.log.warn({ what: problem }, 'this machine runs no applications with volumes')
-    return new PodmanEngine(host, podman, runtime, problem === '' ? volumes : undefined, folder, outside)
+    try {
+      // The volumes are opened in any case, so that those of an earlier version stay with their owner.
+      const volumes = await Volumes.open(host, runtime, join(folder, 'volumes'))
+      if (volumes.problem !== '')
+        host.log.warn({ what: volumes.problem }, 'this machine runs no applications with volumes')
+      return new PodmanEngine(host, runtime, volumes, folder, outside)
+    } catch (error) {
+      await runtime[Symbol.asyncDispose]()
+      throw error
+    }
   }
 
-  private constructor(
-    host: Host,
-    podman: Podman,
-    runtime: OpenRuntime,
-    volumes: Volumes | undefined,
-    folder: string,
-    outside: Outside,
-  ) {
+  private constructor(host: Host, runtime: OpenRuntime, volumes: Volumes, folder: string, outside: Outside) {
     this.#host = host
-    this.#podman = podman
     this.#runtime = runtime
-    this.volumes = this.copies = volumes
+    this.#volumes = volumes
+    this.volumes = this.copies = volumes.problem === '' ? volumes : undefined
     this.#folder = folder
     this.#outside = outside
   }
 
+  /** Of two pods of one application, the older one has had the visitors. */
+  async adopt(reportsOf: (deployment: Deployment) => Reports): Promise<Running[]> {
+    const adopted = new Map<string, Running>()
+    const leftovers: string[] = []
+    for (const { pod, isAlive } of await this.#ask(operations.list, {})) {
+      const version = isAlive ? parseNote(await this.#ask(operations.readNote, { pod })) : undefined
+      if (version === undefined || adopted.has(version.deployment.name)) {
+        leftovers.push(pod)
+        continue
+      }
+      const instance = this.#instanceOf(pod, version, reportsOf(version.deployment))
+      try {
+        await instance.adopt()
+        adopted.set(version.deployment.name, { ...version.deployment, instance, pod })
+      } catch (err) {
+        this.#host.log.warn({ err, application: version.deployment.name }, 'an application starts anew')
+        this.#instances.delete(pod)
+        leftovers.push(pod)
+      }
+    }
+    this.#removingLeftovers = Promise.allSettled(
+      leftovers.map(pod => this.#ask(operations.removePod, { pod })),
+    )
+    return [...adopted.values()]
+  }
+
   async start(launch: Launch): Promise<Instance> {
-    const { deployment, services, folder } = launch
-    const { settings, clock } = this.#host
-    const bytesMax = settings['hosting.imageBytesMax']
-    const { tenure, application } = deployment
-    const hasVolumes = volumesOf(application).length > 0
-    if (hasVolumes && this.volumes === undefined)
-      throw new Fault('app/failed', `the machine keeps no volumes: ${await diskProblem('btrfs')}`)
-    const { waitForCopy: when = 'always' } = application
-    const imported = []
-    for (const service of services)
-      imported.push({ ...service, imageId: await this.#podman.importImage(folder, service.image, bytesMax) })
-    await launch.makeRoom()
-    return startInstance({
-      ...launch,
-      podman: this.#podman,
-      services: imported,
-      writtenBytesMax: settings['hosting.volumeBytesMax'],
-      now: clock.now,
-      layersFolder: join(this.#folder, 'layers'),
-      volumeFolders: await this.#volumeFolders(tenure, imported),
-      holding:
-        hasVolumes && when !== 'never'
-          ? { when, barrier: this.volumes!.of(tenure).replica.barrier() }
-          : undefined,
-      ...this.#outside,
-      bytesPerSMax: settings['hosting.bytesPerSMax'],
-    })
+    const { deployment, folder, pod, before } = launch
+    const { settings, isPrivateNetwork } = this.#host
+    if (volumesOf(deployment.application).length > 0 && this.volumes === undefined)
+      throw new Fault('app/failed', `the machine keeps no volumes: ${this.#volumes.problem}`)
+    const imageIds = new Map<string, string>()
+    for (const { image } of launch.services)
+      if (!imageIds.has(image)) imageIds.set(image, await this.#importImage(folder, image))
+    const copies = await identifyCopies(join(folder, copiesFile), launch.services)
+    const services = launch.services.map(service => ({ ...service, imageId: imageIds.get(service.image)! }))
+    const copyIds = Object.fromEntries(copies.map(({ entry, id }) => [entry, id]))
+    const addCopies = async (pod: string): Promise<void> => {
+      if (copies.length === 0) return
+      const input = () => createReadStream(join(folder, copiesFile))
+      await this.#repeatedly(() =>
+        this.#runtime.call(operations.addCopies, { pod, copies }, { input: input() }),
+      )
+    }
+    await this.#removingLeftovers
+
+    const present = before && this.#instances.get(before.pod)
+    if (present !== undefined) {
+      const next = { deployment, services: withSlots(services, present.version.services), copyIds }
+      if (await updatesInPlace(present, next, launch.mustReplace)) {
+        await addCopies(before!.pod)
+        await launch.makeRoom(true)
+        await present.update(next)
+        return present
+      }
+    }
+    await launch.makeRoom(false)
+    const instance = this.#instanceOf(pod, { deployment, services: withSlots(services, []), copyIds }, launch)
+    try {
+      const writtenBytesMax = isPrivateNetwork ? undefined : settings['hosting.volumeBytesMax']
+      await this.#ask(operations.createPod, {
+        pod,
+        sharesLoopback: sharesLoopback(deployment),
+        writtenBytesMax,
+      })
+      await addCopies(pod)
+      await instance.open()
+      return instance
+    } catch (error) {
+      await instance.stop()
+      throw error
+    }
   }
 
   execute({ pod }: Running, service: string, command: readonly string[]): Promise<CommandResponse> {
-    return this.#podman.execute(pod, service, command)
+    return this.#runtime.call(operations.execute, { pod, service, command, timeoutMs: executeMs })
   }
 
-  async attach({ pod }: Running, command: Command, { input, signal, send }: Session): Promise<number> {
-    const child = this.#podman.attach(pod, command)
-    signal.addEventListener('abort', () => child.kill())
-    input.pipe(child.stdin.on('error', () => {}))
-    const [[code]] = await Promise.all([
-      once(child, 'close'),
-      send('output', child.stdout),
-      send('errorOutput', child.stderr),
-    ])
-    return code ?? 1
+  attach({ pod }: Running, command: Command, { input, signal, send }: Session): Promise<number> {
+    const { service, hasTerminal, size } = command
+    async function* once(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+      yield bytes
+    }
+    return this.#runtime.call(
+      operations.attach,
+      { pod, service, command: command.command, hasTerminal, size },
+      { input, signal, onOutput: (bytes, from) => send(from, once(bytes)) },
+    )
   }
 
   async usage(): Promise<ServiceUsage[]> {
-    const all = await this.#podman.usage()
-    const before = this.#cpuMs
-    this.#cpuMs = new Map(all.map(({ container, cpuMs }) => [container, cpuMs]))
-    return all.map(({ container, cpuMs, memoryBytes }) => ({
-      pod: container.split('.')[0]!,
-      cpuMs: Math.max(0, cpuMs - (before.get(container) ?? 0)),
-      memoryBytes,
-    }))
+    await this.#shareMemory().catch(withoutFault)
+    const all = await Promise.all([...this.#instances.values()].map(one => one.usage().catch(withoutFault)))
+    return all.filter(one => one !== undefined)
   }
 
   prune(): Promise<void> {
-    return this.#podman.prune()
+    return this.#ask(operations.prune, {})
   }
 
+  /** A runtime that is a child of the edge ends the containers. A separate one keeps them. */
   async close(): Promise<void> {
-    await this.#podman.close()
-    await removeWritableLayers(join(this.#folder, 'layers'))
-    await this.volumes?.closeAll()
-    await this.#runtime[Symbol.asyncDispose]()
+    this.#closed.abort()
+    for (const instance of this.#instances.values()) instance.detach()
+    try {
+      await this.#volumes.closeAll()
+    } finally {
+      await this.#runtime[Symbol.asyncDispose]()
+    }
   }
 
-  /** A new volume begins with what the first image that mounts it has at that path, as in Docker. */
-  async #volumeFolders(tenure: string, services: InstanceOptions['services']): Promise<Map<string, string>> {
-    const folders = new Map<string, string>()
-    for (const { imageId, volumes = [] } of services)
-      for (const { name, path } of volumes) {
-        const fill = (folder: string) =>
-          this.#podman.withImage(imageId, root => copyFromImage(root, path, folder))
-        folders.set(name, await new VolumeDisk(join(this.#folder, 'volumes', tenure)).volume(name, fill))
+  readonly #ask: Ask = (...call) => this.#repeatedly(() => this.#runtime.call(...call))
+
+  /** Containers go on while the runtime is away, so its absence is no failure of theirs. */
+  async #repeatedly<T>(call: () => Promise<T>): Promise<T> {
+    for (const { signal } = this.#closed; !signal.aborted; await delay(retryMs, signal))
+      try {
+        return await call()
+      } catch (error) {
+        if (!isFault(error, 'net/unreachable')) throw error
       }
-    return folders
+    throw new Fault('app/failed', 'the edge is shutting down')
+  }
+
+  #instanceOf(pod: string, version: PodVersion, { onLine, onBug }: Reports): PodInstance {
+    const { settings, clock } = this.#host
+    const options = {
+      ...this.#outside,
+      onLine,
+      onBug,
+      ask: this.#ask,
+      pod,
+      stateFolder: join(this.#folder, 'sockets'),
+      bytesPerSMax: settings['hosting.bytesPerSMax'],
+      barrierOf: (tenure: string) => this.#volumes.of(tenure).replica.barrier(),
+      onContainers: () => this.#shareMemory(),
+      onEnd: () => void this.#instances.delete(pod),
+      now: clock.now,
+    }
+    const instance = new PodInstance(options, version)
+    this.#instances.set(pod, instance)
+    return instance
+  }
+
+  /** Only a private network has services without a limit. */
+  async #shareMemory(): Promise<void> {
+    const { settings, isPrivateNetwork } = this.#host
+    if (isPrivateNetwork)
+      await this.#ask(operations.shareMemory, { bytesMax: settings['hosting.memoryBytesMax'] })
+  }
+
+  /** `reference` is within `folder`, such as `oci:images/web`. Returns the ID of the image. */
+  #importImage(folder: string, reference: string): Promise<string> {
+    const [format, path] = reference.split(':')
+    const request = {
+      format: format === 'docker-archive' ? format : 'oci-archive',
+      bytesMax: this.#host.settings['hosting.imageBytesMax'],
+    } as const
+    const read = format === 'oci' ? archiveOf : createReadStream
+    return this.#repeatedly(() =>
+      this.#runtime.call(operations.importImage, request, { input: read(join(folder, path!)) }),
+    )
   }
 }
 
-/** Fault app/failed. */
-async function copyFromImage(root: string, path: string, to: string): Promise<void> {
-  await mkdir(to)
-  await chown(to, firstUser, firstUser)
-  const from = await realpath(join(root, path)).catch(() => '')
-  // A link in the image may lead to the files of this machine. Without a folder, any user may be the one that writes.
-  if (!from.startsWith(`${await realpath(root)}/`) || !(await stat(from)).isDirectory())
-    return chmod(to, 0o777)
-  using users = await openUserNamespace()
-  const tar = spawn('tar', ['--create', '--numeric-owner', '--file', '-', '.'], {
-    cwd: from,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-  await extractVolume(users.pid, tar.stdout, to).finally(() => tar.kill())
+/** If no service is kept, a second pod replaces the first without an interruption. */
+async function updatesInPlace(
+  present: PodInstance,
+  next: PodVersion,
+  mustReplace: boolean,
+): Promise<boolean> {
+  const [before, after] = [present.version.deployment, next.deployment]
+  const isSamePod = before.tenure === after.tenure && sharesLoopback(before) === sharesLoopback(after)
+  if (!isSamePod || present.failure() !== '') return false
+  return mustReplace || (await present.changedBy(next)).length < next.services.length
+}
+
+async function* archiveOf(folder: string): AsyncIterable<Uint8Array> {
+  const tar = spawn('tar', ['--create', '--file', '-', '--directory', folder, '.'])
+  const ended = endOf(tar, text => `an image of the application cannot be read: ${lastWords(text)}`)
+  ended.catch(() => {})
+  try {
+    yield* tar.stdout
+    await ended
+  } finally {
+    tar.kill()
+  }
 }

@@ -1,159 +1,136 @@
-// One application that runs on this machine: its containers, the way in, and steady health checks.
+// One application that runs on this machine: its pod, the way in, and its supervisor.
+//
+// An instance is started, or adopted from an earlier process of the edge. An update changes it in place.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync } from 'node:fs'
-import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { Fault } from '../../../base/fault.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { type Application, needsOf } from '../application.ts'
-import type { Instance } from '../deployment.ts'
-import type { Launch } from '../engine.ts'
-import type { FullService } from '../sealed-services.ts'
-import { type Containers, Supervisor } from '../supervisor.ts'
-import { followLog } from './container-log.ts'
-import { readCpuMs } from './cpu-time.ts'
+import { needsOf, volumesOf } from '../application.ts'
+import type { Deployment, Instance } from '../deployment.ts'
+import type { Reports, ServiceUsage } from '../engine.ts'
+import { entranceSocket } from '../entrance-socket.ts'
+import { type Container, containerOperations as operations } from '../privileged/container-operations.ts'
+import { type Definition, Supervisor } from '../supervisor.ts'
 import { probeEntrance, slowMs } from './entrance-check.ts'
+import { Forwarder } from './forwarder-control.ts'
 import { type Holding, holdResponses } from './hold-responses.ts'
-import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
-import { linksOf, type Outside, serveWaysOut, type WayOut } from './links.ts'
-import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
-import type { Podman } from './podman.ts'
-import { extractCopies } from './sealed-files.ts'
-import { WritableLayers } from './writable-layers.ts'
+import { type Ask, PodContainers } from './pod-containers.ts'
+import { mainSocket, type NetworkOptions, planNetwork } from './pod-network.ts'
+import { containersOf, formatNote, type PodVersion } from './pod-version.ts'
 
-export interface InstanceOptions extends Launch, Outside {
-  readonly podman: Podman
-  readonly services: readonly (FullService & { readonly imageId: string })[]
-  /** The containers may write this much outside their volumes. */
-  readonly writtenBytesMax: number
-  readonly layersFolder: string
-  /** The limit applies to each direction. */
-  readonly bytesPerSMax: number
-  readonly volumeFolders: ReadonlyMap<string, string>
-  /** It is undefined if responses wait for nothing. */
-  readonly holding: Holding | undefined
+export interface InstanceOptions extends Reports, NetworkOptions {
+  readonly ask: Ask
+  readonly pod: string
+  /** The edge makes its own sockets in this folder. */
+  readonly stateFolder: string
+  /** Fault app/failed unless the volumes are open. */
+  readonly barrierOf: (tenure: string) => Holding['barrier']
+  /** Called when containers were created or removed. */
+  readonly onContainers: () => Promise<void>
+  readonly onEnd: () => void
   readonly now: () => number
 }
 
-const program = fileURLToPath(new URL('./port-forwarder.ts', import.meta.url))
-const startMs = 10_000
-const checkIntervalMs = 1000
-const diskIntervalMs = 10_000
+const turnIntervalMs = 1000
+const checkIntervalMs = 10_000
 
-/** Faults app/failed, bytes/malformed. Nothing is left then. */
-export async function startInstance(options: InstanceOptions): Promise<Instance> {
-  const instance = new PodInstance(options)
-  try {
-    await instance.open()
-    return instance
-  } catch (error) {
-    await instance.stop()
-    throw error
-  }
-}
-
-class PodInstance implements Instance {
-  readonly socket: string
-  /** Health checks use this socket, at which responses do not wait for a copy. */
-  readonly #direct: string
-  /** This process is in the network namespace and the user namespace of the application. */
-  #pid = 0
-  readonly #options: InstanceOptions
-  readonly #names: readonly string[]
-  readonly #isSealed: boolean
+/** Its methods fail with Fault app/failed. */
+export class PodInstance implements Instance {
   readonly supervisor: Supervisor
+  readonly #options: InstanceOptions
+  readonly #containers: PodContainers
+  #version: PodVersion
   #failure = ''
-  /** These end with the process of the edge, while the files and logs end with the containers. */
-  readonly #connections = new DisposableStack()
-  readonly #files = new AsyncDisposableStack()
-  readonly #stopped = new AbortController()
-  #load: ReturnType<typeof measureLoad> | undefined
+  #forwarder: Forwarder | undefined
+  #held = new DisposableStack()
+  #opening: Promise<void> | undefined
+  /** No program starts before the pod has its containers and its network. */
+  readonly #opened = Promise.withResolvers<void>()
+  readonly #detached = new AbortController()
+  readonly #inTurn = createKeyedMutex()
+  #load = 0
+  #loadCpuMs: { readonly total: number; readonly at: number } | undefined
+  #reportedCpuMs = 0
 
-  constructor(options: InstanceOptions) {
-    const { podman, pod, services, deployment, now } = options
+  /** The pod must exist, and have the copies of the version. */
+  constructor(options: InstanceOptions, version: PodVersion) {
     this.#options = options
-    this.#names = services.map(({ name }) => name)
-    this.#direct = this.#file('sock')
-    this.socket = options.holding === undefined ? this.#direct : this.#file('held')
-    this.#isSealed = deployment.application.serviceKeys !== undefined
-    const containers = containersOf(podman, pod, async (service, pid) => {
-      if (this.#isSealed) await connectService(this.#pid, pid, this.#names.indexOf(service))
-    })
+    this.#version = version
+    const containers = new PodContainers(options.ask, options.pod, options.onLine)
+    this.#containers = containers
+    this.#opened.promise.catch(() => {})
     this.supervisor = new Supervisor(
-      { services, healthPath: deployment.application.entrance.health },
-      { ...containers, probe: path => probeEntrance(this.#direct, path) },
-      now,
+      supervisedOf(version),
+      {
+        start: service => this.#opened.promise.then(() => containers.start(service)),
+        stop: service => containers.stop(service),
+        exitOf: service => containers.exitOf(service),
+        passes: (service, check) => containers.passes(service, check),
+        probe: path => probeEntrance(this.#direct, path),
+      },
+      options.now,
     )
   }
 
-  async open(): Promise<void> {
-    const { podman, pod, internet, holding, volumeFolders, now } = this.#options
-    const { name, application } = this.#options.deployment
-    const sharesLoopback = !this.#isSealed
-    const hosts = this.#options.services.map(({ name, hostName, aliases, isEntrance }, i) => ({
-      address: sharesLoopback ? '127.0.0.1' : serviceAddress(i),
-      names: [...new Set([name, hostName, ...aliases])],
-      isEntrance,
-    }))
-    // On a shared loopback interface, the links would take the ports of the application's own servers.
-    const links = sharesLoopback ? [] : linksOf(name, this.#options.services, this.#options.links)
-    const known = [...hosts, ...links]
-    const proxyAddress = sharesLoopback ? '127.0.0.1' : bridgeAddress
-    const direct = known.flatMap(({ names }) => names)
-    const variables = internet && proxyVariables(proxyAddress, direct)
-    const services = this.#options.services.map(service => {
-      const logFile = this.#file(`${service.name}.log`)
-      this.#files.defer(
-        followLog(logFile, (stream, text) => this.#options.onLine(service.name, stream, text)),
-      )
-      return { ...service, environment: { ...variables, ...service.environment }, logFile }
-    })
-    const [hostsFile, outSocket] = [this.#file('hosts'), this.#file('out')]
-    const lines = known.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
-    await writeFile(hostsFile, ['127.0.0.1 localhost\n', ...lines].join(''))
-    const waysOut: WayOut[] = [...links]
-    if (internet !== undefined)
-      waysOut.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
-    this.#connections.defer(await serveWaysOut(outSocket, waysOut))
-    const layers = await WritableLayers.open(
-      join(this.#options.layersFolder, pod),
-      this.#options.writtenBytesMax,
-    )
-    this.#files.use(layers)
-    const copies = services.flatMap(service => service.copies)
-    const copiesFolder = join(layers.folder, 'copies')
-    const prepare = async (pid: number): Promise<void> => {
-      if (!sharesLoopback) await createBridge(pid, new Set(links.map(({ address }) => address)))
-      if (copies.length > 0) await extractCopies(pid, this.#options.folder, copies, copiesFolder)
+  get version(): PodVersion {
+    return this.#version
+  }
+
+  get socket(): string {
+    const { stateFolder, pod } = this.#options
+    return holdingOf(this.#version.deployment) === 'never' ? this.#direct : join(stateFolder, `${pod}.held`)
+  }
+
+  /** Health checks use this socket, at which responses do not wait for a copy. */
+  get #direct(): string {
+    return join(this.#forwarder?.folder ?? this.#options.stateFolder, mainSocket)
+  }
+
+  /** Tells the supervisor what runs and what has ended. Nothing changes until `resume`. */
+  async adopt(): Promise<void> {
+    const changed = await this.changedBy(this.#version)
+    for (const { name } of this.#version.services) {
+      const found = changed.includes(name) ? undefined : await this.#containers.find(name)
+      if (found !== undefined) this.supervisor.adopt(name, found)
     }
-    this.#pid = await podman.create({
-      name: pod,
-      hostsFile,
-      sharesLoopback,
-      copiesFolder,
-      services,
-      volumeFolders,
-      prepare,
+    await this.#containers.skipUsage()
+  }
+
+  /** Completes the pod, also after a start or an update that broke off, and lets traffic pass. */
+  open(): Promise<void> {
+    this.#opening ??= this.#apply(this.#version).then(() => {
+      this.#opened.resolve()
+      void this.#repeat(turnIntervalMs, () => this.supervisor.turn())
+      void this.#repeat(turnIntervalMs, () => this.#containers.readLogs())
+      void this.#repeat(turnIntervalMs, () => this.#keepForwarder())
+      void this.#repeat(turnIntervalMs, () => this.#measureLoad())
+      void this.#repeat(checkIntervalMs, () => this.#check())
     })
-    await layers.add(await podman.layersOf(pod, this.#names))
-    const entrances = hosts.flatMap(({ address, isEntrance }) => (isEntrance ? address : [])).join()
-    const listeners = waysOut.map(({ address, port }) => `${address}:${port}`).join()
-    const ways = [this.#direct, entrances, `${application.entrance.port}`, outSocket, listeners]
-    const words = [`${this.#options.bytesPerSMax}`, ...ways]
-    this.#connections.defer(await forward(this.#pid, words))
-    if (holding !== undefined)
-      this.#connections.defer(await holdResponses(this.socket, this.#direct, holding))
-    if (application.countMax !== undefined) this.#load = measureLoad(this.#pid, application, now)
-    void this.#repeat(checkIntervalMs, () => this.supervisor.turn())
-    void this.#repeat(checkIntervalMs, async () => this.#load?.measure(this.supervisor.answerMs))
-    void this.#repeat(diskIntervalMs, () => this.#checkDisk(layers))
+    return this.#opening
+  }
+
+  resume(): void {
+    if (this.#opening !== undefined) return
+    this.open().catch(error => {
+      if (!isFault(error)) this.#options.onBug(error)
+      this.#failure = isFault(error) ? error.message : 'the machine has failed: its log says why'
+    })
+  }
+
+  /** Returns the services of a version that need a new container. */
+  changedBy(version: PodVersion): Promise<string[]> {
+    return this.#containers.changed(this.#containersOf(version))
+  }
+
+  /** Restarts the services that have changed, and leaves the others running. */
+  async update(next: PodVersion): Promise<void> {
+    await this.open()
+    await this.supervisor.update(supervisedOf(next), await this.changedBy(next), () => this.#apply(next))
   }
 
   state(): ReturnType<Instance['state']> {
-    return this.supervisor.state()
+    return this.#forwarder?.isOpen ? this.supervisor.state() : 'starting'
   }
 
   problem(): string {
@@ -165,95 +142,128 @@ class PodInstance implements Instance {
   }
 
   load(): number {
-    return this.#load?.value() ?? 0
+    return this.#load
+  }
+
+  async usage(): Promise<ServiceUsage> {
+    const { cpuMs, memoryBytes } = await this.#containers.measure()
+    const usage = { pod: this.#options.pod, cpuMs: cpuMs - this.#reportedCpuMs, memoryBytes }
+    this.#reportedCpuMs = cpuMs
+    return usage
   }
 
   detach(): void {
-    this.#stopped.abort()
+    this.#detached.abort()
+    this.#opened.reject(new Fault('app/failed', 'the application is stopping'))
     this.supervisor.detach()
-    this.#connections.dispose()
+    this.#held.dispose()
+    this.#forwarder?.[Symbol.dispose]()
   }
 
   async stop(): Promise<void> {
-    const { podman, pod } = this.#options
-    this.#stopped.abort()
+    const { ask, pod, onContainers, onEnd } = this.#options
+    await this.#opening?.catch(() => {})
+    this.#opening = Promise.resolve()
+    this.#opened.reject(new Fault('app/failed', 'the application is stopping'))
     try {
+      // The next process of the edge must not adopt half an application.
+      await ask(operations.writeNote, { pod, note: '' }).catch(withoutFault)
       await this.supervisor.stopAll()
     } finally {
       this.detach()
-      await podman.remove(pod)
-      await this.#files.disposeAsync()
+      onEnd()
+      await this.#containers.removePod()
+      await onContainers().catch(withoutFault)
     }
   }
 
-  /** Returns the path of a file that is deleted with the containers. */
-  #file(ending: string): string {
-    const path = join(this.#options.stateFolder, `${this.#options.pod}.${ending}`)
-    this.#files.defer(() => rm(path, { recursive: true, force: true }))
-    return path
+  #containersOf(version: PodVersion): Map<string, Container> {
+    return containersOf(version, planNetwork(version, this.#options).variables)
   }
 
+  async #apply(version: PodVersion): Promise<void> {
+    const { ask, pod, onContainers } = this.#options
+    await ask(operations.writeNote, { pod, note: formatNote(version) })
+    // Open connections would go on waiting, or not waiting, for copies.
+    if (holdingOf(version.deployment) !== holdingOf(this.#version.deployment))
+      this.#forwarder?.[Symbol.dispose]()
+    this.#version = version
+    await this.#containers.become(this.#containersOf(version))
+    await onContainers()
+    await this.#connect()
+  }
+
+  #connect(): Promise<void> {
+    return this.#inTurn('', async () => {
+      const { ask, pod, barrierOf } = this.#options
+      const { deployment } = this.#version
+      const { network, forwarding } = planNetwork(this.#version, this.#options)
+      await ask(operations.setNetwork, { pod, network })
+      if (!this.#forwarder?.isOpen && !this.#detached.signal.aborted)
+        this.#forwarder = await Forwarder.open(await ask(operations.startForwarder, { pod }))
+      try {
+        await this.#forwarder?.follow(forwarding)
+        this.#held.dispose()
+        const held = (this.#held = new DisposableStack())
+        const when = holdingOf(deployment)
+        if (when === 'never') return
+        const holding = { when, barrier: barrierOf(deployment.tenure) }
+        for (const name of ['', ...(deployment.application.furtherEntrances ?? []).map(one => one.name)])
+          held.defer(
+            await holdResponses(
+              entranceSocket(this.socket, name),
+              entranceSocket(this.#direct, name),
+              holding,
+            ),
+          )
+      } catch (error) {
+        this.#forwarder?.[Symbol.dispose]()
+        throw error
+      } finally {
+        if (this.#detached.signal.aborted) this.detach()
+      }
+    })
+  }
+
+  async #keepForwarder(): Promise<void> {
+    if (this.#forwarder?.isOpen || this.#failure !== '') return
+    await this.#connect().catch(error => {
+      if (isFault(error)) this.#failure = error.message
+      throw error
+    })
+  }
+
+  async #check(): Promise<void> {
+    const { ask, pod } = this.#options
+    this.#failure ||= await ask(operations.check, { pod })
+    await this.#containers.measure()
+  }
+
+  /** The load is the mean of about five measurements. */
+  async #measureLoad(): Promise<void> {
+    const { application } = this.#version.deployment
+    if (application.countMax === undefined) return
+    const last = this.#loadCpuMs
+    const now = { total: (await this.#containers.measure()).cpuMs, at: this.#options.now() }
+    this.#loadCpuMs = now
+    if (last === undefined) return
+    const used = (now.total - last.total) / (now.at - last.at) / needsOf(application).processors
+    const share = Math.max(Number.isFinite(used) ? used : 0, this.supervisor.answerMs / slowMs)
+    this.#load = 0.8 * this.#load + 0.2 * share
+  }
+
+  /** A task that fails with a Fault runs again in the next round. */
   async #repeat(intervalMs: number, task: () => Promise<void>): Promise<void> {
-    for (const { signal } = this.#stopped; !signal.aborted; await delay(intervalMs, signal))
-      await task().catch(this.#options.onBug)
-  }
-
-  async #checkDisk(layers: WritableLayers): Promise<void> {
-    const { writtenBytesMax } = this.#options
-    if (await layers.areTooLarge())
-      this.#failure = `its containers have written more than ${writtenBytesMax} bytes outside volumes`
+    for (const { signal } = this.#detached; !signal.aborted; await delay(intervalMs, signal))
+      await task().catch(withoutFault).catch(this.#options.onBug)
   }
 }
 
-/** Podman is asked only when a process is gone, because each question takes 50 ms of CPU time. */
-function containersOf(
-  podman: Podman,
-  pod: string,
-  connect: (service: string, pid: number) => Promise<void>,
-): Omit<Containers, 'probe'> {
-  const pids = new Map<string, number>()
-  const isAlive = (service: string): boolean => existsSync(`/proc/${pids.get(service)}`)
-  return {
-    start: async service =>
-      void pids.set(service, await podman.start(pod, service, pid => connect(service, pid))),
-    stop: service => podman.stop(pod, [service]),
-    exitOf: async service => (isAlive(service) ? undefined : podman.exitOf(pod, service)),
-    passes: async (service, { command, timeoutMs }) =>
-      (await podman.execute(pod, service, command, timeoutMs)).code === 0,
-  }
+function supervisedOf({ services, deployment }: PodVersion): Definition {
+  return { services, healthPath: deployment.application.entrance.health }
 }
 
-/** The load is the mean of about five measurements. */
-function measureLoad(pid: number, application: Application, now: () => number) {
-  const { processors } = needsOf(application)
-  let [mean, usedMs, at] = [0, Number.NaN, now()]
-  return {
-    value: () => mean,
-    async measure(answerMs: number): Promise<void> {
-      const total = (await readCpuMs(pid)) ?? Number.NaN
-      const used = (total - usedMs) / (now() - at) / processors
-      const share = Math.max(used, answerMs / slowMs)
-      if (share >= 0) mean = 0.8 * mean + 0.2 * share
-      ;[usedMs, at] = [total, now()]
-    },
-  }
-}
-
-/** Returns the end of the process. Fault app/failed. */
-async function forward(pid: number, ways: readonly string[]): Promise<() => void> {
-  const words = [`--net=/proc/${pid}/ns/net`, process.execPath, program, ...ways]
-  const child = spawn('nsenter', words, {
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-    env: { PATH: process.env['PATH'] },
-  })
-  let text = ''
-  child.stderr!.on('data', chunk => (text = `${text}${chunk}`.slice(-2000)))
-  const timer = setTimeout(() => child.kill('SIGKILL'), startMs)
-  const ended = once(child, 'exit').then(() => {
-    throw new Fault('app/failed', `the network of the application cannot be entered: ${text.trim()}`)
-  })
-  ended.catch(() => {})
-  await Promise.race([once(child, 'message'), ended])
-  clearTimeout(timer)
-  return () => void child.kill('SIGKILL')
+/** Says which responses wait for a copy of the volumes. */
+function holdingOf({ application }: Deployment): Holding['when'] | 'never' {
+  return volumesOf(application).length === 0 ? 'never' : (application.waitForCopy ?? 'always')
 }

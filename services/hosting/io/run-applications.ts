@@ -1,16 +1,16 @@
 // Connects the reconciler to an engine and to the disk: starts containers, measures them, and remembers their names.
 
+import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AppResponse, CommandResponse, SessionRequest } from '../../../base/api/hosting.ts'
-import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
 import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine, Launch, Reports } from '../engine.ts'
 import { engineProblem } from '../engine-choice.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
@@ -34,8 +34,10 @@ export class Runner {
   readonly #options: RunnerOptions
   readonly #engine: Engine
   readonly #reconciler: Reconciler
-  /** Pruning must not remove an image that no container uses yet. */
-  readonly #exclusively = createKeyedMutex()
+  /** Pruning must not remove an image that no container uses yet, so it waits until no start is under way. */
+  #starts = 0
+  #isPruningDue = false
+  #pruning: Promise<unknown> = Promise.resolve()
   #measuredAt: number
 
   static async open(host: Host, options: RunnerOptions): Promise<Runner> {
@@ -48,6 +50,8 @@ export class Runner {
       if (name.startsWith(imagesPrefix)) await rm(join(folder, name), { recursive: true, force: true })
     const kept = (await readJson(join(folder, 'applications.json'))) as { names?: string[] } | undefined
     const runner = new Runner(host, options)
+    for (const running of (await engine.adopt?.(one => runner.#reportsOf(one))) ?? [])
+      runner.#reconciler.adopt(running)
     for (const name of kept?.names ?? []) runner.#reconciler.learn(name)
     host.beforeLeaving(signal => runner.#reconciler.handOver(signal))
     host.stack.defer(async () => {
@@ -68,8 +72,16 @@ export class Runner {
       ...options,
       copies: engine.copies,
       containers: {
-        start: (deployment, makeRoom) => this.#exclusively('', () => this.#start(deployment, makeRoom)),
-        prune: () => this.#exclusively('', () => engine.prune()),
+        start: async (deployment, makeRoom, before, mustReplace = false) => {
+          this.#starts++
+          try {
+            await this.#pruning
+            return await this.#start({ deployment, makeRoom, before, mustReplace })
+          } finally {
+            this.#starts--
+          }
+        },
+        prune: () => this.#prune(),
       },
       async onChange(names, free) {
         await writeWhole(
@@ -136,31 +148,46 @@ export class Runner {
     return running
   }
 
-  async #start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running> {
-    const { settings, sites, date, log } = this.#host
+  async #prune(): Promise<void> {
+    this.#isPruningDue = this.#starts > 0
+    if (this.#isPruningDue) return
+    const pruned = this.#pruning.then(() => this.#engine.prune())
+    this.#pruning = pruned.catch(() => {})
+    await pruned
+  }
+
+  #reportsOf({ name, tenure }: Deployment): Reports {
+    const { sites, date, log } = this.#host
+    return {
+      onBug: err => log.error({ err, application: name }, 'watching an application failed because of a bug'),
+      onLine: (service, level, text, at = date()) =>
+        sites.logs.add(tenure, { at, level, text: `${service}: ${text}` }),
+    }
+  }
+
+  async #start(wanted: Pick<Launch, 'deployment' | 'makeRoom' | 'before' | 'mustReplace'>): Promise<Running> {
+    const { settings, sites } = this.#host
+    const { deployment, before } = wanted
     const { folder } = this.#options
-    const { name, tenure, root, application } = deployment
+    const { name, root, application } = deployment
     const problem = engineProblem(application, this.#engine.name)
     if (problem !== undefined) throw new Fault('app/failed', problem)
-    const pod = `${name}-${root.slice(-8).toLowerCase()}`
+    // The name is part of the paths of sockets, which have at most 107 bytes.
+    const pod = `${name.slice(0, 24)}-${randomBytes(4).toString('hex')}`
     const bytesMax = settings['hosting.imageBytesMax']
     const images = await mkdtemp(join(folder, imagesPrefix))
     try {
       const limits = { bytesMax, filesMax: imageFilesMax }
       await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images, limits)
       const instance = await this.#engine.start({
-        deployment,
+        ...wanted,
+        ...this.#reportsOf(deployment),
         pod,
         services: await this.#servicesOf(deployment, images),
         folder: images,
         stateFolder: join(folder, 'sockets'),
-        makeRoom,
-        onBug: err =>
-          log.error({ err, application: name }, 'watching an application failed because of a bug'),
-        onLine: (service, level, text) =>
-          sites.logs.add(tenure, { at: date(), level, text: `${service}: ${text}` }),
       })
-      return { ...deployment, instance, pod }
+      return { ...deployment, instance, pod: instance === before?.instance ? before.pod : pod }
     } finally {
       await rm(images, { recursive: true, force: true })
     }
@@ -187,6 +214,7 @@ export class Runner {
       usage.add({ service: 'hosting', site, unit: 'reserved-cpu-ms', amount: processors * hours * 3_600_000 })
       usage.add({ service: 'hosting', site, unit: 'reserved-byte-hours', amount: memoryBytes * hours })
     }
+    if (this.#isPruningDue) await this.#prune()
     await this.#engine.volumes?.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
     for (const { pod, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#engine.usage()) {
       const site = names.get(pod)

@@ -15,8 +15,8 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault } from '../../../base/fault.ts'
+import { firstUser, userCount } from '../privileged/container-users.ts'
 import { limitBytes } from './limit-bytes.ts'
-import { firstUser, userCount } from './podman.ts'
 import { endOf } from './run-tool.ts'
 
 const version = 1

@@ -1,0 +1,64 @@
+// Plans the network of an application: the names of its services, its entrances, and its ways out.
+
+import type { Reports } from '../engine.ts'
+import { entranceSocket } from '../entrance-socket.ts'
+import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
+import type { PodNetwork } from '../privileged/container-operations.ts'
+import type { Forwarding } from './forwarder-control.ts'
+import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
+import { linksOf, type Outside, type WayOut } from './links.ts'
+import { type PodVersion, sharesLoopback } from './pod-version.ts'
+
+export interface NetworkOptions extends Outside, Pick<Reports, 'onLine'> {
+  /** The limit applies to each direction. */
+  readonly bytesPerSMax: number
+}
+
+export interface NetworkPlan {
+  /** The runtime sets this part up. */
+  readonly network: PodNetwork
+  readonly forwarding: Forwarding
+  /** Each service gets these variables, unless it sets them itself. */
+  readonly variables: Readonly<Record<string, string>>
+}
+
+/** The forwarder's socket of the main entrance has this name. */
+export const mainSocket = 'in'
+
+export function planNetwork({ deployment, services }: PodVersion, options: NetworkOptions): NetworkPlan {
+  const { internet, bytesPerSMax } = options
+  const { entrance, furtherEntrances = [] } = deployment.application
+  const isShared = sharesLoopback(deployment)
+  const addressOf = ({ slot }: { slot: number }): string => (isShared ? '127.0.0.1' : serviceAddress(slot))
+  // On a shared loopback interface, the links would take the ports of the application's own servers.
+  const links = isShared ? [] : linksOf(deployment.name, services, options.links)
+  const hosts = [
+    ...services.map(one => ({
+      address: addressOf(one),
+      names: [...new Set([one.name, one.hostName, ...one.aliases])],
+    })),
+    ...links.map(({ address, names }) => ({ address, names })),
+  ]
+  const proxyAddress = isShared ? '127.0.0.1' : bridgeAddress
+  const ways: WayOut[] = [...links]
+  if (internet !== undefined)
+    ways.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
+  const entrances = [
+    {
+      socket: mainSocket,
+      addresses: services.filter(one => one.isEntrance).map(addressOf),
+      port: entrance.port,
+    },
+    ...furtherEntrances.map(({ name, service, port }) => ({
+      socket: entranceSocket(mainSocket, name),
+      addresses: services.filter(one => one.name === service).map(addressOf),
+      port,
+    })),
+  ]
+  const direct = hosts.flatMap(({ names }) => names)
+  return {
+    network: { hosts, addresses: [...new Set(links.map(({ address }) => address))] },
+    forwarding: { bytesPerSMax, entrances, ways },
+    variables: internet === undefined ? {} : proxyVariables(proxyAddress, direct),
+  }
+}

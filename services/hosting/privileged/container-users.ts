@@ -1,0 +1,7 @@
+// The user IDs that hosting takes on the machine. No account has them.
+
+/** Root in a container is this user on the machine. */
+export const firstUser = 1_000_000_000
+export const userCount = 65_536
+/** No container has this ID, so none can signal or trace a forwarder. */
+export const forwarderUser = firstUser + userCount
