@@ -80,7 +80,7 @@ export type Container = v.InferOutput<v.ObjectSchema<typeof container, undefined
 
 const exit = v.object({ code: v.number(), isOutOfMemory: v.boolean() })
 const containerState = v.object({
-  // It is missing until the first start.
+  // It is missing before the first start, and after `stop`.
   sinceStartMs: v.optional(v.number()),
   exit: v.optional(exit),
 })

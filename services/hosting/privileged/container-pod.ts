@@ -63,7 +63,7 @@ interface ServiceRecord {
   readonly secrets: readonly string[]
   readonly copies: readonly string[]
   readonly layer?: string
-  readonly run?: Run
+  readonly run?: Run | undefined
 }
 
 interface Run {
@@ -297,6 +297,13 @@ export class Pod {
     await kill(run!.process)
   }
 
+  /** The end of a program that was stopped is no exit, to which the next edge would apply a restart policy. */
+  async forgetRun(service: string): Promise<void> {
+    const record = await this.#recordOf(service)
+    if (record?.run !== undefined && !isRunning(record.run.process))
+      await this.#keep(service, { ...record, run: undefined })
+  }
+
   async state(service: string): Promise<ContainerState> {
     const { run } = await this.#settled(service)
     return { sinceStartMs: run && Math.max(0, Date.now() - run.startedAt), exit: run?.exit }
@@ -344,8 +351,7 @@ export class Pod {
   async #removeContainer(service: string): Promise<void> {
     const record = await this.#recordOf(service)
     if (record === undefined) return
-    const { run: _, ...rest } = record
-    await this.#keep(service, { ...rest, hash: '' })
+    await this.#keep(service, { ...record, hash: '', run: undefined })
     const remove = () =>
       this.#podman.run(['rm', '--force', '--ignore', '--time', '0', this.containerOf(service)])
     // It fails now and then while Podman cleans up after the program.

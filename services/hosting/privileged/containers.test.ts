@@ -1,60 +1,31 @@
 // The operations on containers, with the real Podman and a store of its own.
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { createReadStream, existsSync } from 'node:fs'
-import { copyFile, mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
-import { delay } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { Forwarder } from '../io/forwarder-control.ts'
 import { hashOf } from '../io/pod-version.ts'
-import { isInstalled, runTool } from '../io/run-tool.ts'
+import { runTool } from '../io/run-tool.ts'
 import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
 import { connectToSocket, createRuntimeClient } from './client.ts'
 import { type ContainerDefinition, containerOperations as operations } from './container-operations.ts'
-import { containerProblem, Podman, runningFolder } from './container-podman.ts'
+import { Podman, runningFolder } from './container-podman.ts'
 import { forwarderUser } from './container-users.ts'
 import type { RuntimeParts } from './operation.ts'
 import { openParts } from './parts.ts'
 import { type RuntimeServer, serveOperations } from './server.ts'
+import { skip, until, writeImage } from './testing-containers.ts'
 
-const skip = (await containerProblem()) ?? (!isInstalled('busybox') && 'needs busybox')
 const root = await mkdtemp(join(tmpdir(), 'inxt-containers-'))
 after(() => rm(root, { recursive: true, force: true }))
 const mib = 2 ** 20
-
-async function until<T>(find: () => Promise<T | undefined | false>): Promise<T> {
-  for (const signal = AbortSignal.timeout(120_000); ; await delay(100)) {
-    signal.throwIfAborted()
-    const found = await find()
-    if (found) return found
-  }
-}
-
-/** Returns an archive as `docker save` writes it. */
-async function writeImage(): Promise<string> {
-  const [files, parts] = [join(root, 'files'), join(root, 'parts')]
-  await mkdir(join(files, 'bin'), { recursive: true })
-  await mkdir(parts)
-  await copyFile('/bin/busybox', join(files, 'bin', 'busybox'))
-  const libraries = spawnSync('ldd', ['/bin/busybox'], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? []
-  if (libraries.length > 0) await runTool('cp', '--parents', '--dereference', ...libraries, files)
-  for (const name of ['sh', 'cat', 'nc', 'sleep', 'dd']) await symlink('busybox', join(files, 'bin', name))
-  await runTool('tar', '-C', files, '-cf', join(parts, 'layer.tar'), '.')
-  const layer = (await runTool('sha256sum', join(parts, 'layer.tar'))).slice(0, 64)
-  const architecture = process.arch === 'arm64' ? 'arm64' : 'amd64'
-  const config = { architecture, os: 'linux', rootfs: { type: 'layers', diff_ids: [`sha256:${layer}`] } }
-  await writeFile(join(parts, 'config.json'), JSON.stringify(config))
-  await writeFile(join(parts, 'manifest.json'), '[{"Config":"config.json","Layers":["layer.tar"]}]')
-  await runTool('tar', '-C', parts, '-cf', join(root, 'image.tar'), '.')
-  return join(root, 'image.tar')
-}
 
 test('a store opens by a relative path and after a move, and keeps its volumes', { skip }, async () => {
   const [old, moved] = [join(root, 'old'), join(root, 'moved')]
@@ -114,7 +85,7 @@ describe('a pod', { skip }, () => {
   before(async () => {
     await mkdir(socketsFolder)
     await restartRuntime()
-    const input = createReadStream(await writeImage())
+    const input = createReadStream(await writeImage(root))
     imageId = await call(operations.importImage, { format: 'docker-archive', bytesMax: 100 * mib }, { input })
     await call(operations.createPod, { pod, sharesLoopback: false, writtenBytesMax: 64 * mib })
     await call(operations.shareMemory, { bytesMax: 128 * mib })

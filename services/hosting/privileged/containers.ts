@@ -35,7 +35,10 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
     ...(await podsIn('pods')),
     ...(await podsIn('layers')),
   ]))
-    if ((await podOf(name).holder()) === undefined) await podOf(name).remove()
+    if ((await podOf(name).holder()) === undefined)
+      await podOf(name)
+        .remove()
+        .catch(err => context.log.warn({ err, pod: name }, 'a pod that has ended could not be removed'))
 
   const handlers = handle(containerOperations, {
     // Imports measure the free space of the disk, so they take turns. No pod has this name.
@@ -77,7 +80,10 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
     create: ({ pod, service, ...request }) => alone(pod, one => one.createService(service, request)),
     remove: ({ pod, service }) => alone(pod, one => one.removeService(service)),
     start: ({ pod, service, attempt }) => alone(pod, one => one.start(service, attempt)),
-    stop: ({ pod, service }) => podOf(pod).stop(service),
+    async stop({ pod, service }) {
+      await podOf(pod).stop(service)
+      await alone(pod, one => one.forgetRun(service))
+    },
     state: ({ pod, service }) => alone(pod, one => one.state(service)),
     readLog: ({ pod, service, cursor }) => readLog(podOf(pod).logOf(service), cursor),
     execute: ({ pod, service, command, timeoutMs }) =>
