@@ -67,13 +67,15 @@ const removal = `${awaitStarts}${podRemoval}set -- "$store" "$@"${tidying}`
 /** Containers get the limits of this process. Without the right to raise limits, Podman's own defaults fail. */
 function podmanSettings(): string {
   const limits = readFileSync('/proc/self/limits', 'utf8')
-  const limit = (name: string, line: string): string => {
+  // Podman lowers its own limit of processes to this number.
+  const pidMax = Number(readFileSync('/proc/sys/kernel/pid_max', 'utf8'))
+  const limit = (name: string, line: string, countMax = Infinity): string => {
     const hard = new RegExp(`^Max ${line} +\\S+ +(\\d+)`, 'm').exec(limits)?.[1]
-    const count = Math.min(2 ** 20, Number(hard ?? Infinity))
+    const count = Math.min(2 ** 20, countMax, Number(hard ?? Infinity))
     return `"${name}=${count}:${count}"`
   }
   return `[containers]
-default_ulimits = [${limit('nofile', 'open files')}, ${limit('nproc', 'processes')}]
+default_ulimits = [${limit('nofile', 'open files')}, ${limit('nproc', 'processes', pidMax)}]
 [engine]
 cgroup_manager = "cgroupfs"
 events_logger = "none"
