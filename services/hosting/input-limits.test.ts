@@ -17,10 +17,10 @@ const service = (i: number): string =>
   `  s${i}:\n    image: a\n    ports: [${i + 1}]\n    environment:\n${times(30, k => `      NAME_${k}: some value\n`)}`
 
 const composeFiles: Record<string, readonly [text: string, outcome: RegExp]> = {
-  'a hundred services': [`services:\n${times(100, service)}`, /^ok$/],
+  'a hundred services': [`services:\n${times(100, service)}`, /^services: there are 100,/],
   'shared settings': [
     `x-a: &a { user: x }\n${web}${times(200, i => `  s${i}: { <<: *a, image: a }\n`)}`,
-    /^ok$/,
+    /^services: there are 201,/,
   ],
   'many ports': [`${web}    expose: [${times(10_000, i => `${i + 100},`)}]`, /^ok$/],
   'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /begins no valid variable/],

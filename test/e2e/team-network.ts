@@ -38,8 +38,12 @@ export interface TeamNetwork {
 const suffix = 'cdn.test'
 const program = join(projectRoot, 'cli', 'inxt.mjs')
 
-/** Everything ends with the stack. */
-export async function startTeamNetwork(count: number, stack: AsyncDisposableStack): Promise<TeamNetwork> {
+/** Everything ends with the stack. `own` has further settings of each edge, such as `hosting.run=on`. */
+export async function startTeamNetwork(
+  count: number,
+  stack: AsyncDisposableStack,
+  own: readonly (readonly string[])[] = [],
+): Promise<TeamNetwork> {
   const { folder, flags, remove } = await reservePlace()
   stack.defer(remove)
   const flag = (name: string): number => Number(flags[flags.indexOf(`--${name}`) + 1])
@@ -71,6 +75,7 @@ export async function startTeamNetwork(count: number, stack: AsyncDisposableStac
     const settings = Object.entries(ports).map(([part, port]) => `--set ${part}.port=${port}`)
     // The commands look for the parent zone, and must not ask the real root servers.
     settings.push(`--set domains.roots=${rootAddress}`)
+    settings.push(...(own[edges.indexOf(edge)] ?? []).map(setting => `--set ${setting}`))
     const line = `${command} --address ${address} --listen ${address} --data ${data} --foreground ${settings.join(' ')}`
     const child = spawn('env', wordsOf('server', line), { stdio: ['ignore', 'pipe', 'pipe'] })
     const ended = once(child, 'exit')

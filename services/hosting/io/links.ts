@@ -38,6 +38,8 @@ export interface Outgoing {
 export interface WayOut {
   readonly address: string
   readonly port: number
+  /** Each datagram becomes a connection with one DNS message (dns-frames.ts). */
+  readonly isUdp?: boolean
   readonly accept: (socket: Socket) => void
 }
 

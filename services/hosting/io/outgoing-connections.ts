@@ -7,16 +7,17 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, isIPv6, type Socket } from 'node:net'
 import { decodeDestination, destinationBytes, dnsPort, outgoingPort } from '../outgoing-rules.ts'
+import { framed, readExactly, readMessage } from './dns-frames.ts'
 import type { Outgoing, WayOut } from './links.ts'
 
 type Report = (text: string) => void
+type Ask = (host: string, port: number, query: Buffer) => Promise<Buffer>
 
 const connectMs = 30_000
 const keepAliveMs = 60_000
 /** The resolver of glibc asks again after five seconds. */
 const queryMs = 2000
 const dnsIdleMs = 10_000
-const dnsHeaderBytes = 12
 /** A program that tries again and again must not push everything else out of the log. */
 const repeatMs = 60_000
 const reportedMax = 20
@@ -31,16 +32,26 @@ export function outgoingWays(
   report: Report,
 ): WayOut[] {
   const seldom = withoutRepeats(report)
-  const way = (address: string, port: number, serve: typeof passQueries): WayOut => ({
-    address,
-    port,
-    accept: socket => void serve(socket, outgoing, seldom).catch(() => socket.destroy()),
+  const accepting = (serve: (socket: Socket) => Promise<void>) => (socket: Socket) =>
+    void serve(socket).catch(() => socket.destroy())
+  const dns = (ask: Ask) => ({
+    address: bridgeAddress,
+    port: dnsPort,
+    accept: accepting(socket => passQueries(socket, ask, outgoing, seldom)),
   })
-  return [way('0.0.0.0', outgoingPort, passConnection), way(bridgeAddress, dnsPort, passQueries)]
+  return [
+    {
+      address: '0.0.0.0',
+      port: outgoingPort,
+      accept: accepting(one => passConnection(one, outgoing, seldom)),
+    },
+    dns(askByTcp),
+    { ...dns(askByUdp), isUdp: true },
+  ]
 }
 
 /** Says why an application may not connect to an IPv4 address, and what to do. */
-export function refusalOf(outgoing: Outgoing | undefined, address: string): string | undefined {
+function refusalOf(outgoing: Outgoing | undefined, address: string): string | undefined {
   if (outgoing === undefined) return closedText
   // Origins may be allowed there. Linux takes 0.0.0.0 for the loopback interface too.
   if (/^(0|127)\./.test(address)) return 'the loopback interface of the machine is never reached'
@@ -73,19 +84,23 @@ async function passConnection(socket: Socket, outgoing: Outgoing | undefined, re
   socket.pipe(server).pipe(socket)
 }
 
-/** Each message has its length before it, as over TCP (RFC 1035 §4.2.2). */
-async function passQueries(socket: Socket, outgoing: Outgoing | undefined, report: Report): Promise<void> {
+async function passQueries(
+  socket: Socket,
+  ask: Ask,
+  outgoing: Outgoing | undefined,
+  report: Report,
+): Promise<void> {
   socket.setTimeout(dnsIdleMs, () => socket.destroy())
   for (;;) {
     const query = await readMessage(socket)
-    const answer = outgoing && (await askInTurn(outgoing.nameServers(), query))
+    const answer = outgoing && (await askInTurn(outgoing.nameServers(), ask, query))
     if (outgoing === undefined) report(`a name was not looked up: ${closedText}`)
     else if (answer === undefined) report('a name was not looked up: no resolver of the machine answers')
     if (!socket.write(framed(answer ?? failureFor(query)))) await once(socket, 'drain')
   }
 }
 
-async function askInTurn(servers: readonly string[], query: Buffer): Promise<Buffer | undefined> {
+async function askInTurn(servers: readonly string[], ask: Ask, query: Buffer): Promise<Buffer | undefined> {
   for (const server of servers) {
     const [, host = server, port = dnsPort] = /^\[?([\d.]+|[^\]]+(?=\]))\]?:(\d+)$/.exec(server) ?? []
     const answer = await ask(host, Number(port), query).catch(() => undefined)
@@ -94,14 +109,17 @@ async function askInTurn(servers: readonly string[], query: Buffer): Promise<Buf
   return undefined
 }
 
-/** A truncated answer is asked for again over TCP. The forwarder truncates it for a client that needs that. */
-async function ask(host: string, port: number, query: Buffer): Promise<Buffer> {
-  const signal = AbortSignal.timeout(queryMs)
+async function askByUdp(host: string, port: number, query: Buffer): Promise<Buffer> {
   const udp = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4' })
   udp.on('error', () => {}).connect(port, host, (error?: Error) => error ?? udp.send(query))
-  const [answer] = (await once(udp, 'message', { signal }).finally(() => udp.close())) as [Buffer]
-  if ((answer[2]! & 0x02) === 0) return answer
-  const tcp = connect({ host, port, signal }).on('error', () => {})
+  const [answer] = await once(udp, 'message', { signal: AbortSignal.timeout(queryMs) }).finally(() =>
+    udp.close(),
+  )
+  return answer
+}
+
+function askByTcp(host: string, port: number, query: Buffer): Promise<Buffer> {
+  const tcp = connect({ host, port, signal: AbortSignal.timeout(queryMs) }).on('error', () => {})
   tcp.write(framed(query))
   return readMessage(tcp).finally(() => tcp.destroy())
 }
@@ -111,31 +129,6 @@ function failureFor(query: Buffer): Buffer {
   const response = Buffer.from(query)
   response.writeUInt16BE(0x8082 | (query.readUInt16BE(2) & 0x0100), 2)
   return response
-}
-
-function framed(message: Buffer): Buffer {
-  return Buffer.concat([Uint8Array.of(message.length >> 8, message.length & 0xff), message])
-}
-
-async function readMessage(socket: Socket): Promise<Buffer> {
-  const bytes = (await readExactly(socket, 2)).readUInt16BE()
-  if (bytes < dnsHeaderBytes) throw new RangeError('a DNS message is too short')
-  return readExactly(socket, bytes)
-}
-
-/** Rejects if the socket ends before. */
-function readExactly(socket: Socket, bytes: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const read = (): void => {
-      const found: Buffer | null = socket.read(bytes)
-      if (found === null && !socket.destroyed && !socket.readableEnded) return
-      socket.off('readable', read).off('close', read).off('end', read)
-      if (found?.length === bytes) resolve(found)
-      else reject(new RangeError('the connection has ended'))
-    }
-    socket.on('readable', read).on('close', read).on('end', read)
-    read()
-  })
 }
 
 function withoutRepeats(report: Report): Report {
