@@ -48,6 +48,7 @@ export class TestNetwork {
   /** Collects what services logged as errors, which are bugs. */
   readonly errors: unknown[] = []
   #members: readonly Peer[] = []
+  readonly #registered = new Map<string, Peer>()
   readonly #running = new Map<
     string,
     { readonly stack: AsyncDisposableStack; readonly listeners: (() => void)[] }
@@ -77,6 +78,7 @@ export class TestNetwork {
     const listeners: (() => void)[] = []
     this.#running.set(self, { stack, listeners })
     this.#members = [...this.#members, { peer: self, address: `192.0.2.${number}`, httpPort: 80 } as Peer]
+    this.#registered.set(self, this.#members.at(-1)!)
     this.changed()
     const members = (): readonly Peer[] => this.#members
     const onBug = (error: unknown): void => void this.errors.push(error)
@@ -90,7 +92,7 @@ export class TestNetwork {
       onReload() {},
       beforeLeaving() {},
       networkId: 'test',
-      isPrivateNetwork: false,
+      isPrivateNetwork: this.trustsEdges,
       log: Object.assign(Object.create(silentLog), { error: onBug }),
       meter: createMeter(),
       clock,
@@ -122,6 +124,7 @@ export class TestNetwork {
         self,
         sign,
         live: members,
+        registered: () => [...this.#registered.values()],
         members,
         onChange: action => void listeners.push(action),
         storesValuesOf: () => true,

@@ -77,11 +77,12 @@ const serviceState = v.object({
     'It is present if the service runs and has a health check.',
   ),
   restarts: about(wholeNumber, 'The number of restarts by its policy.'),
+  problem: about(v.optional(v.string()), 'It says how the service has failed.'),
   orderedAt: about(v.optional(v.number()), 'The date of the last order that the service has followed.'),
 })
 
 export const serviceExit = v.object({
-  at: about(v.number(), 'The time in ms since the epoch.'),
+  at: about(v.pipe(wholeNumber, v.maxValue(8e15)), 'The time in ms since the epoch.'),
   service: v.string(),
   cause: about(
     knownWord(['exit', 'signal', 'memory', 'start', 'unhealthy', 'check', 'order', 'update'], 'exit'),
@@ -91,10 +92,10 @@ export const serviceExit = v.object({
 })
 
 const serviceOrder = v.object({
-  root: about(v.pipe(v.string(), v.maxLength(200)), 'The order holds while this version is published.'),
+  root: about(v.pipe(v.string(), v.regex(/^\w{1,200}$/)), 'The order holds while this version is published.'),
   service: about(v.pipe(v.string(), v.regex(/^[a-z0-9_.-]{0,40}$/)), 'The empty string selects all.'),
   action: v.picklist(['start', 'stop', 'restart']),
-  at: about(wholeNumber, 'The time in ms since the epoch. The latest order wins.'),
+  at: about(v.pipe(wholeNumber, v.maxValue(8e15)), 'The time in ms since the epoch. The latest order wins.'),
   signature: hex(65),
 })
 
@@ -198,6 +199,10 @@ export const hostingApi = defineRoutes({
         ),
         'The first machines in this order that can run the application do so.',
       ),
+      takeover: about(
+        v.optional(v.object({ isPossible: v.boolean(), why: v.string() })),
+        'Whether another machine would go on if the running one died, and why not.',
+      ),
     }),
   },
   instance: {
@@ -240,6 +245,17 @@ export const hostingApi = defineRoutes({
       stderr: v.string(),
     }),
   },
+  order: {
+    method: 'POST',
+    path: '/v1/apps/<name>/orders',
+    summary: 'Starts, stops or restarts services. The signer needs the right to run commands.',
+    caller: 'anybody',
+    // The check of a signature takes about 2 ms.
+    rate: { perS: 2, burst: 20 },
+    bytesMax: 1024,
+    body: serviceOrder,
+    response: v.object({}),
+  },
   session: {
     method: 'POST',
     path: '/inxt/apps/<name>/sessions',
@@ -253,6 +269,23 @@ export const hostingApi = defineRoutes({
     response: v.object({ ticket: v.string() }),
   },
 })
+
+/** Returns the text to sign (EIP-191). */
+export function orderText(
+  network: string,
+  name: string,
+  { root, service, action, at }: Omit<ServiceOrder, 'signature'>,
+): string {
+  const terms = {
+    network,
+    name,
+    version: root,
+    service: service || '*',
+    action,
+    at: new Date(at).toISOString(),
+  }
+  return ['INXT order for services', ...Object.entries(terms).map(term => term.join(': '))].join('\n')
+}
 
 export type EngineName = Infer<typeof engine>
 export type MachineTerms = NonNullable<Infer<typeof terms>>

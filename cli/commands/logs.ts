@@ -20,6 +20,7 @@ interface LogOptions extends AccountOptions {
   readonly follow: boolean
   readonly requests: boolean
   readonly fullAddresses: boolean
+  readonly isApplication?: boolean
 }
 
 const pauseMs = 1000
@@ -53,8 +54,9 @@ async function showOutput(request: LogRequest, options: LogOptions): Promise<voi
     printableLines(text),
   ])
   lines.forEach(print)
+  const source = options.isApplication ? 'services' : 'functions'
   if (options.follow) await follow(read, print)
-  else if (lines.length === 0) createTerminal().line(`The functions of ${name} have printed nothing yet.`)
+  else if (lines.length === 0) createTerminal().line(`The ${source} of ${name} have printed nothing yet.`)
 }
 
 async function followRequests(request: LogRequest, options: LogOptions): Promise<void> {

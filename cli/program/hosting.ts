@@ -67,7 +67,9 @@ export function addHosting(program: Command): void {
     )
 
   example(withJson(onNetwork(app.command('status'))), 'inxt app status myapp')
-    .description('show which machines run an application')
+    .description(
+      'show the machines and services of an application, its last exits, and whether it has a standby',
+    )
     .argument(...nameWords)
     .action(async (name, options) => (await import('../commands/app/status.ts')).appStatus(name, options))
 
@@ -75,7 +77,24 @@ export function addHosting(program: Command): void {
     .description('show what your application printed; its deploy key is enough')
     .argument(...nameWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
-    .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
+    .action(async (name, options) =>
+      (await import('../commands/logs.ts')).logs(name, { ...options, isApplication: true }),
+    )
+
+  const orders = [
+    ['restart', 'stop and start the services of an application; their files stay', ' --service web'],
+    ['stop', 'stop the services of an application until `inxt app start` or the next deployment', ''],
+    ['start', 'start the services of an application that are stopped or have ended', ''],
+  ] as const
+  for (const [action, description, more] of orders)
+    example(granting(app.command(action)), `inxt app ${action} myapp${more}`)
+      .description(description)
+      .argument(...nameWords)
+      .option('--service <name>', 'only this service of the Compose file')
+      .option('--timeout <seconds>', 'how long to wait for the machines', wholeNumber, 180)
+      .action(async (name, options) =>
+        (await import('../commands/app/order.ts')).appOrder(action, name, options),
+      )
 
   example(granting(app.command('exec')), 'inxt app exec myapp --service db -- redis-cli info')
     .description('run a command in a container of your application; its deploy key is enough')

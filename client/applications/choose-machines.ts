@@ -52,11 +52,23 @@ export function chooseMachines(
 /** A machine that runs the application has that room for its next version. */
 export function withOwnRoom(all: readonly Machine[], before: Published | undefined): Machine[] {
   return all.map(machine => {
-    if (!before?.states.some(({ peer, state }) => peer === machine.peer && state === 'running'))
-      return machine
+    if (before === undefined || !hasContainers(before, machine)) return machine
     const { processors, memoryBytes } = needsOf(before)
     return { ...machine, cpu: machine.cpu + processors, memoryBytes: machine.memoryBytes + memoryBytes }
   })
+}
+
+/** An update goes to the machines that run the application, so that its unchanged services go on. */
+export function withRunningFirst(all: readonly Machine[], before: Published | undefined): Machine[] {
+  return [
+    ...new Set([...all.filter(machine => before !== undefined && hasContainers(before, machine)), ...all]),
+  ]
+}
+
+function hasContainers({ states }: Published, machine: Machine): boolean {
+  return states.some(
+    ({ peer, state, services }) => peer === machine.peer && (state === 'running' || services),
+  )
 }
 
 /** The first three machines must have a majority for a lease, which edges of release 42b76520 do not grant. */

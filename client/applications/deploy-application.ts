@@ -51,6 +51,7 @@ import {
   withData,
   withMajority,
   withOwnRoom,
+  withRunningFirst,
 } from './choose-machines.ts'
 import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
 import { findFolderVolumes } from './mounted-folders.ts'
@@ -176,7 +177,8 @@ class Deployment {
   }
 
   #candidates(all: readonly Machine[]): Machine[] {
-    return this.#choice.allowed(withOwnRoom(all, this.#before))
+    const sorted = this.#request.near === undefined ? withRunningFirst(all, this.#before) : all
+    return this.#choice.allowed(withOwnRoom(sorted, this.#before))
   }
 
   /** `owner` owns the name once it is published. A deploy key publishes for somebody else. */
@@ -212,7 +214,8 @@ class Deployment {
           'services or volumes.',
         hint: 'Upgrade all edges, and deploy again.',
       })
-    const what = 'services have limits, are restarted after each failure, and open no ordinary connections there'
+    const what =
+      'services have limits, are restarted after each failure, and open no ordinary connections there'
     this.#remark('warning', `${who}: ${what}`)
   }
 

@@ -142,7 +142,7 @@ class Packer {
 }
 
 /** The defaults are Docker's. Images count in nanoseconds. */
-function healthOf(
+export function healthOf(
   own: Partial<HealthCheck>,
   { Healthcheck: image = {} }: ImageSettings,
 ): HealthCheck | undefined {

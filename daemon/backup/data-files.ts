@@ -57,6 +57,7 @@ const backedUp = [
   'former-objects.json',
   // Applications
   'hosting/applications.json',
+  'hosting/exits.json',
   'hosting/offer.json',
   'hosting/claims.json',
   'hosting/volumes/*/vote.json',

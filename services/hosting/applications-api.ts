@@ -5,26 +5,21 @@ import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
-import type { FindApplication } from './applications.ts'
+import { type FindApplication, requireApplication } from './applications.ts'
 import type { InstanceStates } from './instance-states.ts'
 import type { Runner } from './io/run-applications.ts'
+import { takeoverOf } from './takeover.ts'
 
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
-    const found = await find(name, { signal })
-    if (found === undefined)
-      throw new Fault('name/invalid', `there is no application ${name}`, {
-        meaning: 'The edge runs no application under this name.',
-        hint: 'Check the name, or deploy the application first.',
-      })
-    const { root, application } = found
+    const { root, application } = await requireApplication(find, name, signal)
     await states.refresh(name, application.machines)
     const machines = application.machines.map(peer => {
-      const edge = peers.members().find(one => one.peer === peer)?.address ?? peer
+      const edge = peers.registered().find(one => one.peer === peer)?.address ?? peer
       const answer = states.answerOf(name, peer) ?? { state: 'silent' as const, root: '', why: '' }
       return { peer, edge, rttMs: peers.rttMs(peer) ?? null, ...answer }
     })
-    return { name, root, count: application.count, machines }
+    return { name, root, count: application.count, machines, takeover: takeoverOf(application, machines) }
   })
 }
 

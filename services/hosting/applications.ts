@@ -1,7 +1,7 @@
 // Finds the application of a name: the published folder of the name contains its description.
 
 import { LRUCache } from 'lru-cache'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { HostedSites } from '../host.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
@@ -10,6 +10,8 @@ export interface PublishedApplication {
   /** It is the CID of the published folder. */
   readonly root: string
   readonly application: Application
+  /** These machines of the application have joined after the deployment (standby-machines.ts). */
+  readonly standbys?: readonly string[]
 }
 
 /**
@@ -41,6 +43,20 @@ export function createApplications(
     }
     return application === 'none' ? undefined : { root, application }
   }
+}
+
+/** Fault name/invalid, and those of `find`. */
+export async function requireApplication(
+  find: FindApplication,
+  name: string,
+  signal: AbortSignal,
+): Promise<PublishedApplication> {
+  const found = await find(name, { signal })
+  if (found !== undefined) return found
+  throw new Fault('name/invalid', `there is no application ${name}`, {
+    meaning: 'The edge runs no application under this name.',
+    hint: 'Check the name, or deploy the application first.',
+  })
 }
 
 function withLimits(application: Application): Application {

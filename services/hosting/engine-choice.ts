@@ -3,7 +3,7 @@
 // Machines with Podman copy volumes to each other. A cluster keeps them in claims and makes no copies, so it is the
 // only machine of an application with volumes. Data moves between the two only by the owner's export and import.
 
-import type { EngineName } from '../../base/api/hosting.ts'
+import type { AppResponse, EngineName } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Application, volumesOf } from './application.ts'
 import type { InstanceStates } from './instance-states.ts'
@@ -12,13 +12,21 @@ import { type Machine, misfit, type Needs } from './placement.ts'
 /** No application has this name, so a machine learns nothing from the question. */
 const noName = '-'
 
+/** Returns the fields of a machine's state that hold for all applications. */
+export async function describeMachine(
+  states: InstanceStates,
+  peer: string,
+): Promise<AppResponse | undefined> {
+  await states.refresh(noName, [peer])
+  return states.answerOf(noName, peer)
+}
+
 /** Returns no fields for a machine that does not answer, or that is of release 42b76520. */
 export async function engineOf(
   states: InstanceStates,
   peer: string,
 ): Promise<Pick<Machine, 'engine' | 'terms'>> {
-  await states.refresh(noName, [peer])
-  const { engine, terms } = states.answerOf(noName, peer) ?? {}
+  const { engine, terms } = (await describeMachine(states, peer)) ?? {}
   return { ...(engine && { engine }), ...(terms && { terms }) }
 }
 

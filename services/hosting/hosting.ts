@@ -13,6 +13,7 @@ import { applicationRoute, appRoutes } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
 import type { Engine } from './engine.ts'
 import { engineOf } from './engine-choice.ts'
+import { ExitHistory } from './exit-history.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
@@ -25,6 +26,8 @@ import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 import { runsNone } from './placement.ts'
+import { openServiceOrders } from './service-orders.ts'
+import { openStandbyMachines } from './standby-machines.ts'
 
 /** `acceptCacheClient` serves a Redis client of an application. */
 export async function openHosting(
@@ -34,7 +37,9 @@ export async function openHosting(
   const { settings, log, usage, sites, peers } = host
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
-  const find = createApplications(sites, siteFiles(sites.getBlock), host.isPrivateNetwork)
+  const findPublished = createApplications(sites, siteFiles(sites.getBlock), host.isPrivateNetwork)
+  const { find, invite } = await openStandbyMachines(host, findPublished)
+  const orders = await openServiceOrders(host, find)
   let runner: Runner | undefined
   let why = runsNone
   const terms = grantedTerms(host)
@@ -50,13 +55,19 @@ export async function openHosting(
     acceptCacheClient,
     connect: (from, to) => connectApplications(host, { find, states, socketOf }, from, to),
   }
+  const onListed: RunnerOptions['onListed'] = deployment =>
+    void invite(deployment, states).catch(err =>
+      log.error({ err }, 'adding standby machines failed because of a bug'),
+    )
   if (settings['hosting.run'] === 'on')
-    runner = await offerMachine(host, { find, folder, states }, links).catch(error => {
-      if (!isFault(error)) throw error
-      log.warn({ what: error.message, hint: error.hint }, runsNone)
-      why = `${runsNone}: ${lastWords(error.message)}`
-      return undefined
-    })
+    runner = await offerMachine(host, { find, folder, states, orders: orders.of, onListed }, links).catch(
+      error => {
+        if (!isFault(error)) throw error
+        log.warn({ what: error.message, hint: error.hint }, runsNone)
+        why = `${runsNone}: ${lastWords(error.message)}`
+        return undefined
+      },
+    )
   else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the images of applications could not be deleted'),
@@ -65,6 +76,7 @@ export async function openHosting(
   return {
     routes: {
       ...machinesRoute(host, measured, peer => engineOf(states, peer)),
+      ...orders.routes,
       ...appRoutes(runner, answer),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
@@ -95,7 +107,7 @@ export async function openHosting(
 /** Faults of the engine. The offer of an earlier run is withdrawn then. */
 async function offerMachine(
   host: Host,
-  own: Pick<RunnerOptions, 'find' | 'folder' | 'states'>,
+  own: Pick<RunnerOptions, 'find' | 'folder' | 'states' | 'orders' | 'onListed'>,
   links: Links,
 ): Promise<Runner> {
   const { settings, log, peers } = host
@@ -111,7 +123,7 @@ async function offerMachine(
         ...free,
         ...(engine.volumes === undefined && { diskBytes: 0 }),
       }).catch(warn)
-    const runner = await Runner.open(host, { ...own, engine, onFree })
+    const runner = await Runner.open(host, { ...own, engine, onFree, exits: await ExitHistory.open(host) })
     onFree(runner.free())
     return runner
   } catch (error) {

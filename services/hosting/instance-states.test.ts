@@ -4,8 +4,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, test } from 'node:test'
 import type { AppResponse } from '../../base/api/hosting.ts'
+import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import type { Peers } from '../host.ts'
+import type { Peer, Peers } from '../host.ts'
+import { TestClock } from '../testing-clock.ts'
 import { createInstanceStates } from './instance-states.ts'
 
 const questions: string[] = []
@@ -23,7 +25,7 @@ test('machines that are alive are asked, each once a second, and this one is not
     { peer: 'self', ...at },
     { peer: 'b', ...at },
   ]
-  const peers = { members: () => members, self: 'self' } as unknown as Peers
+  const peers = { members: () => members, registered: () => [], self: 'self' } as unknown as Peers
   const states = createInstanceStates({ peers, clock: realClock }, () => ({ ...running, state: 'none' }))
   await states.refresh('app', ['self', 'b', 'left'])
   assert.deepEqual(questions, ['/inxt/apps/app'])
@@ -36,4 +38,27 @@ test('machines that are alive are asked, each once a second, and this one is not
   assert.equal(stateOf('left'), 'running')
   members.pop()
   assert.equal(stateOf('left'), undefined)
+})
+
+test('a machine that shuts down counts until it misses a question', async () => {
+  const clock = new TestClock()
+  const edge = { peer: 'leaving' } as Peer
+  const peers = { members: () => [], registered: () => [edge], self: 'self' } as unknown as Peers
+  let [isUp, asked] = [true, 0]
+  const states = createInstanceStates(
+    { peers, clock },
+    () => running,
+    async () => {
+      asked++
+      if (isUp) return running
+      throw new Fault('net/unreachable', 'no answer')
+    },
+  )
+  const seen = []
+  for (isUp of [true, false, true]) {
+    await states.refresh('app', ['leaving'])
+    seen.push(states.stateOf('app', 'leaving'))
+    await clock.pass(1000, 1000)
+  }
+  assert.deepEqual([seen, asked], [['running', undefined, undefined], 2])
 })

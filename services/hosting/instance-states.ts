@@ -21,6 +21,7 @@ export interface InstanceStates {
 }
 
 const appsMax = 1000
+const goneMax = 10_000
 const intervalMs = 1000
 const timeoutMs = 2000
 /** A machine that misses one question still counts as running. */
@@ -38,10 +39,17 @@ export function createInstanceStates(
     callEdge(edge, hostingApi.instance, { params: { name }, timeoutMs }),
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
-  const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
+  // An edge that shuts down is no member, but goes on serving for a while. It is gone when it misses a question.
+  const gone = new LRUCache<string, true>({ max: goneMax })
+  const liveEdge = (peer: string): Peer | undefined => {
+    const member = peers.members().find(edge => edge.peer === peer)
+    if (member !== undefined) gone.delete(peer)
+    return member ?? (gone.has(peer) ? undefined : peers.registered().find(edge => edge.peer === peer))
+  }
   const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
     const answer = await request(edge, name).catch(withoutFault)
     if (answer !== undefined) answers.set(edge.peer, { answer, at: clock.now() })
+    else if (!peers.members().some(({ peer }) => peer === edge.peer)) gone.set(edge.peer, true)
   }
   const answerOf = (name: string, peer: string): AppResponse | undefined => {
     if (peer === peers.self) return own(name)

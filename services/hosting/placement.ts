@@ -1,9 +1,10 @@
-// Which machines run an application: chosen by the publisher once, and decided by the machines themselves after that.
+// Which machines run an application: listed by the publisher (and standby-machines.ts), and chosen by the machines.
 //
 // There is no scheduler. Everybody reads the same list of machines, and each machine asks those before it. It runs the
 // application while fewer than `count` of them do. When one vanishes, the next one thus starts by itself.
 
 import type { AppResponse, MachinesResponse } from '../../base/api/hosting.ts'
+import type { Application } from './application.ts'
 
 export type InstanceState = AppResponse['state']
 export type Machine = MachinesResponse['machines'][number]
@@ -94,11 +95,16 @@ export function byDistance(a: Machine, b: Machine): number {
 
 /**
  * Whether the machine `self` is to run an application. `stateOf` returns undefined for machines that do not answer. A
- * machine that runs it already waits until an earlier one really does, so requests always have somewhere to go.
+ * machine that runs it already waits until an earlier one really does, so requests always have somewhere to go. A
+ * failing one is replaced only if the owner has asked for a check by the `health` path.
  */
 export function isChosen(
   self: string,
-  { machines, count }: { readonly machines: readonly string[]; readonly count: number },
+  {
+    machines,
+    count,
+    entrance,
+  }: Pick<Application, 'machines' | 'count'> & Partial<Pick<Application, 'entrance'>>,
   stateOf: (peer: string) => InstanceState | undefined,
   isRunning: boolean,
 ): boolean {
@@ -106,7 +112,8 @@ export function isChosen(
   if (place === -1) return false
   const taken = machines.slice(0, place).filter(peer => {
     const state = stateOf(peer)
-    return state === 'running' || (state === 'starting' && !isRunning)
+    const isKept = state === 'starting' || (state === 'failing' && entrance?.health === '')
+    return state === 'running' || state === 'stopped' || (isKept && !isRunning)
   })
   return taken.length < count
 }

@@ -82,6 +82,7 @@ class Machines extends TestNetwork {
   readonly confirmed: string[] = []
   numbers: readonly number[]
   volumeEpoch = 0
+  health = ''
   /** Programs take this long to end. */
   stopMs = 0
   /** No machine can fetch a copy. */
@@ -103,7 +104,8 @@ class Machines extends TestNetwork {
   publish(build: string, service: Partial<Service> = {}): void {
     const services = [{ name: 'web', processors: 0.25, memoryBytes: 1e8, ...service }]
     const machines = this.numbers.map(TestNetwork.peerOf)
-    const application = { build, count: 1, machines, services, volumeEpoch: this.volumeEpoch }
+    const entrance = { port: 80, health: this.health }
+    const application = { build, count: 1, entrance, machines, services, volumeEpoch: this.volumeEpoch }
     this.#published = { root: build, application: application as Partial<Application> as Application }
   }
 
@@ -128,6 +130,9 @@ class Machines extends TestNetwork {
         async prune() {},
       },
       async onChange() {},
+      onListed() {},
+      orders: () => [],
+      exits: { add() {}, of: () => [], delete() {} },
     })
     this.hosts.set(number, host)
     this.#reconcilers.set(number, reconciler)
@@ -257,7 +262,6 @@ class Machines extends TestNetwork {
     return {
       socket: '',
       state: () => container.state,
-      stateMs: () => this.clock.now() - container.changedAt,
       load: () => 0,
       detach: end,
       problem: () => '',
@@ -291,15 +295,19 @@ test('the next machine takes over within seconds, and gives way without a gap', 
   assert.deepEqual(machines.running(), ['first at 1'])
 })
 
-test('an instance that fails its health checks is replaced, and started again later', async () => {
-  const machines = await started()
-  Object.assign(machines.container, { state: 'failing', changedAt: machines.clock.now() })
-  await machines.pass(35_000)
-  assert.deepEqual(machines.running(), ['first at 2'])
-  assert.equal(machines.answerOf(1).why, 'it does not answer its health check')
-  await machines.pass(40_000)
-  assert.deepEqual(machines.running(), ['first at 1'])
-})
+for (const health of ['', '/up'])
+  test(`a failing instance is ${health ? 'replaced by' : 'kept without'} a health path of the owner`, async () => {
+    const machines = await started()
+    const { container } = machines
+    machines.health = health
+    machines.publish('first')
+    container.state = 'failing'
+    await machines.pass(35_000)
+    assert.deepEqual(machines.running(), health ? ['first at 2'] : [])
+    container.state = 'running'
+    await machines.pass(5000)
+    assert.equal(machines.container, container)
+  })
 
 test('a machine that cannot start the application says why, and the next one runs it', async () => {
   const machines = new Machines()
@@ -393,9 +401,11 @@ const events: Readonly<Record<string, (machines: Machines, writer: number) => Pr
     machines.publish(build, withVolume)
   },
   async 'a failing health check'(machines, writer) {
-    Object.assign(machines.container, { state: 'failing', changedAt: machines.clock.now() })
+    const { container } = machines
+    container.state = 'failing'
     await machines.pass(40_000)
-    assert.deepEqual([machines.container.machine, machines.container.state], [writer, 'running'])
+    assert.deepEqual([machines.container === container, container.machine], [true, writer])
+    container.state = 'running'
   },
   async 'a partition of the writer'(machines, writer) {
     machines.cutOff.add(writer)

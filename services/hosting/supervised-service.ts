@@ -10,17 +10,11 @@ export interface Exit {
   readonly isOutOfMemory: boolean
 }
 
-export type Dependency = FullService['waitsFor'][number] & {
-  /** An update or an ordered restart of the dependency restarts this service too. */
-  readonly restarts?: boolean | undefined
-  /** The service also starts if the dependency has failed. */
-  readonly isOptional?: boolean | undefined
-}
-
-export interface Supervised
-  extends Pick<FullService, 'name' | 'restart' | 'restartsMax' | 'health' | 'isEntrance'> {
-  readonly waitsFor: readonly Dependency[]
-}
+export type Supervised = Pick<
+  FullService,
+  'name' | 'restart' | 'restartsMax' | 'health' | 'waitsFor' | 'isEntrance'
+>
+export type Dependency = Supervised['waitsFor'][number]
 
 export type Ending = Pick<ServiceExit, 'cause' | 'what'>
 
@@ -82,6 +76,10 @@ export class Program {
 
   get isRunning(): boolean {
     return this.phase === 'running' && this.mustEnd === undefined
+  }
+
+  get hasEnded(): boolean {
+    return this.phase === 'exited' || this.phase === 'restarting'
   }
 
   get isHealthy(): boolean {

@@ -101,8 +101,9 @@ export class Supervisor {
     this.#step()
     const isUp = (one: Program): boolean => one.isHealthy && this.#now() >= one.startedAt + settleMs
     this.isReady ||=
-      this.#all.every(one => one.isStopped || one.isCompleted || isUp(one)) &&
-      ['running', 'stopped'].includes(this.state())
+      this.#all.every(
+        one => one.isStopped || one.isCompleted || isUp(one) || (hasFailed(one) && this.#isOptional(one)),
+      ) && ['running', 'stopped'].includes(this.state())
     if (this.#bugs.length > 0) throw this.#bugs.splice(0)[0]
   }
 
@@ -156,12 +157,17 @@ export class Supervisor {
   }
 
   services(): ServiceState[] {
-    return this.#all.map(program => program.state())
+    return this.#all.map(program => {
+      const problem = this.#problemOf(program)
+      return { ...program.state(), ...(problem && { problem }) }
+    })
   }
 
   /** Names what is wrong now. Everybody can read it. */
   problem(): string {
-    const problems = this.#all.flatMap(program => this.#problemOf(program) ?? [])
+    const problems = this.services().flatMap(({ name, problem }) =>
+      problem ? `the service ${name} ${problem}` : [],
+    )
     if (this.#entrance.silentAt !== undefined) problems.push('it does not answer its health check')
     else if (this.#isOpen && !this.#entrance.isAnswering && this.#isSettled)
       problems.push('its port for visitors does not answer yet')
@@ -171,17 +177,18 @@ export class Supervisor {
   /** Says why `docker compose up --wait` would fail. It is empty otherwise, and once the application is ready. */
   startFailure(): string {
     if (this.isReady) return ''
-    const isOptional = ({ service: { name } }: Program): boolean => {
-      const uses = this.#all.flatMap(({ service }) => service.waitsFor.filter(one => one.service === name))
-      return uses.length > 0 && uses.every(one => one.isOptional)
-    }
     const failed = this.#all.find(
-      one => !isOptional(one) && (hasFailed(one) || one.quickExits > quickExitsMax),
+      one => !this.#isOptional(one) && (hasFailed(one) || one.quickExits > quickExitsMax),
     )
     if (failed !== undefined) return `the service ${failed.service.name} ${failureOf(failed)}`
     const isOver =
       this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
     return isOver ? this.problem() || 'the service for visitors has ended' : ''
+  }
+
+  #isOptional({ service: { name } }: Program): boolean {
+    const uses = this.#all.flatMap(({ service }) => service.waitsFor.filter(one => one.service === name))
+    return uses.length > 0 && uses.every(one => one.isOptional)
   }
 
   get #all(): Program[] {
@@ -202,12 +209,12 @@ export class Supervisor {
   }
 
   #problemOf(program: Program): string | undefined {
-    const { service, phase, isStopped, isCompleted } = program
-    if (isStopped || (isCompleted && !this.#entrances.every(one => one === program))) return undefined
+    const { isStopped, isCompleted } = program
+    if (isStopped || program.mustEnd !== undefined) return undefined
+    if (isCompleted && !this.#entrances.every(one => one === program)) return undefined
     const awaited = this.#failedDependencyOf(program)
-    if (awaited !== undefined) return `the service ${service.name} waits for ${awaited.service}`
-    const isDown = phase === 'exited' || phase === 'restarting'
-    return isDown || hasFailed(program) ? `the service ${service.name} ${failureOf(program)}` : undefined
+    if (awaited !== undefined) return `waits for ${awaited.service}`
+    return program.hasEnded || hasFailed(program) ? failureOf(program) : undefined
   }
 
   #failedDependencyOf({ phase, service }: Program): Dependency | undefined {
@@ -237,7 +244,8 @@ export class Supervisor {
       else if (isFirst) continue
       else if (action === 'restart')
         this.#restart(program, { cause: 'order', what: 'was restarted by its owner' })
-      else if (wasStopped || (action === 'start' && program.phase !== 'running')) program.renew(updated)
+      else if (wasStopped || (action === 'start' && program.hasEnded && !program.task)) program.renew(updated)
+      if (wasStopped && order === undefined) this.isReady = false
     }
   }
 
@@ -323,6 +331,7 @@ export class Supervisor {
       this.#owner?.onExit({ service: service.name, ...mustEnd! })
     }
     program.mustEnd = program.health = undefined
+    program.isCompleted = false
     program.phase = 'waiting'
     if (service.isEntrance) this.#resetEntrance(program)
   }

@@ -206,6 +206,25 @@ describe('applications', { skip, concurrency: true }, () => {
       assert.equal(next, last + 1)
     }
     await keepsWrites(edges[0]!, async () => {
+      await command('app', 'restart', 'web', '--service', 'db')
+      await command('app', 'stop', 'web')
+      await until('every edge says that it is stopped', 60_000, async () => {
+        const pages = await Promise.all(edges.map(edge => fetchSite(edge, 'web.inxt', '/api/hello')))
+        return (
+          pages.every(({ status, body }) => status === 503 && body.includes('stopped by its owner')) ||
+          undefined
+        )
+      })
+      const { stdout } = await inxt(['app', 'status', 'web', '--data', data])
+      assert.match(
+        stdout,
+        /web: stopped by its owner.*db +\S+ +stopped.*db +\S+ +was restarted by its owner/s,
+      )
+      const unknown = await inxt(['app', 'start', 'web', '--service', 'dbb', '--data', data])
+      assert.match(unknown.stderr, /web has no service dbb, but .*db/)
+      await command('app', 'start', 'web')
+    })
+    await keepsWrites(edges[0]!, async () => {
       const words = ['app', 'deploy', file, 'web', '--data', data]
       const start = `START=/bin/sh -c 'printf "cannot open "; printf "my files\\n"; exit 3'`
       const broken = await ran('env', [

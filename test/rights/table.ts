@@ -139,6 +139,9 @@ export const rights: readonly Right[] = [
     deployKey: 'scope',
     commands: [
       { line: 'app exec shop true', ends: noApplication },
+      { line: 'app restart shop', ends: noApplication },
+      { line: 'app stop shop', ends: noApplication },
+      { line: 'app start shop', ends: noApplication },
       { line: 'app volume export shop data volume.tar', ends: noApplication },
       { line: 'app volume import shop data secrets.env --yes', ends: noApplication },
     ],

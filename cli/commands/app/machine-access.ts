@@ -46,7 +46,9 @@ export async function withMachine<T>(
   const network = await findEdges(options)
   const { machines } = await readApplication(network, name)
   const machine = machines.find(
-    ({ edge, state }) => ['running', 'failing'].includes(state) && (options.machine ?? edge) === edge,
+    ({ edge, state, services }) =>
+      (services !== undefined || ['running', 'failing'].includes(state)) &&
+      (options.machine ?? edge) === edge,
   )
   const found = network.edges.find(({ address }) => address === machine?.edge)
   if (machine === undefined || found === undefined)

@@ -13,6 +13,7 @@ import type { Application } from '../application.ts'
 import type { FindApplication } from '../applications.ts'
 import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 import type { InstanceStates } from '../instance-states.ts'
+import type { InstanceState } from '../placement.ts'
 
 export interface AppOriginOptions {
   readonly settings: Settings
@@ -41,7 +42,7 @@ const pollMs = 1000
  * be retried at once.
  */
 export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions): Client {
-  const { name } = splitTarget(rule.target)
+  const { name, entrance } = splitTarget(rule.target)
   const { peers, find, states } = options
   const clients = new Map<string, Client>()
   /** These clients of earlier versions and machines finish their requests. */
@@ -67,11 +68,22 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
   let turn = 0
   const distance = (peer: string): number =>
     peer === peers.self ? 0 : (peers.rttMs(peer) ?? Number.MAX_VALUE)
+  /** The state of a machine is that of the first entrance. Each further one has the state of its own service. */
+  const stateAt = (peer: string, { furtherEntrances = [] }: Application): InstanceState | undefined => {
+    const answer = states.answerOf(name, peer)
+    const { service } = furtherEntrances.find(one => one.name === entrance) ?? {}
+    const own = answer?.services?.find(one => one.name === service)
+    if (own === undefined) return states.stateOf(name, peer)
+    if (own.state === 'stopped') return 'stopped'
+    if (own.state === 'running') return own.health === 'starting' ? 'starting' : 'running'
+    return own.state === 'exited' ? 'failing' : 'starting'
+  }
   /** Returns `down` if the machines that seemed to run the application refuse the connection. */
-  const send = async (request: OriginRequest, machines: readonly string[]) => {
+  const send = async (request: OriginRequest, application: Application) => {
+    const { machines } = application
     // Equally near machines take turns, and busy ones less often.
     const running = (): string[] => {
-      const all = machines.filter(peer => states.stateOf(name, peer) === 'running')
+      const all = machines.filter(peer => stateAt(peer, application) === 'running')
       const weight = (peer: string) => Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0))
       return inProportion(bandsOf(all, distance), turn++, all.length, weight)
     }
@@ -101,15 +113,15 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
       if (found === undefined) return { failure: 'refused', what: `there is no application ${name}` }
       const what = refusalOf(rule, found.application, options.sites)
       if (what !== undefined) return { failure: 'refused', what }
-      const { machines } = found.application
+      const isAt = (state: InstanceState): boolean =>
+        found.application.machines.some(peer => stateAt(peer, found.application) === state)
       const endsAt = performance.now() + holdMs
       for (let tries = 0; cancellationOf(request).reason === undefined; tries++) {
-        const outcome = await send(request, machines)
+        const outcome = await send(request, found.application)
         if (typeof outcome !== 'string') return outcome
+        if (isAt('stopped')) return { failure: 'busy', what: `${rule.target} was stopped by its owner` }
         // A machine that has just stopped the application says why at the next question.
-        const isComing =
-          (outcome === 'down' && tries === 0) ||
-          machines.some(peer => states.stateOf(name, peer) === 'starting')
+        const isComing = (outcome === 'down' && tries === 0) || isAt('starting')
         if (!isComing || held >= heldMax || performance.now() > endsAt) break
         held++
         await delay(pollMs, request.signal)

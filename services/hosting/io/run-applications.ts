@@ -18,7 +18,8 @@ import { exportFolder } from './export-folder.ts'
 import { openFiles } from './sealed-files.ts'
 import type { PrepareSession } from './sessions.ts'
 
-export interface RunnerOptions extends Pick<ReconcilerOptions, 'find' | 'states'> {
+export interface RunnerOptions
+  extends Pick<ReconcilerOptions, 'find' | 'states' | 'orders' | 'exits' | 'onListed'> {
   readonly folder: string
   readonly engine: Engine
   /** Called when the free room has changed. */

@@ -100,6 +100,9 @@ export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | '
       if (services.some(other => mentions(other, host) && other !== service)) problems.push(`${key}: ${what}`)
       else if (services.length > 1) notes.push(`${key}: ${what}`)
     }
+    if (service.restartsMax) notes.push(`${key}.restart: a cluster does not count restarts`)
+    if (service.waitsFor.some(one => one.restarts || one.isOptional))
+      notes.push(`${key}.depends_on: a cluster ignores restart and required`)
     if (stopSignal !== '') notes.push(`${key}.stop_signal: a cluster sends the signal of the image`)
     for (const { path, isReadOnly } of service.copies)
       if (!isReadOnly) notes.push(`${key}.volumes: ${path} is read-only in a cluster`)

@@ -1,0 +1,120 @@
+// Starts, stops or restarts the services of an application, and waits until its machines have done so.
+
+import {
+  type ApplicationResponse,
+  hostingApi,
+  orderText,
+  type ServiceOrder,
+  type ServiceState,
+} from '../../base/api/hosting.ts'
+import { Fault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { askInTurn } from '../ask-in-turn.ts'
+import type { Network } from '../network-profile.ts'
+import type { Signer } from '../signed-grant.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { readApplication } from './read-application.ts'
+
+export interface OrderRequest {
+  readonly network: Network
+  readonly chain: Pick<OpenChain, 'addresses'>
+  readonly wallet: Signer
+  readonly name: string
+  /** The default is all services. */
+  readonly service?: string | undefined
+  readonly deadlineMs: number
+}
+
+export interface OrderResult {
+  /** These machines have the containers. Each is named by its address. */
+  readonly machines: readonly { readonly edge: string; readonly services: readonly ServiceState[] }[]
+}
+
+type Machine = ApplicationResponse['machines'][number]
+
+const pollMs = 500
+/** A program that ends within this time has not started. */
+const settleMs = 2000
+
+/**
+ * A stop holds until a start, or until another version is published. Faults: access/denied, name/invalid,
+ * input/invalid, app/failed, publish/timeout, net/*.
+ */
+export async function orderServices(
+  action: ServiceOrder['action'],
+  request: OrderRequest,
+): Promise<OrderResult> {
+  const { network, chain, wallet, name, service = '' } = request
+  const { root, machines } = await readApplication(network, name)
+  refuseUnable(action, name, machines)
+  const earlier = machines.flatMap(({ services = [] }) => services.map(({ orderedAt = 0 }) => orderedAt + 1))
+  const terms = { root, service, action, at: Math.max(Date.now(), ...earlier) }
+  const signature = await wallet.sign(orderText(networkIdOf(chain.addresses), name, terms))
+  const body = { ...terms, signature: signature.toLowerCase() }
+  // The first edge that answers passes the order on to all others.
+  await askInTurn(network.edges, edge => callEdge(edge, hostingApi.order, { params: { name }, body }))
+  return untilFollowed(terms, request)
+}
+
+/** A standby machine that knows no orders would start a stopped application. */
+function refuseUnable(action: ServiceOrder['action'], name: string, machines: readonly Machine[]): void {
+  const idle = ['silent', 'refused', ...(action === 'stop' ? [] : ['none'])]
+  for (const { edge, state, engine, architecture } of machines) {
+    if (idle.includes(state)) continue
+    if (engine === 'kubernetes')
+      throw new Fault('app/failed', `${edge} is a cluster, which cannot ${action} the services of ${name}`, {
+        hint: `\`inxt app deploy\` starts all services anew, and \`inxt app remove ${name}\` ends them.`,
+      })
+    if (architecture === undefined)
+      throw new Fault('app/failed', `${edge} runs an earlier release, which cannot ${action} services`, {
+        hint: 'Upgrade that edge first.',
+      })
+  }
+}
+
+async function untilFollowed(
+  { action, service, at }: Omit<ServiceOrder, 'signature'>,
+  { network, name, deadlineMs }: OrderRequest,
+): Promise<OrderResult> {
+  const endsAt = performance.now() + deadlineMs
+  const hasFollowed = ({ orderedAt = 0 }: ServiceState): boolean => orderedAt >= at
+  const isDone = (one: ServiceState): boolean =>
+    hasFollowed(one) && (action === 'stop' ? one.state === 'stopped' : hasStarted(one))
+  for (let undoneAt = performance.now(); ; await delay(pollMs)) {
+    const all = (await readApplication(network, name)).machines
+    const machines = all.flatMap(({ edge, state, services }) =>
+      services
+        ? { edge, state, services: services.filter(one => service === '' || one.name === service) }
+        : [],
+    )
+    for (const { edge, services } of machines) {
+      const failed = services.find(one => hasFollowed(one) && one.problem !== undefined)
+      if (failed !== undefined)
+        throw new Fault('app/failed', `the service ${failed.name} on ${edge} ${failed.problem}`, {
+          hint: `See what it printed: inxt app logs ${name}`,
+        })
+    }
+    const isServing = machines.length > 0 && machines.every(({ state }) => state !== 'starting')
+    const areDone =
+      machines.every(({ services }) => services.every(isDone)) && (action === 'stop' || isServing)
+    if (!areDone) undoneAt = performance.now()
+    else if (action === 'stop' || performance.now() > undoneAt + settleMs)
+      return { machines: machines.map(({ edge, services }) => ({ edge, services })) }
+    if (areDone || performance.now() < endsAt) continue
+    const reasons = all.map(({ edge, state, why }) => `${edge}: ${why || state}`)
+    throw new Fault(
+      'publish/timeout',
+      [`the ${action} of ${name} has not ended yet`, ...reasons].join('\n'),
+      {
+        meaning: 'The edges have stored the order, and the machines go on with it.',
+        hint: `Follow it with: inxt app status ${name}`,
+      },
+    )
+  }
+}
+
+function hasStarted({ state, health }: ServiceState): boolean {
+  return state === 'exited' || (state === 'running' && health !== 'starting')
+}

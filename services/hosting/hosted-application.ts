@@ -1,0 +1,90 @@
+// What this machine knows about one application, and the state that it tells others.
+
+import type { AppResponse, ServiceOrder } from '../../base/api/hosting.ts'
+import type { Autoscaling } from './autoscaling.ts'
+import type { Deployment, Instance, Running } from './deployment.ts'
+import type { VolumeReplica } from './volume-replica.ts'
+
+export const unpaid = 'its owner has no funds'
+export const noRoom = 'the machine has no room for it'
+/** This pause follows a failed start. */
+export const retryMs = 30_000
+/** A machine that does not run an application checks this often whether it has to. */
+export const spareIntervalMs = 3000
+
+export class Hosted {
+  readonly name: string
+  running: Running | undefined
+  /** A new version runs beside the old one until all its services have started. */
+  next: Running | undefined
+  /** The engine prepares this version now. */
+  starting: Deployment | undefined
+  /** This version ran last, here or on another machine. It runs again if its successor does not start. */
+  previous: Deployment | undefined
+  /** The programs of this version did not start. */
+  failedRoot = ''
+  /** The previous version is about to run again, so other machines must not take over. */
+  fallsBack = false
+  /** The running version follows these. */
+  orders: readonly ServiceOrder[] = []
+  /** It is defined for an application with volumes, on a machine that keeps copies. */
+  replica: VolumeReplica | undefined
+  /** The application did not start here, so another machine may take the volumes until this time. */
+  yieldsUntil = 0
+  /** This version should run. If it does not, `why` has the reason. */
+  root = ''
+  why = ''
+  tenure = ''
+  retryAt = 0
+  /** The other machines are asked again at this time. */
+  lookAt = 0
+  isBusy = false
+  /** Until this machine has decided, the next machines must not start the application. */
+  undecidedUntil = 0
+  autoscaling: Autoscaling | undefined
+  /** Whether the published version lists this machine. */
+  isListed = false
+  /** A standby machine could not start the published version now. */
+  lacksRoom = false
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  /** `mayServe` is false for an instance that must get no traffic. */
+  state(now: number, mayServe: boolean, isLeaving: boolean): AppResponse {
+    const { running, starting, root, why, replica } = this
+    if (running !== undefined) {
+      const { instance } = running
+      const state = mayServe ? instance.state() : 'starting'
+      const stall = replica?.isStalled ? 'no other machine has the newest copy of its volumes yet' : ''
+      // `inxt app deploy` of every release takes `running` with its root for success.
+      const isComplete = state === 'starting' || (instance.supervisor?.isReady ?? true)
+      const version = this.fallsBack && this.failedRoot === root ? (this.previous?.root ?? '') : running.root
+      const isFailed = this.failedRoot !== '' && this.failedRoot !== version
+      const problem = this.next?.instance.problem() || instance.problem()
+      return {
+        state,
+        root: isComplete || version !== root ? version : '',
+        why: (isFailed && why) || problem || why || stall,
+        ...(instance.supervisor && { services: instance.supervisor.services() }),
+      }
+    }
+    if (starting !== undefined)
+      return { state: 'starting', root: starting.root, why: starting.root === root ? '' : why }
+    if (why !== '') return { state: this.fallsBack ? 'starting' : 'refused', root, why }
+    if (isLeaving) return { state: 'refused', root, why: 'the machine is shutting down' }
+    if (replica?.mayRun || replica?.awaitsHolder || now < this.undecidedUntil)
+      return { state: 'starting', root, why }
+    if (replica?.lacksMajority)
+      return { state: 'refused', root, why: 'too few of the machines that keep its volumes answer' }
+    // The next machines then do not wait for this one.
+    if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
+    return { state: 'none', root, why: this.lacksRoom ? noRoom : '' }
+  }
+}
+
+/** Whether all services have started. */
+export function isReady(instance: Instance): boolean {
+  return instance.supervisor?.isReady ?? instance.state() === 'running'
+}

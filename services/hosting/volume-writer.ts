@@ -1,0 +1,114 @@
+// Decides whether this machine runs an application with volumes: it does while it holds their lease.
+
+import { isFault } from '../../base/fault.ts'
+import type { Host } from '../host.ts'
+import type { Deployment } from './deployment.ts'
+import type { Copies } from './engine.ts'
+import { type Hosted, retryMs, spareIntervalMs, unpaid } from './hosted-application.ts'
+import type { InstanceStates } from './instance-states.ts'
+import type { Versions } from './versions.ts'
+import type { VolumeReplica } from './volume-replica.ts'
+
+export interface WriterOptions {
+  readonly states: InstanceStates
+  readonly copies: Copies | undefined
+}
+
+export class VolumeWriter {
+  readonly #host: Host
+  readonly #options: WriterOptions
+  readonly #versions: Versions
+
+  constructor(host: Host, options: WriterOptions, versions: Versions) {
+    this.#host = host
+    this.#options = options
+    this.#versions = versions
+  }
+
+  /** `asked` resolves when the other machines have told their states. */
+  async reconcile(one: Hosted, deployment: Deployment, asked: Promise<void>): Promise<void> {
+    const { clock, sites } = this.#host
+    const { copies } = this.#options
+    const { name, application, standbys = [] } = deployment
+    if (copies === undefined) {
+      if (application.machines.length === 1) return this.#versions.run(one, deployment)
+      one.why = 'the machine keeps no copies of volumes'
+      return this.#versions.stop(one)
+    }
+    try {
+      const replica = (one.replica ??= await copies.open(deployment))
+      const machines = application.machines.filter(peer => !standbys.includes(peer))
+      replica.follow({ ...application, machines }, standbys)
+      // A machine that resumes its lease must not wait for one that is dead.
+      if (!replica.mayRun || application.serviceKeys === undefined) await asked
+      const isFree = await this.#followEarlierEdges(one, deployment, copies)
+      const isUnpaid = sites.isUnpaid(name)
+      if (isUnpaid) one.why = unpaid
+      else if (one.why === unpaid || (one.yieldsUntil > 0 && clock.now() >= one.yieldsUntil))
+        [one.why, one.yieldsUntil] = ['', 0]
+      replica.isAble = isFree && !isUnpaid && !replica.isLeaving && one.yieldsUntil === 0
+      if (!replica.mayRun || !replica.isAble) {
+        one.lookAt = clock.now() + spareIntervalMs
+        return await this.leave(one)
+      }
+      if (!replica.holds) return
+      await replica.take()
+    } catch (error) {
+      if (!isFault(error)) throw error
+      one.why = error.message
+      one.lookAt = one.yieldsUntil = clock.now() + retryMs
+      if (one.replica !== undefined) one.replica.isAble = false
+      return
+    }
+    await this.#versions.run(one, deployment)
+  }
+
+  /** Ends the programs, so that another machine can take the volumes. */
+  async leave(one: Hosted): Promise<void> {
+    const { replica } = one
+    if (replica === undefined) return
+    replica.isAble &&= !replica.isLeaving
+    const wasRunning = one.running !== undefined
+    await this.#versions.end(one)
+    replica.leave()
+    if (wasRunning) await this.#versions.tidy()
+  }
+
+  async close(one: Hosted): Promise<void> {
+    if (one.replica === undefined) return
+    one.replica = undefined
+    // Its data is no longer there for a fallback.
+    one.previous = one.running
+    await this.#options.copies!.close(one.tenure)
+  }
+
+  /** Resolves when the edge may stop: the programs stay, or the other machines can go on without this one. */
+  async handOver(replica: VolumeReplica, isOver: () => boolean): Promise<void> {
+    if (await replica.staysOnStop()) return
+    replica.isLeaving = true
+    while (!isOver() && !replica.isDispensable)
+      await new Promise<void>(resolve => this.#host.clock.after(200, resolve))
+  }
+
+  /**
+   * Edges of release 42b76520 know no lease, and cannot run an application with a sealed part. Returns false while one
+   * of them runs the application, or has newer data.
+   */
+  async #followEarlierEdges(one: Hosted, deployment: Deployment, copies: Copies): Promise<boolean> {
+    const { name, application } = deployment
+    if (application.serviceKeys !== undefined) return true
+    const earlier = this.#host.peers.members().flatMap(edge => {
+      const isListed = application.machines.includes(edge.peer)
+      const answer = isListed ? this.#options.states.answerOf(name, edge.peer) : undefined
+      return answer === undefined || answer.volumes !== undefined ? [] : [{ ...edge, ...answer }]
+    })
+    const isTaken = earlier.some(({ state }) => state === 'running' || state === 'failing')
+    if (isTaken) await this.leave(one)
+    if (one.running !== undefined) {
+      if (earlier.length > 0) copies.offerEarlier(deployment)
+      return true
+    }
+    const holders = earlier.flatMap(({ snapshot, ...edge }) => (snapshot ? [{ ...edge, snapshot }] : []))
+    return (await copies.followEarlier(deployment, holders)) && !isTaken
+  }
+}
