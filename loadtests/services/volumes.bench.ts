@@ -8,6 +8,7 @@
 
 import assert from 'node:assert/strict'
 import { until } from '../../test/e2e/devnet.ts'
+import { fetchSite } from '../../test/e2e/reader.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { log, openMachines, openOwnerFolder } from '../../test/volumes/machines.ts'
 import { writePostgresImage } from '../../test/volumes/postgres-image.ts'
@@ -41,12 +42,25 @@ async function deploy(waitForCopy: string): Promise<void> {
   assert.equal(code, 0, stderr)
 }
 
-/** Returns the median time of a request. */
+const medianOf = (times: number[]): number => Math.round(times.sort((a, b) => a - b)[times.length >> 1]!)
+
+/** Returns the median time of requests to the writer that follow each other. */
+async function measureRequests(pathOf: (i: number) => string): Promise<number> {
+  const times: number[] = []
+  for (let i = 1; i <= rowsEach; i++) {
+    const askedAt = performance.now()
+    const { status } = await fetchSite(writer, 'shop.inxt', pathOf(i))
+    assert.equal(status, 200)
+    times.push(performance.now() - askedAt)
+  }
+  return medianOf(times)
+}
+
+/** Returns the median time of the client's requests. */
 async function measureWrites(): Promise<number> {
   await shop.exec('db', overwrite)
   await shop.untilConfirmed(rowsEach)
-  const times = shop.rows.slice(-rowsEach).map(({ tookMs }) => tookMs)
-  return Math.round(times.sort((a, b) => a - b)[rowsEach / 2]!)
+  return medianOf(shop.rows.slice(-rowsEach).map(({ tookMs }) => tookMs))
 }
 
 await deploy('always')
@@ -57,7 +71,9 @@ await until('all machines have the volume', 3_600_000, async () => {
   const states = await Promise.all(network.edges.map(edge => shop.stateAt(edge)))
   return new Set(states.map(state => state?.snapshot?.at)).size === 1 || undefined
 })
-log('writing')
+const readMs = await measureRequests(i => `/cgi-bin/rows?${i}`)
+const loneWriteMs = await measureRequests(i => `/cgi-bin/add?${-i}`)
+log(`a read takes ${readMs} ms, and a lone write ${loneWriteMs} ms`)
 shop.startClient()
 const writeWithWaitMs = await measureWrites()
 log(`a write takes ${writeWithWaitMs} ms with the wait`)
@@ -80,6 +96,8 @@ const runsAgainAfterS = seconds(performance.now() - killedAt)
 const lost = await shop.lostRows()
 const figures = {
   gigabytes: megabytes / 1000,
+  readMs,
+  loneWriteMs,
   writeWithWaitMs,
   writeWithoutWaitMs,
   oldestCopyS: seconds(Math.max(...ages)),

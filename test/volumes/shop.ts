@@ -90,7 +90,7 @@ export class Shop implements AsyncDisposable {
     const rows = [...this.rows]
     const stored = await until('the rows are read', deadlineMs, async () => {
       const { body } = await fetchSite(await this.writer(), 'shop.inxt', '/cgi-bin/rows')
-      return /^(\d+\n)+$/.test(`${body}`) ? new Set(`${body}`.split('\n').map(Number)) : undefined
+      return /^(-?\d+\n)+$/.test(`${body}`) ? new Set(`${body}`.split('\n').map(Number)) : undefined
     })
     return rows.filter(({ number }) => !stored.has(number))
   }

@@ -40,3 +40,26 @@ for (const [when, expected] of [
     isLost = true
     await assert.rejects(ask('POST'), { code: 'ECONNRESET' })
   })
+
+test('the head and the body of a response wait at the same time, and stay in order', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-hold-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const [socketPath, target] = [join(folder, 'held'), join(folder, 'application')]
+  const head = { waits: Promise.withResolvers<void>(), isSafe: Promise.withResolvers<void>() }
+  const application = createServer(async (_, response) => {
+    response.flushHeaders()
+    await head.waits.promise
+    response.end('done')
+  })
+  await once(application.listen(target), 'listening')
+  t.after(() => application.close())
+  let calls = 0
+  const barrier = async (): Promise<void> => {
+    if (calls++ > 0) return void setImmediate(head.isSafe.resolve)
+    head.waits.resolve()
+    await head.isSafe.promise
+  }
+  t.after(await holdResponses(socketPath, target, { when: 'always', barrier }))
+  const [response] = await once(request({ socketPath, agent: false }).end(), 'response')
+  assert.equal(await text(response), 'done')
+})

@@ -5,7 +5,6 @@
 
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
-import { Writable } from 'node:stream'
 import type { WaitForCopy } from '../application.ts'
 import { write } from './write-stream.ts'
 
@@ -15,7 +14,7 @@ export interface Holding {
   readonly barrier: () => Promise<void>
 }
 
-/** This much of a response shares one wait. */
+/** This much of a response can share one wait. */
 const heldBytesMax = 1024 * 1024
 /** These methods change nothing (RFC 9110 §9.2.1). */
 const safeRequest = /^(GET|HEAD|OPTIONS) /
@@ -37,20 +36,32 @@ function relay(client: Socket, application: Socket, { when, barrier }: Holding):
       if (isRequestNext) isHeld = !safeRequest.test(chunk.toString('latin1', 0, 8))
       isRequestNext = false
     })
-  const pass = async (bytes: Buffer): Promise<void> => {
-    if (isHeld) await barrier()
-    isRequestNext = true
-    await write(client, bytes)
-  }
-  const held = new Writable({
-    highWaterMark: heldBytesMax,
-    writev: (chunks, done) =>
-      void pass(Buffer.concat(chunks.map(({ chunk }) => chunk))).then(() => done(), done),
-    final: done => void client.end(done),
+  let passed: Promise<unknown> = Promise.resolve()
+  let heldBytes = 0
+  // The wait of each part begins when it arrives, so a body does not wait once more after its head.
+  application.on('data', (bytes: Buffer) => {
+    heldBytes += bytes.length
+    if (heldBytes > heldBytesMax) application.pause()
+    passed = Promise.all([passed, isHeld && barrier()]).then(async () => {
+      isRequestNext = true
+      await write(client, bytes)
+      heldBytes -= bytes.length
+      if (heldBytes <= heldBytesMax) application.resume()
+    })
+    passed.catch(() => client.destroy())
   })
-  held.on('error', () => client.destroy())
-  client.pipe(application).pipe(held)
+  /** What has arrived is still passed on. */
+  const afterAll = (action: () => void) => () => void passed.then(action, () => {})
+  application
+    .on('error', () => {})
+    .on(
+      'end',
+      afterAll(() => client.end()),
+    )
+  application.on(
+    'close',
+    afterAll(() => client.destroySoon()),
+  )
+  client.pipe(application)
   client.on('error', () => {}).on('close', () => application.destroy())
-  // What has arrived is still passed on.
-  application.on('error', () => {}).on('close', () => held.end(() => client.destroy()))
 }
