@@ -10,8 +10,9 @@ import assert from 'node:assert/strict'
 import { until } from '../../test/e2e/devnet.ts'
 import { fetchSite } from '../../test/e2e/reader.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
-import { log, openMachines, openOwnerFolder } from '../../test/volumes/machines.ts'
+import { log, openOwnerFolder } from '../../test/volumes/machines.ts'
 import { writePostgresImage } from '../../test/volumes/postgres-image.ts'
+import { openServers } from '../../test/volumes/servers.ts'
 import { Shop } from '../../test/volumes/shop.ts'
 
 enterPrivateNetwork()
@@ -34,7 +35,7 @@ const loopback = {
   inside: () => [],
   async own() {},
 }
-const network = await openMachines(stack, folder, loopback, { hosting })
+const network = await openServers(stack, folder, loopback, { hosting })
 const shop = stack.use(new Shop(folder, network.edges))
 
 async function deploy(waitForCopy: string): Promise<void> {

@@ -1,15 +1,17 @@
-// `npm run volumes`: a client adds rows to PostgreSQL throughout a failing health check, a partition, an update, an
-// orderly stop and a broken update. It fails if a confirmed row is lost, or if the password is in a public block.
+// `npm run volumes`: a client adds rows to PostgreSQL throughout restarts of edges and runtimes, a partition, an
+// update, a lasting stop and a broken update. It fails if a confirmed row is lost, or a public block has the password.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import type { NetworkEdge } from '../../client/network-profile.ts'
 import { password } from '../e2e/container-image.ts'
 import { ran, until } from '../e2e/devnet.ts'
 import { fetchSite } from '../e2e/reader.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { log, openCities, openMachines, openOwnerFolder } from './machines.ts'
+import { log, openCities, openOwnerFolder } from './machines.ts'
 import { writePostgresImage } from './postgres-image.ts'
+import { openServers } from './servers.ts'
 import { deadlineMs, Shop } from './shop.ts'
 
 enterPrivateNetwork()
@@ -18,9 +20,16 @@ await using stack = new AsyncDisposableStack()
 const folder = await openOwnerFolder(stack)
 await writePostgresImage(folder)
 const bed = await openCities(stack)
-const network = await openMachines(stack, folder, bed, { hosting: { run: 'on' } })
+const network = await openServers(stack, folder, bed, { hosting: { run: 'on' } })
 const shop = stack.use(new Shop(folder, network.edges))
 const deploy = (...variables: string[]) => shop.deploy('health: /', ...variables)
+
+async function untilCaughtUp(former: NetworkEdge): Promise<void> {
+  const { at } = (await shop.stateAt(await shop.writer()))!.snapshot!
+  await until('the former writer has the copy of its successor', deadlineMs, async () => {
+    return ((await shop.stateAt(former))?.snapshot?.at ?? 0) >= at || undefined
+  })
+}
 
 const steps: Readonly<Record<string, () => Promise<void>>> = {
   async 'the first deployment'() {
@@ -28,13 +37,14 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(code, 0, stderr)
     shop.startClient()
   },
-  async 'a failing health check'() {
-    const writer = await shop.writer()
-    await shop.exec('db', 'touch /tmp/ill')
-    await until('the application restarts', deadlineMs, async () => {
-      return (await shop.stateAt(writer))?.state !== 'running' || undefined
-    })
-    assert.equal(await shop.writer(), writer)
+  async 'a restart of each edge and its runtime'() {
+    const [writer, startedAt] = [await shop.writer(), await shop.databaseStart()]
+    for (const edge of [...network.edges.filter(edge => edge !== writer), writer]) {
+      await network.restartRuntime(edge)
+      await network.stop(edge)
+      await network.start(edge)
+    }
+    assert.deepEqual([await shop.writer(), await shop.databaseStart()], [writer, startedAt])
   },
   async 'a command in a terminal'() {
     const command = shop.words('exec', 'shop', '-it', '--', 'sh').join(' ')
@@ -50,19 +60,21 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await shop.writer(writer)
     await shop.untilConfirmed(10)
     await bed.heal()
-    const { at } = (await shop.stateAt(await shop.writer()))!.snapshot!
-    await until('the former writer has the copy of its successor', deadlineMs, async () => {
-      return ((await shop.stateAt(writer))?.snapshot?.at ?? 0) >= at || undefined
-    })
+    await untilCaughtUp(writer)
   },
   async 'an update'() {
     const { code, stderr } = await deploy('VERSION=2')
     assert.equal(code, 0, stderr)
   },
-  async 'an orderly stop'() {
+  async 'a lasting stop'() {
     const writer = await shop.writer()
-    process.kill(writer.pid, 'SIGTERM')
-    await shop.writer(writer)
+    await network.stop(writer)
+    const successor = await shop.writer(writer)
+    await shop.untilConfirmed(5)
+    // Its database has been running all the time.
+    await network.start(writer)
+    await untilCaughtUp(writer)
+    assert.equal(await shop.writer(), successor)
   },
   async 'a broken update'() {
     const { code, stderr } = await deploy('START=postgres')

@@ -30,9 +30,9 @@ const psql = 'psql -h db -U postgres -Atqc'
 const pages = {
   add: `${head}\n${psql} "insert into rows values ($(($QUERY_STRING))) returning number"\n`,
   rows: `${head}\n${psql} 'select number from rows'\n`,
+  start: `${head}\n${psql} 'select pg_postmaster_start_time()'\n`,
 }
 
-/** The file /tmp/ill makes the health check of the database fail, until its container is replaced. */
 export const composeOf = (options: string): string => `
 services:
   web:
@@ -50,7 +50,7 @@ services:
     entrypoint: \${START:-start-postgres}
     environment: [POSTGRES_PASSWORD]
     volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: { test: "pg_isready -h 127.0.0.1 && test ! -e /tmp/ill", interval: 5s, retries: 2, start_period: 60s }
+    healthcheck: { test: "pg_isready -h 127.0.0.1", interval: 5s, retries: 2, start_period: 60s }
     stop_signal: SIGINT
     cpus: 0.6
 volumes: { data: }

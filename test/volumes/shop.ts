@@ -95,6 +95,13 @@ export class Shop implements AsyncDisposable {
     return rows.filter(({ number }) => !stored.has(number))
   }
 
+  /** Returns the date at which PostgreSQL was started. */
+  async databaseStart(): Promise<string> {
+    const { body } = await fetchSite(await this.writer(), 'shop.inxt', '/cgi-bin/start')
+    assert.match(`${body}`, /^\d{4}-/)
+    return `${body}`
+  }
+
   stateAt(edge: NetworkEdge): Promise<AppResponse | undefined> {
     return callEdge(edge, hostingApi.instance, { params: { name: 'shop' } }).catch(() => undefined)
   }

@@ -13,6 +13,7 @@ import {
   readFile,
   rm,
   stat,
+  statfs,
   symlink,
   writeFile,
 } from 'node:fs/promises'
@@ -33,9 +34,10 @@ import { connectToSocket, createRuntimeClient } from '../privileged/client.ts'
 import { firstUser } from '../privileged/container-users.ts'
 import { serveOperations } from '../privileged/server.ts'
 import { receiveVolumes, sendVolumes } from '../privileged/volume-backup.ts'
+import { diskBytesOf } from '../privileged/volume-files.ts'
 import { openVolumes } from '../privileged/volume-handlers.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
-import { diskProblem } from './loop-disk.ts'
+import { diskProblem, mountDisk } from './loop-disk.ts'
 import { Volumes } from './replicate-volumes.ts'
 import { decryptArchive, encryptArchive } from './volume-archive.ts'
 
@@ -228,6 +230,27 @@ test('a machine that is restored from a backup runs its volumes alone', { skip }
   })
   assert.equal(await readFile(join(await machines[0]!.take(), 'rows'), 'utf8'), 'in no copy')
   assert.deepEqual(network.errors, [])
+})
+
+test('a disk of release 0.3.0 opens, with what no copy has yet, and grows', { skip }, async t => {
+  const { machines } = await openMachines(t, 1, async folder => {
+    const [stored, id] = [join(folder, 'runtime', 'volumes', 'app'), '0123456789abcdef']
+    for (const path of [stored, join(folder, 'volumes', 'app')]) await mkdir(path, { recursive: true })
+    await using _ = await mountDisk('btrfs', join(stored, 'disk.img'), 256 * 1024 ** 2, join(stored, 'disk'))
+    const script = `btrfs quota enable . && mkdir copies drafts && btrfs subvolume create live && mkdir live/data &&
+      printf copied > live/data/rows && btrfs subvolume snapshot -r live copies/${id} &&
+      printf ' and more' >> live/data/rows && btrfs subvolume show copies/${id}`
+    const shown = `${execFileSync('sh', ['-c', script], { cwd: join(stored, 'disk') })}`
+    const generation = Number(/Gen at creation:\s*(\d+)/.exec(shown)![1])
+    const copies = [{ id, epoch: 0, index: 5, members: [] }]
+    await writeFile(join(stored, 'copies.json'), JSON.stringify({ version: 2, copies, generation }))
+  })
+  const folder = await machines[0]!.take()
+  assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'copied and more')
+  const { runtime, deployment } = machines[0]!
+  await runtime.call(volumeOperations.open, { tenure: deployment.tenure, bytesMax: 1024 ** 3 })
+  const { blocks, bsize } = await statfs(folder)
+  assert.equal(blocks * bsize, diskBytesOf(1024 ** 3))
 })
 
 for (const isOwn of [false, true])
