@@ -77,7 +77,7 @@ class Servers extends TestNetwork {
         if (this.isFetchBroken || !this.#reaches(self, peer)) throw new Fault('net/unreachable', 'no answer')
         return this.#disks.get(peer)!
       }
-      const replica: VolumeReplica = new VolumeReplica({
+      const replica = new VolumeReplica({
         self,
         clock: this.clock,
         date: () => this.clock.now(),
@@ -85,7 +85,7 @@ class Servers extends TestNetwork {
         store: this.#disks.get(self) ?? this.#disks.set(self, new Disk(reach)).get(self)!,
         outlivesEdge: true,
         send: (peer, message) => {
-          if (this.replicas.get(self) === replica && this.#reaches(self, peer))
+          if (this.replicas.has(self) && this.#reaches(self, peer))
             void this.#travel().then(() => this.replicas.get(peer)?.receive(message, self))
         },
         onError: error => assert.ok(error instanceof Fault, error as Error),

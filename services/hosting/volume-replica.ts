@@ -483,13 +483,13 @@ export class VolumeReplica {
       const members = this.#nextMembers()
       if (members !== undefined) return [copying, () => this.#add(this.head!.epoch, members)]
       const isShared = this.#members.length > 1 || this.#learner !== undefined
-      const { epoch } = this.head!
-      const travelling = this.#store.copies.filter(copy => copy.epoch === epoch && !this.#isCommitted(copy))
+      const awaited = [...this.#uncommitted.map(({ at }) => at), this.head!]
+      const travelling = new Set(awaited.flatMap(at => (this.#isCommitted(at) ? [] : at.index)))
       // All who arrive meanwhile share the next copy.
       const isDue =
         this.#uncopied.length > 0
-          ? travelling.length < travellingMax
-          : travelling.length === 0 && isShared && this.#isInUse && this.#now >= this.#copyAt
+          ? travelling.size < travellingMax
+          : travelling.size === 0 && isShared && this.#isInUse && this.#now >= this.#copyAt
       return isDue ? [copying, () => this.#copyForWaiters()] : undefined
     }
     const newer = this.#newer()

@@ -33,6 +33,7 @@ import {
   sendSubvolume,
   writeDiskState,
 } from './volume-files.ts'
+import { Shell } from './volume-shell.ts'
 
 type About = Omit<Copy, 'id'>
 
@@ -42,6 +43,7 @@ export class VolumeDisk {
   readonly #live: string
   /** The empty key is that of the copies and the volumes, and each draft has its own. */
   readonly #inTurn = createKeyedMutex()
+  readonly #shell = new Shell()
   /** These programs may not have opened their copies yet. */
   readonly #startingSends = new Set<Promise<void>>()
   #isReceiving = false
@@ -73,12 +75,12 @@ export class VolumeDisk {
   }
 
   close(): Promise<void> {
-    return this.#inTurn('', () => unmount(this.#path()))
+    return this.#inTurn('', () => this.#unmount())
   }
 
   delete(): Promise<void> {
     return this.#inTurn('', async () => {
-      await unmount(this.#path())
+      await this.#unmount()
       await rm(this.#folder, { recursive: true, force: true })
     })
   }
@@ -107,7 +109,7 @@ export class VolumeDisk {
       if (!isOwn) return true
       const [output, generation] = await Promise.all([
         // This writes everything to the disk, finds no file, and prints the transaction of the last change.
-        runTool('btrfs', 'subvolume', 'find-new', this.#live, `${Number.MAX_SAFE_INTEGER}`),
+        this.#shell.run('btrfs', 'subvolume', 'find-new', this.#live, `${Number.MAX_SAFE_INTEGER}`),
         this.#generationOf(copies.at(-1)!),
       ])
       return !(Number(/marker was (\d+)/.exec(output)?.[1]) <= generation)
@@ -156,7 +158,7 @@ export class VolumeDisk {
       try {
         await Promise.all([...this.#startingSends, this.#created?.generation])
         await receiveSubvolume(this.#path('copies'), parts)
-        await runTool('sync', '--file-system', await this.#pathOf(id))
+        await this.#shell.run('sync', '--file-system', await this.#pathOf(id))
       } catch (error) {
         await this.#sweep(state)
         throw error
@@ -236,6 +238,12 @@ export class VolumeDisk {
     })
   }
 
+  async #unmount(): Promise<void> {
+    await this.#created?.generation
+    await this.#shell.close()
+    await unmount(this.#path())
+  }
+
   async #prepare(): Promise<void> {
     await btrfs('filesystem', 'resize', 'max', this.#path())
     await btrfs('quota', 'enable', this.#path())
@@ -259,7 +267,9 @@ export class VolumeDisk {
     // An edge repeats a call whose answer it has not got. Two copies must not have one position.
     const index = head?.epoch === about.epoch ? Math.max(about.index, head.index + 1) : about.index
     const copy = { ...about, index, id: newId() }
-    await btrfs('subvolume', 'snapshot', '-r', this.#live, this.#path('copies', copy.id))
+    await this.#shell.run('btrfs', 'subvolume', 'snapshot', '-r', this.#live, this.#path('copies', copy.id))
+    // The next check for changes then need not wait for it.
+    void this.#generationOf(copy)
     return this.#save({ copies: [...copies, copy], isOwn: true })
   }
 
@@ -267,7 +277,7 @@ export class VolumeDisk {
   #generationOf({ id }: Copy): Promise<number> {
     if (this.#created?.id !== id) {
       const generation = this.#pathOf(id)
-        .then(path => runTool('btrfs', 'subvolume', 'show', path))
+        .then(path => this.#shell.run('btrfs', 'subvolume', 'show', path))
         .then(shown => Number(/Gen at creation:\s*(\d+)/.exec(shown)?.[1] ?? 0))
       this.#created = { id, generation: generation.catch(() => 0) }
     }
