@@ -40,6 +40,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^daemon\/gateway\//, 'gateway'],
     [/^content\//, 'blocks'],
     [/\/(replicate-volumes|volume-(?!handlers)\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
+    [/\/container-(files|pod)\.ts$/, 'hosting/pods/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
     [/\/run-application\.ts$/, 'hosting/sockets/app'],
     [/^services\/hosting\//, 'hosting'],

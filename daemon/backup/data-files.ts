@@ -97,6 +97,7 @@ const leftOut = [
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
   'hosting/lock',
+  'hosting/runtime.lock',
   'hosting/store',
   'hosting/layers',
   'hosting/pods',
