@@ -56,6 +56,7 @@ class Servers extends TestNetwork {
   readonly cutOff = new Set<string>()
   readonly confirmed: string[] = []
   isFetchBroken = false
+  readonly #dead = new Set<string>()
   readonly #disks = new Map<string, Disk>()
   #lists: readonly [published: readonly string[], standbys: readonly string[]] = [[], []]
 
@@ -72,6 +73,7 @@ class Servers extends TestNetwork {
 
   open(...peers: readonly string[]): void {
     for (const self of peers) {
+      this.#dead.delete(self)
       const reach = async (peer: string): Promise<Disk> => {
         await this.#travel()
         if (this.isFetchBroken || !this.#reaches(self, peer)) throw new Fault('net/unreachable', 'no answer')
@@ -85,7 +87,7 @@ class Servers extends TestNetwork {
         store: this.#disks.get(self) ?? this.#disks.set(self, new Disk(reach)).get(self)!,
         outlivesEdge: true,
         send: (peer, message) => {
-          if (this.replicas.has(self) && this.#reaches(self, peer))
+          if (!this.#dead.has(self) && this.#reaches(self, peer))
             void this.#travel().then(() => this.replicas.get(peer)?.receive(message, self))
         },
         onError: error => assert.ok(error instanceof Fault, error as Error),
@@ -98,6 +100,7 @@ class Servers extends TestNetwork {
 
   kill(peer: string): void {
     const replica = this.replicas.get(peer)!
+    this.#dead.add(peer)
     this.replicas.delete(peer)
     void replica.close()
   }
