@@ -8,15 +8,15 @@ export const hostingSettings = {
     default: 'off',
     description:
       'Whether this machine runs applications of others in containers, with the engine in hosting.engine.',
-    advice: 'Read docs/publishing/hosting.md first: all containers share the kernel of the machine.',
+    advice:
+      '`sudo inxt edge join --hosting` turns it on, and installs what is needed (docs/operating/hosting.md).',
   },
   'hosting.engine': {
     default: 'podman',
     unit: 'label',
     pattern: /^(podman|kubernetes)$/,
     expected: 'podman or kubernetes',
-    description:
-      'What runs the containers: Podman on this machine, which needs Linux and root, or a cluster.',
+    description: 'What runs the containers: Podman on this machine, which needs Linux, or a cluster.',
     advice:
       'docs/operating/kubernetes.md says what a cluster needs. Volumes do not move to the other engine.',
   },

@@ -18,6 +18,11 @@ function settingUp(command: Command): Command {
       'settings file (default: /etc/inxt/edge.json, or edge.json in the data folder)',
     )
     .option(...repeatable('--set <name=value>', 'one setting to write to that file'))
+    .option(
+      '--hosting',
+      'also run applications: install Podman and the service inxt-hosting, and offer the machine',
+      false,
+    )
     .option('--foreground', 'run the edge in this process, without a user and a service', false)
     .option('--no-start', 'write the files, and neither install a service nor start the edge')
 }

@@ -232,6 +232,11 @@ export function addEdge(program: Command): void {
     .option('--yes', 'go on without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
+  example(edge.command('runtime'), 'sudo inxt edge runtime --end-all')
+    .description('manage containers and volumes for the edge, as the service inxt-hosting does')
+    .option('--end-all', 'end the containers of a stopped edge, and exit', false)
+    .action(async options => (await import('../commands/edge/runtime.ts')).edgeRuntime(options))
+
   addBackup(edge)
   addStakeCommands(edge)
 }

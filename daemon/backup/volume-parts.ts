@@ -5,7 +5,7 @@ import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { unlessMissing } from '../../base/io/file.ts'
-import { serviceFolder } from '../../services/hosting/privileged/places.ts'
+import { runtimeFolderOf } from '../../services/hosting/privileged/places.ts'
 import { receiveVolumes, sendVolumes } from '../../services/hosting/privileged/volume-backup.ts'
 import { copiesFile } from '../../services/hosting/privileged/volume-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
@@ -35,8 +35,8 @@ export async function addVolumes(add: AddFile, data: string): Promise<Manifest['
 /** An edge without root has only its vote, and inxt-hosting.service has the disk. */
 async function diskFolderOf(data: string, tenure: string): Promise<string> {
   const own = join(volumesIn(data), tenure)
-  const isOwn = existsSync(join(own, copiesFile)) || (await fs.stat(data)).uid === 0
-  return isOwn ? own : join(serviceFolder, 'volumes', tenure)
+  if (existsSync(join(own, copiesFile))) return own
+  return join(await runtimeFolderOf(join(data, 'hosting')), 'volumes', tenure)
 }
 
 async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

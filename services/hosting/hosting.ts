@@ -70,7 +70,7 @@ export async function openHosting(
     )
   else
     void removeOffer(peers, folder).catch(err =>
-      log.warn({ err }, 'the images of applications could not be deleted'),
+      log.warn({ err }, 'the containers and images of applications could not be deleted'),
     )
   const measured = startMeasuring(host)
   return {

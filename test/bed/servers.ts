@@ -1,8 +1,8 @@
 // Empty servers on a test bed, with the installed package. Each has its own /etc, /var and /run, so commands can create
 // users, folders and units as they do on a real one.
 //
-// systemd does not run there. A script in place of systemctl starts the unit's command as the unit's user. It
-// runs no other unit, and holds no sockets.
+// systemd does not run there. A script in place of systemctl starts the commands of inxt-edge and inxt-hosting
+// as the users of these units. It runs no other unit, and holds no sockets.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -14,30 +14,43 @@ import { withRegistries } from '../private-network.ts'
 import type { Testbed } from './testbed.ts'
 
 const systemctl = `#!/bin/sh
-unit=/etc/systemd/system/inxt-edge.service
-value() { sed -n "s/^$1=//p" $unit; }
+file() { echo /etc/systemd/system/inxt-$1.service; }
+value() { cat $(file $1) $(file $1).d/*.conf 2>/dev/null | sed -n "s/^$2=//p" | tail -1; }
 runs() { grep -qs '^State:.[^Z]' "/proc/$1/status"; }
+is_active() { test -e /run/$1.pid && runs "$(cat /run/$1.pid)"; }
 stop() {
-  pid=$(cat /run/edge.pid 2>/dev/null) || return 0
-  rm /run/edge.pid
+  pid=$(cat /run/$1.pid 2>/dev/null) || return 0
+  rm /run/$1.pid
   kill "$pid" 2>/dev/null
   for _ in $(seq 1500); do runs "$pid" || return 0; sleep 0.1; done
   kill -9 "$pid"
 }
-case $* in *inxt-edge*) ;; is-*inxt-*) exit 1 ;; *inxt-*) exit 0 ;; esac
-case $1 in
-stop) stop ;;
-disable) rm -f $unit.enabled; test "$2" != --now || stop ;;
-enable) touch $unit.enabled; sync $unit.enabled ;;
-is-enabled) test -e $unit.enabled ;;
-is-active) kill -0 "$(cat /run/edge.pid)" ;;
-start | restart)
-  test "$1" = start || stop
+start_hosting() {
+  test -e $(file hosting).enabled && ! is_active hosting || return 0
+  rm -f /run/inxt-hosting/runtime.sock
+  umask "$(value hosting UMask)"
+  unshare --net $(value hosting ExecStart) </dev/null >>/var/log/hosting 2>&1 &
+  echo $! >/run/hosting.pid
+  while is_active hosting && ! test -e /run/inxt-hosting/runtime.sock; do sleep 0.1; done
+}
+start_edge() {
   ! test -e /run/edge.pid || { echo 'the edge was started before' >&2; exit 1; }
-  umask "$(value UMask)"
-  setpriv --reuid "$(value User)" --regid "$(value Group)" --clear-groups --no-new-privs \\
-    --inh-caps +net_bind_service --ambient-caps +net_bind_service $(value ExecStart) >>/var/log/edge 2>&1 &
-  echo $! >/run/edge.pid ;;
+  start_hosting
+  umask "$(value edge UMask)"
+  setpriv --reuid "$(value edge User)" --regid "$(value edge Group)" --clear-groups --no-new-privs \\
+    --inh-caps +net_bind_service --ambient-caps +net_bind_service $(value edge ExecStart) >>/var/log/edge 2>&1 &
+  echo $! >/run/edge.pid
+}
+case $* in *inxt-hosting*) unit=hosting ;; *inxt-edge*) unit=edge ;; is-*inxt-*) exit 1 ;; *inxt-*) exit 0 ;; esac
+: "\${unit:=edge}"
+case $1 in
+stop) stop $unit; stop hosting ;;
+disable) rm -f $(file $unit).enabled; test "$2" != --now || { stop $unit; stop hosting; } ;;
+enable) touch $(file $unit).enabled; sync $(file $unit).enabled ;;
+is-enabled) test -e $(file $unit).enabled ;;
+is-active) is_active $unit ;;
+start) start_$unit ;;
+restart) stop $unit; stop hosting; start_$unit ;;
 esac
 `
 
@@ -45,6 +58,8 @@ esac
 const boot = `set -e
 mount -n --bind "$0" /usr/local
 for folder in /run /var/lib /var/log; do mount -n -t tmpfs -o mode=755 tmpfs $folder; done
+# Podman has its locks there.
+mount -n -t tmpfs tmpfs /dev/shm
 test ! -d /var/cache/inxt || mount -n -t tmpfs tmpfs /var/cache
 test -z "$3" || mount -n -o loop "$3" /var/lib
 test -z "$4" || mount -n --bind "$4" /var/log
@@ -107,6 +122,8 @@ export interface ServerOptions {
   readonly logs?: string
   /** Assignments such as `NAME=value`, for all commands and the service. */
   readonly variables?: readonly string[]
+  /** Podman needs the control groups in /sys, which `ip netns exec` hides. */
+  readonly hasContainers?: boolean
 }
 
 /** The server ends with the test bed. `resolver` is the address of its name server. */
@@ -115,9 +132,12 @@ export async function bootServer(
   machine: number,
   prefix: string,
   resolver: string,
-  { disk = '', logs = '', variables = [] }: ServerOptions = {},
+  { disk = '', logs = '', variables = [], hasContainers = false }: ServerOptions = {},
 ): Promise<Server> {
-  const [program, ...inside] = bed.inside(machine)
+  const namespace = `--net=/run/netns/${bed.inside(machine).at(-1)}`
+  const [program, ...inside] = hasContainers
+    ? ['nsenter', namespace, 'unshare', '--mount']
+    : bed.inside(machine)
   const values = [prefix, resolver, `host${machine}`, disk, logs]
   const words = [...inside, 'unshare', '--uts', 'sh', '-c', boot, ...values]
   const first = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })

@@ -5,25 +5,48 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Ran, ran, until } from '../e2e/devnet.ts'
+import { makeControlGroup } from './control-group.ts'
 
 export interface Machine extends AsyncDisposable {
   /** Runs a shell command as root in /shared. */
   attempt(command: string): Promise<Ran>
   /** Returns the output, and fails with the journal if the command does. */
   run(command: string): Promise<string>
+  /** Stops all services in order. Disposing of the machine kills them. */
+  shutDown(): Promise<void>
 }
 
-/** `root` is a new folder. The machine sees `shared` as /shared. */
-export async function bootMachine(root: string, shared: string): Promise<Machine> {
+const loopDevices = 256
+
+async function install(root: string): Promise<void> {
   for (const path of ['etc/systemd/system', 'usr/lib', 'var', 'opt', 'root'])
     await mkdir(join(root, path), { recursive: true })
   for (const path of ['bin', 'sbin', 'lib', 'lib64']) await symlink(`usr/${path}`, join(root, path))
   await copyFile('/usr/lib/os-release', join(root, 'usr/lib/os-release'))
   // With an id, this is no first boot, which would enable every service of /usr.
   await writeFile(join(root, 'etc/machine-id'), `${randomBytes(16).toString('hex')}\n`)
+}
+
+/** Gives the machine what Podman finds on a real one, before systemd starts. */
+const containerInit = `mknod /dev/loop-control c 10 237
+for i in $(seq 0 ${loopDevices - 1}); do mknod /dev/loop$i b 7 $i; done
+for group in /sys/fs/cgroup/*/; do mount -o remount,bind,rw $group; done
+mkdir /run/whole-proc /run/whole-sys
+mount -t proc proc /run/whole-proc
+mount -t sysfs sysfs /run/whole-sys
+exec /usr/lib/systemd/systemd --unit=multi-user.target`
+
+/** `root` is a new folder, or that of an earlier boot. The machine sees `shared` as /shared. */
+export async function bootMachine(
+  root: string,
+  shared: string,
+  { hasContainers = false } = {},
+): Promise<Machine> {
+  if (!existsSync(root)) await install(root)
   const mounts = [
     '--bind-ro=/usr',
     '--tmpfs=/usr/local',
@@ -36,9 +59,29 @@ export async function bootMachine(root: string, shared: string): Promise<Machine
     '--link-journal=no',
     '--resolv-conf=off',
     '--console=passive',
+    '--kill-signal=SIGRTMIN+3',
   ]
-  const words = [...options, ...mounts, '--quiet', '-D', root, '--boot', '--', 'systemd.unit=basic.target']
-  const child = spawn('systemd-nspawn', words, { stdio: 'ignore' })
+  const start = hasContainers
+    ? ['--capability=all', '--bind-ro=/etc/containers', '--', 'sh', '-c', containerInit]
+    : ['--boot', '--', 'systemd.unit=basic.target']
+  const group = hasContainers ? makeControlGroup(`inxt-machine-${randomBytes(4).toString('hex')}`) : undefined
+  const enter = (group?.folders ?? []).map(folder => `echo $$ >${folder}/cgroup.procs; `).join('')
+  const words = [
+    '-c',
+    `${enter}exec systemd-nspawn "$@"`,
+    'sh',
+    ...options,
+    ...mounts,
+    '--quiet',
+    '-D',
+    root,
+    ...start,
+  ]
+  const env = {
+    ...process.env,
+    ...(hasContainers && { SYSTEMD_SECCOMP: '0', SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'yes' }),
+  }
+  const child = spawn('sh', words, { stdio: 'ignore', env })
   const ended = once(child, 'exit')
   const attempt: Machine['attempt'] = async command => {
     const children = await readFile(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8')
@@ -56,16 +99,21 @@ export async function bootMachine(root: string, shared: string): Promise<Machine
       const journal = await attempt('journalctl --no-pager -n 30 -o cat -u "inxt-*"')
       assert.fail(`${command}\n${stdout}${stderr}\n${journal.stdout}`)
     },
-    async [Symbol.asyncDispose]() {
-      await attempt('systemctl kill -s KILL "inxt-*"').catch(() => {})
+    async shutDown() {
       child.kill('SIGTERM')
       await ended
+      await group?.[Symbol.asyncDispose]()
+    },
+    async [Symbol.asyncDispose]() {
+      await attempt('systemctl kill -s KILL "inxt-*"').catch(() => {})
+      await machine.shutDown()
     },
   }
   try {
     await until('systemd runs', 60_000, () => machine.run('systemctl is-active basic.target'))
   } catch (error) {
     child.kill('SIGKILL')
+    await group?.[Symbol.asyncDispose]()
     throw error
   }
   return machine

@@ -1,7 +1,7 @@
 // `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and the registries of
 // npm and conda-forge.
 //
-//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [restart] [arm64] [kubernetes]
+//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [restart] [hosting] [arm64] [kubernetes]
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -33,6 +33,7 @@ const preparations: Record<string, () => void> = {
   },
   systemd: () => bundle(process.arch),
   restart: () => bundle(process.arch),
+  hosting: () => bundle(process.arch),
   arm64: () => bundle('arm64'),
   kubernetes() {
     if (values.reuse && existsSync(clusterPrograms)) return

@@ -1,13 +1,14 @@
 // A machine of the soak test, with a disk, a clock and a power switch. A server also runs the edge's service.
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { bootServer, type Server } from '../bed/servers.ts'
 import type { Testbed } from '../bed/testbed.ts'
 import { type Ran, until } from '../e2e/devnet.ts'
 import { dropCache, formatDisk, snapshotDisk, untilUnmounted } from './disk.ts'
+import { controlGroupsOf, mountsOf, processesWith } from './machine-processes.ts'
 
 export interface Premises {
   readonly bed: Testbed
@@ -16,6 +17,7 @@ export interface Premises {
   readonly resolver: string
   readonly disks: string
   readonly logs: string
+  readonly hasContainers: boolean
 }
 
 export class Host {
@@ -81,12 +83,12 @@ export class Host {
   }
 
   async boot(): Promise<void> {
-    const { bed, prefix, resolver } = this.#premises
+    const { bed, prefix, resolver, hasContainers } = this.#premises
     const variables = [
       'NODE_OPTIONS=--import=/usr/local/soak/shift-clock.mjs',
       `INXT_TEST_CLOCK=/usr/local/soak/${this}.clock`,
     ]
-    const options = { disk: this.#image, logs: this.#logs, variables }
+    const options = { disk: this.#image, logs: this.#logs, variables, hasContainers }
     this.boots++
     bed.setLink(this.machine, 'up')
     this.#server = await bootServer(bed, this.machine, prefix, resolver, options)
@@ -97,16 +99,28 @@ export class Host {
   async cutPower(): Promise<void> {
     if (!this.isOn) return
     const { mountPoint } = this
-    const { bed } = this.#premises
+    const { bed, hasContainers } = this.#premises
+    const mounts = mountsOf(dirname(this.#on.root))!
     this.#server = undefined
     bed.setLink(this.machine, 'down')
-    for (const pid of bed.processes(this.machine)) signal(pid, 'SIGSTOP')
+    const pids = new Set<number>()
+    const findMore = (): number[] => {
+      const found = [...bed.processes(this.machine), ...(hasContainers ? processesWith(mounts) : [])]
+      return found.filter(pid => !pids.has(pid))
+    }
+    for (let more = findMore(); more.length > 0; more = findMore())
+      for (const pid of more) {
+        pids.add(pid)
+        signal(pid, 'SIGSTOP')
+      }
+    const removeGroups = controlGroupsOf([...pids])
     await dropCache(mountPoint)
     await until(`the processes of ${this} end`, 60_000, async () => {
-      const pids = bed.processes(this.machine)
-      for (const pid of pids) signal(pid, 'SIGKILL')
-      return pids.length === 0 || undefined
+      const left = [...pids, ...bed.processes(this.machine)].filter(isRunning)
+      for (const pid of left) signal(pid, 'SIGKILL')
+      return left.length === 0 || undefined
     })
+    removeGroups()
     await untilUnmounted(this.#image)
   }
 

@@ -1,5 +1,5 @@
-// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--continue]`: a team uses a
-// private network while faults strike it (docs/internals/soak.md). The exit code is 1 after a violation.
+// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--application] [--continue]`:
+// a team uses a private network while faults strike it (docs/internals/soak.md). The exit code is 1 after a violation.
 
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -20,13 +20,14 @@ const { values } = parseArgs({
     seed: { type: 'string', default: `${randomInt(1_000_000)}` },
     only: { type: 'string', default: '' },
     continue: { type: 'boolean', default: false },
+    application: { type: 'boolean', default: false },
     names: { type: 'string', default: '0' },
   },
 })
 process.env['PATH'] = searchPath
 enterPrivateNetwork()
 try {
-  const missing = soakMissing()
+  const missing = soakMissing(values.application)
   if (missing) throw new Error(`The soak test ${missing}.`)
   const [servers, minutes, seed, names] = (['servers', 'minutes', 'seed', 'names'] as const).map(name => {
     if (!/^\d+$/.test(values[name])) throw new Error(`--${name} must be a whole number.`)
@@ -43,6 +44,7 @@ try {
       spanMs: 60_000 * minutes,
       only,
       names,
+      hasApplication: values.application,
       goesOn: values.continue,
       writeLog: console.log,
     }),

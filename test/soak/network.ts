@@ -13,7 +13,9 @@ import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { installPackage } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { containerTools } from '../e2e/container-image.ts'
 import { projectRoot } from '../e2e/devnet.ts'
+import { writeNotesApplication } from '../e2e/notes-image.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { Host } from './host.ts'
@@ -41,11 +43,12 @@ const optionalPackages = ['esbuild', thisPlatform.esbuildPackage, thisPlatform.w
 const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'visit-dashboard.mjs']
 
 /** Returns the reason why this machine cannot run the soak test, or false. */
-export function soakMissing(): false | string {
+export function soakMissing(hasApplication = false): false | string {
   if (!existsSync('/dev/loop-control')) return 'needs loop devices'
   return (
     testbedMissing() ||
-    toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig', 'bwrap', 'mkfs.ext4')
+    toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig', 'bwrap', 'mkfs.ext4') ||
+    (hasApplication && toolsMissing(...containerTools))
   )
 }
 
@@ -62,6 +65,8 @@ export class Network {
   sequencer: Host
   /** So many servers have left the network, or have changed their key or address. */
   leftCount = 0
+  /** The servers run applications. */
+  hasHosting = false
   readonly #delegations = new Map<string, readonly string[]>()
 
   private constructor(bed: Testbed, world: OutsideWorld, prefix: string, hosts: readonly Host[]) {
@@ -74,7 +79,12 @@ export class Network {
   }
 
   /** No server is on yet. Everything but the `logs` ends with the stack. */
-  static async open(servers: number, logs: string, stack: AsyncDisposableStack): Promise<Network> {
+  static async open(
+    servers: number,
+    hasHosting: boolean,
+    logs: string,
+    stack: AsyncDisposableStack,
+  ): Promise<Network> {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-soak-'))
     stack.defer(() => removeFolder(folder))
     const disks = join(folder, 'disks')
@@ -89,9 +99,15 @@ export class Network {
       openOutsideWorld(bed, machines.length, folder, unboundSettings),
     ])
     await equip(prefix, world)
-    const premises = { bed, prefix, resolver: world.resolver, disks, logs }
+    const premises = { bed, prefix, resolver: world.resolver, disks, logs, hasContainers: hasHosting }
     const hosts = machines.map(machine => new Host(premises, machine))
     const network = new Network(bed, world, prefix, hosts)
+    network.hasHosting = hasHosting
+    if (hasHosting) {
+      await writeNotesApplication(join(prefix, 'soak', 'notes'))
+      // The test bed would not find the containers.
+      stack.defer(async () => void (await Promise.all(hosts.map(host => host.cutPower()))))
+    }
     await network.laptop.install()
     return network
   }
@@ -103,7 +119,10 @@ export class Network {
       'certificates.trustFile=/usr/local/pebble.crt',
       `origin.privateNetworks=${this.bed.hub}/32`,
     ]
-    return [...surroundings, ...quickSettings].map(setting => `--set ${setting}`).join(' ')
+    const options = [...surroundings, ...quickSettings].map(setting => `--set ${setting}`)
+    return [...options, ...(this.hasHosting ? ['--hosting --set hosting.volumeBytesMax=64MiB'] : [])].join(
+      ' ',
+    )
   }
 
   /** Reads from an edge who sealed the newest block. Edges may change the sequencer by themselves. */

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { actions, publishPages } from './actions.ts'
+import { applicationActions, firstApplicationActions } from './application-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
@@ -28,6 +29,8 @@ export interface SoakOptions {
   readonly only?: RegExp
   /** Before any fault, so many sites of one page are published, and as many changes of them. */
   readonly names?: number
+  /** The servers also run an application with a volume. */
+  readonly hasApplication?: boolean
   /** The run goes on after a failed reader or a wrong error, and fails at its end. */
   readonly goesOn?: boolean
   writeLog(line: string): void
@@ -49,19 +52,19 @@ const firstActions = [
 
 /** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
 export async function runSoak(options: SoakOptions): Promise<string> {
-  const { servers, seed, only = /./ } = options
+  const { servers, seed, only = /./, hasApplication = false } = options
   const logs = await mkdtemp(join(tmpdir(), 'inxt-soak-logs-'))
   const writeLog = (line: string): void =>
     options.writeLog(`${new Date().toISOString().slice(11, 21)} ${line}`)
   await using stack = new AsyncDisposableStack()
-  const network = await Network.open(servers, logs, stack)
+  const network = await Network.open(servers, hasApplication, logs, stack)
   const violations: string[] = []
   const soak = new Soak({
     network,
     origin: await openOrigin(network.bed.hub, stack),
     messages: await Messages.open(network.bed.hub, stack, writeLog),
     random: seededRandom(seed),
-    actions: { ...actions, ...teamActions, ...objectActions },
+    actions: { ...actions, ...teamActions, ...objectActions, ...(hasApplication && applicationActions) },
     faults: Object.fromEntries(
       Object.entries({ ...faults, ...serverEvents }).filter(([name]) => only.test(name)),
     ),
@@ -98,7 +101,7 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
   await invite(soak, { role: 'administrator', sites: 'all' })
-  for (const name of firstActions) {
+  for (const name of [...firstActions, ...(soak.network.hasHosting ? firstApplicationActions : [])]) {
     await soak.act(name)
     assert.ok(soak.counts.has(name), `The action "${name}" was impossible, so its rules would go unchecked.`)
   }

@@ -9,7 +9,7 @@ import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { shellLine } from '../../../services/hosting/io/run-tool.ts'
 import { service } from './settings-file.ts'
-import { programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
+import { commandLine, programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
 
 const unitFolder = '/etc/systemd/system'
 const timer = 'inxt-backup.timer'
@@ -29,7 +29,6 @@ export function scheduleCommand(plan: Plan): string {
 }
 
 export function timerUnits(program: readonly string[], plan: Plan): Record<(typeof units)[number], string> {
-  const words = [...program, ...backupWords(plan)].map(quoted).join(' ')
   const head = '# `inxt edge backup --schedule` writes this file, and `--schedule off` removes it.\n\n[Unit]'
   return {
     'inxt-backup.service': `${head}
@@ -38,7 +37,7 @@ RequiresMountsFor=${quoted(plan.folder)}
 
 [Service]
 Type=oneshot
-ExecStart=${words.replaceAll('$', () => '$$')}
+ExecStart=${commandLine([...program, ...backupWords(plan)])}
 Nice=15
 IOSchedulingPriority=7
 PrivateMounts=yes

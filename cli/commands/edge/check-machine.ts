@@ -5,6 +5,7 @@
 // status and the reports of other edges replace the trial listeners.
 
 import { mkdir } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
@@ -30,8 +31,7 @@ import {
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
-import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
-import { containerProblem } from '../../../services/hosting/privileged/container-podman.ts'
+import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
 import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'
@@ -76,7 +76,7 @@ export class MachineCheck {
       ...(await this.#checkChain()),
       checkAddOns(status),
       ...(await checkSandbox(settings, status)),
-      await this.#checkHosting(),
+      await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
     ]
   }
 
@@ -203,33 +203,6 @@ export class MachineCheck {
     const faucet = `On a test network, run \`inxt wallet fund ${operator}\`.`
     const hint = `Send ${missing.join(' and ')} to ${operator}. ${faucet}`
     return failed(name, `${operator} has ${balance}`, hint)
-  }
-
-  async #checkHosting(): Promise<CheckResult> {
-    const { settings } = this.#edge
-    const name = 'applications'
-    if (settings['hosting.run'] === 'off') return ok(name, 'switched off by hosting.run')
-    if (settings['hosting.engine'] === 'kubernetes') {
-      const { checkCluster } = await import('../../../services/hosting/io/check-cluster.ts')
-      const { what, isGood } = await checkCluster(settings)
-      return isGood
-        ? ok(name, what)
-        : warning(name, what, 'Follow docs/operating/kubernetes.md, or set hosting.run to off.')
-    }
-    const problem = await containerProblem()
-    if (problem !== undefined)
-      return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')
-    const [volumes, layers] = await Promise.all([diskProblem('btrfs'), diskProblem('ext4')])
-    const lacks = [
-      volumes && `those with volumes are refused, because ${volumes}`,
-      layers && `what they write is only measured every ten seconds, because ${layers}`,
-    ].filter(Boolean)
-    if (lacks.length === 0) return ok(name, 'run in containers, with volumes and quotas')
-    return warning(
-      name,
-      lacks.join('; '),
-      'Install btrfs-progs and e2fsprogs, and let the edge use /dev/loop-control.',
-    )
   }
 
   async #checkChain(): Promise<CheckResult[]> {

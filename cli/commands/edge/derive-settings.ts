@@ -21,7 +21,9 @@ import {
 } from '../../../registry-contract/built-in/edge-urls.ts'
 import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
+import { measureCapacity, usualOffer } from './hosting-offer.ts'
 import { identityIn } from './leave.ts'
 import { inspectMachine } from './own-addresses.ts'
 import { ownEndpoint } from './settings-file.ts'
@@ -33,6 +35,8 @@ export interface SettingOptions {
   email?: string
   authority?: string
   set?: string[]
+  hosting?: boolean
+  foreground?: boolean
 }
 
 /** What the network tells an edge. */
@@ -101,7 +105,10 @@ export async function deriveSettings(
   )
   const machine = await inspectMachine(others)
   const { values, last, warnings } = await chooseAddresses({ given, written, last: member?.last }, machine)
-  const defaults = Object.entries(usualSettings(data, given, network)).filter(
+  const offer = options.hosting
+    ? usualOffer(await measureCapacity(options.foreground ? data : serviceFolder))
+    : {}
+  const defaults = Object.entries({ ...usualSettings(data, given, network), ...offer }).filter(
     ([name, value]) => value !== '' && !spans.has(name),
   )
   const derived = withSettings(text, { ...Object.fromEntries(defaults), ...given, ...values })
@@ -133,12 +140,13 @@ export function withOwnEdge(
   return { ...derived, text: withSettings(derived.text, rpc), settings: { ...derived.settings, ...rpc } }
 }
 
-function optionLayer({ address, listen, ipv6, email, authority, set = [] }: SettingOptions) {
+function optionLayer({ address, listen, ipv6, email, authority, hosting, set = [] }: SettingOptions) {
   const named = {
     'edge.address': address,
     'edge.listen': listen,
     'edge.ipv6': ipv6 === 'none' ? '' : ipv6,
     'certificates.authority': authority,
+    'hosting.run': hosting ? 'on' : undefined,
     'certificates.contact': email && `mailto:${email}`,
   }
   return assignmentLayer([

@@ -35,15 +35,24 @@ const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
     () => false,
   )
 
+let updating: Promise<boolean> | undefined
+
+/** Installs packages of Debian or Ubuntu. Returns the last line of apt's error, or undefined. */
+export async function installPackages(names: readonly string[]): Promise<string | undefined> {
+  await (updating ??= succeeds(run('apt-get', 'update')))
+  return run('apt-get', 'install', '-y', '--no-install-recommends', ...names).then(
+    () => undefined,
+    ({ stderr = '' }: { stderr?: string }) => stderr.trim().split('\n').at(-1) || 'apt-get failed',
+  )
+}
+
 /** Returns true if something was installed, which a running edge uses only after a restart. */
 export async function installSandbox(settings: Settings): Promise<boolean> {
   if (settings['functions.run'] === 'off' && settings['redis.engine'] === 'off') return false
-  let updating: Promise<boolean> | undefined
   let isChanged = false
   const install = async (name: string): Promise<void> => {
     if (await succeeds(run('dpkg', '--status', name))) return
-    await (updating ??= succeeds(run('apt-get', 'update')))
-    if (await succeeds(run('apt-get', 'install', '-y', '--no-install-recommends', name))) isChanged = true
+    if ((await installPackages([name])) === undefined) isChanged = true
   }
   if (!(await succeeds(run('bwrap', '--version')))) await install('bubblewrap')
   for (const name of settings['redis.engine'] === 'auto' ? engines : [])

@@ -5,7 +5,7 @@
 // `--undo` restores the entry. The command reads the settings of the running edge, so it uses the same chain,
 // contracts and wallet.
 
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -52,7 +52,9 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     await requireNotSequencer(chain, wallet)
     await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, options)
     const { leaveNetwork } = await import('../network/remove.ts')
-    return await leaveNetwork({ settings, chain, wallet }, options)
+    await leaveNetwork({ settings, chain, wallet }, options)
+    // Containers would outlive the edge.
+    return await (await import('./hosting-service.ts')).removeHostingService(resolve(data))
   }
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)

@@ -12,7 +12,7 @@ import { quoted, run } from './systemd-service.ts'
 const unitFolder = '/etc/systemd/system'
 const profileFolder = '/etc/apparmor.d'
 /** The units of the resolver and of renewals are not the edge's. */
-const ownName = /^inxt-(edge|backup)\b/
+const ownName = /^inxt-(edge|backup|hosting)\b/
 const cacheFolder = '/var/cache/inxt'
 
 const ownNamesIn = async (folder: string): Promise<string[]> =>

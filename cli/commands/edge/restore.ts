@@ -27,11 +27,13 @@ import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/sc
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
+import { ownerFile, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installBackupTimer, scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
+import { installHostingPackages, installHostingService, usesPodman } from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
 import { identityIn } from './leave.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
@@ -70,10 +72,15 @@ export async function edgeRestore(
 ): Promise<void> {
   const restored = await restoreBackup(file, options)
   const { data, config, createdAt, changes } = restored
-  const isService = data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
+  const isService = isServiceFolder(data)
   if (isService) {
     await prepareService(restored)
-    await installSandbox((await readSettingsFile(config)).settings)
+    const { settings } = await readSettingsFile(config)
+    await installSandbox(settings)
+    if (usesPodman(settings)) {
+      await installHostingPackages().catch(({ message }: Fault) => printWarning(message))
+      await installHostingService(restored, false)
+    }
     giveToService(restored)
     const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses?.builtIn !== undefined)
@@ -109,7 +116,10 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const data = resolve(options.data)
   const config = resolve(options.config ?? (data === service.data ? service.config : join(data, 'edge.json')))
   await requireNoEdge(data, config)
-  if ((await readArchive(resolve(file))).volumes.length > 0) await requireVolumeTools()
+  if ((await readArchive(resolve(file))).volumes.length > 0) {
+    if (isServiceFolder(data)) await installHostingPackages()
+    await requireVolumeTools()
+  }
   const stage = join(data, stageName)
   try {
     await fs.rm(stage, { recursive: true, force: true })
@@ -126,14 +136,21 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
 
 const stageName = '.restore'
 
+function isServiceFolder(data: string): boolean {
+  return data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
+}
+
 async function requireNoEdge(data: string, config: string): Promise<void> {
   const present = (await fs.readdir(data).catch(() => [])).filter(
     name => name !== stageName && name !== 'lost+found',
   )
-  if (present.length === 0 && !existsSync(config)) return
+  const taken = [config, ...(isServiceFolder(data) ? [ownerFile] : [])].find(existsSync)
+  if (present.length === 0 && taken === undefined) return
   throw new Fault(
     'input/invalid',
-    present.length > 0 ? `${data} is not empty.` : `${config} exists already.`,
+    present.length > 0
+      ? `${data} is not empty.`
+      : `${taken === config ? config : serviceFolder} exists already.`,
     {
       meaning: 'A restore overwrites nothing, because the files may be the keys of another edge.',
       hint: 'Move it away, or name other places with --data and --config.',
@@ -204,7 +221,6 @@ async function suspendSchedule(folder: string, paths: ServicePaths): Promise<str
   return command
 }
 
-/** An edge that runs applications needs them, because it runs as root. */
 async function placeDropIns(stage: string): Promise<string[]> {
   const placed: string[] = []
   for (const name of (await fs.readdir(join(stage, 'service')).catch(unlessMissing)) ?? []) {

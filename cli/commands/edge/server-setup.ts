@@ -29,6 +29,13 @@ import {
   type Surroundings,
   withOwnEdge,
 } from './derive-settings.ts'
+import { awaitOffer, type Offer, refusalOf } from './hosting-offer.ts'
+import {
+  installHostingPackages,
+  installHostingService,
+  removeHostingService,
+  usesPodman,
+} from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
 import { ownEndpoint, readSettingsFile, type SettingsFile, service, withUsualPaths } from './settings-file.ts'
@@ -75,6 +82,10 @@ export class ServerSetup {
   static async open(options: SetupOptions): Promise<ServerSetup> {
     if (options.foreground && !options.start)
       throw new Fault('input/invalid', '--foreground contradicts --no-start')
+    if (options.hosting && options.foreground && process.getuid?.() !== 0)
+      throw new Fault('config/invalid', 'with --foreground, --hosting needs root', {
+        hint: 'Run the command with sudo. Without --foreground, the edge then runs without root.',
+      })
     const data = resolve(options.data)
     const isService = options.start && !options.foreground
     const found = withUsualPaths({ ...options, data, preset: 'internet', set: [] }).config
@@ -134,8 +145,9 @@ export class ServerSetup {
     )
     if (this.joined === undefined) await this.#checkPorts(settings, others)
     else await this.#checkAddedAddresses(settings)
+    this.#hasInstalled = await this.#installForHosting(settings)
     if (this.#isService) await prepareService(this.#paths)
-    this.#hasInstalled = this.#isService && (await installSandbox(settings))
+    if (this.#isService && (await installSandbox(settings))) this.#hasInstalled = true
     if (this.#isService && settings['functions.run'] !== 'off')
       await installForService('workerd').catch(({ message }: Fault) =>
         printWarning(`${message}. Until it is there, this edge passes requests for functions to other edges`),
@@ -156,26 +168,47 @@ export class ServerSetup {
     const hasNewFiles = (await writeServerFiles(paths, prepared, addresses)) || isNew || this.#hasInstalled
     if (this.#isService && (hasNewFiles || !(await listNetworks()).includes(addresses.suffix)))
       await rememberNetwork(profileIn(this.data, settings, addresses))
-    const { foreground, start, json } = this.#options
-    const report = (isChanged: boolean): Promise<void> =>
-      reportSetup({ ...prepared, paths, addresses, isChanged, isRunning: start }, additions, { json })
+    const { foreground, start, json, hosting = false } = this.#options
+    const report = (isChanged: boolean, offer?: Offer): Promise<void> =>
+      reportSetup({ ...prepared, paths, addresses, isChanged, isRunning: start, offer }, additions, { json })
     if (!start) return report(hasNewFiles)
     const serveAndReport = async (isChanged: boolean): Promise<void> => {
       await this.terminal.step(`the edge serves ${addresses.suffix}`, () =>
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService),
       )
-      await report(isChanged)
+      if (!hosting) return report(isChanged)
+      const offered = this.terminal.step('this machine takes applications', () => awaitOffer(settings))
+      // The invitations of a new network are printed only once.
+      const offer = await offered.catch(withoutFault)
+      if (offer !== undefined || isNew) await report(isChanged, offer)
+      await offered
     }
     if (foreground) {
       serveAndReport(hasNewFiles).catch(error => reportError(error, []))
       const { edge } = await import('./edge.ts')
       return edge({ ...paths, preset: 'internet', set: [] })
     }
-    const isOutdated = hasNewFiles || !(await runsWith(settings))
+    const hasNewRuntime = usesPodman(settings) && (await installHostingService(paths, hosting))
+    // An edge tries its engine only at its start.
+    const hasRefused = hosting && (await refusalOf(settings).catch(withoutFault)) !== undefined
+    const isOutdated = hasNewFiles || hasNewRuntime || hasRefused || !(await runsWith(settings))
     const isStarted = await this.terminal.step('the service inxt-edge runs', () =>
       startService(paths, isOutdated),
     )
     await serveAndReport(hasNewFiles || isStarted)
+    if (!usesPodman(settings)) await removeHostingService(paths.data)
+  }
+
+  /** Without --hosting, a missing package must not keep the edge from starting. */
+  async #installForHosting(settings: Settings): Promise<boolean> {
+    const { hosting, start } = this.#options
+    if (!usesPodman(settings) || !start) return false
+    if (hosting) return this.terminal.step('Podman and btrfs are installed', installHostingPackages)
+    if (!this.#isService) return false
+    return installHostingPackages().catch(({ message }: Fault) => {
+      printWarning(message)
+      return false
+    })
   }
 
   get #isService(): boolean {

@@ -23,6 +23,8 @@ export const service = {
   dropIns: '/etc/systemd/system/inxt-edge.service.d',
 } as const
 
+export const hostingHint = 'Run `sudo inxt edge join --hosting` on this server.'
+
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
   const data = options.data ?? (existsSync(service.config) ? service.data : undefined)

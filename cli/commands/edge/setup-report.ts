@@ -1,6 +1,7 @@
 // The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
 
 import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
@@ -8,10 +9,11 @@ import { parseIpv6 } from '../../../base/ip-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
-import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { warnOfSandbox } from './check-sandbox.ts'
 import type { DerivedSettings } from './derive-settings.ts'
+import { type Offer, volumesHint } from './hosting-offer.ts'
 import { ownEndpoint } from './settings-file.ts'
 import { logHint, type ServicePaths } from './systemd-service.ts'
 
@@ -26,6 +28,8 @@ interface Outcome extends DerivedSettings {
   readonly addresses: Addresses
   readonly isChanged: boolean
   readonly isRunning: boolean
+  /** With --hosting, publishers find the machine like this. */
+  readonly offer: Offer | undefined
 }
 
 /** Other edges notice a new one within seconds, and check its ports within a minute. */
@@ -60,17 +64,18 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
 const isSameIpv6 = (one: string, other: string): boolean => `${parseIpv6(one)}` === `${parseIpv6(other)}`
 
 export async function reportSetup(
-  { paths, addresses, settings, changes, last, isChanged, isRunning }: Outcome,
+  { paths, addresses, settings, changes, last, isChanged, isRunning, offer }: Outcome,
   additions: Additions,
   { json }: { readonly json: boolean },
 ): Promise<void> {
   const { suffix } = addresses
   const own = ownEndpoint(settings)
   const records = isRunning ? await recordChangesAt(settings, addresses) : undefined
+  if (offer?.diskBytes === 0) printWarning(`this machine refuses applications with volumes. ${volumesHint}`)
   if (json) {
     const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
     const [address, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
-    const fields = { suffix, address, ipv6, statusUrl, ...paths, isChanged, changes }
+    const fields = { suffix, address, ipv6, statusUrl, ...paths, isChanged, changes, offer }
     return printJson({ ...fields, ...records, ...additions.fields })
   }
   const terminal = createTerminal()
@@ -82,10 +87,19 @@ export async function reportSetup(
     line(
       `\n  The firewall must open the same ports for ${settings['edge.ipv6']}. --ipv6 none turns IPv6 off.`,
     )
+  if (offer !== undefined) line(`\n  ${offerText(settings)}`)
   if (records !== undefined) printRecordChanges(terminal, suffix, records)
   else line(`\n  Start the edge: inxt edge --data ${paths.data} --config ${paths.config}`)
   additions.print?.(terminal)
   line()
+}
+
+function offerText(settings: Settings): string {
+  const [memory, volumes] = [settings['hosting.memoryBytesMax'], settings['hosting.volumeBytesMax']].map(
+    sizeText,
+  )
+  const all = `${settings['hosting.processors']} CPU and ${memory} of memory`
+  return `Applications may use ${all} together, and each ${volumes} for its volumes.`
 }
 
 async function recordChangesAt(settings: Settings, addresses: Addresses) {

@@ -13,12 +13,8 @@ import { diskFile } from '../../../services/hosting/privileged/volume-files.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'
-const unitFile = `/etc/systemd/system/${unit}.service`
 /** The first path is that of a checkout, and the second that of the built program. */
-const shippedUnits = [
-  '../../../deploy/systemd/inxt-edge.service',
-  '../../../../deploy/systemd/inxt-edge.service',
-]
+const shippedFolders = ['../../../deploy/systemd/', '../../../../deploy/systemd/']
 /** An upgrade of the release archive switches this link. */
 const releaseLink = '/opt/inxt/current'
 /** ProtectHome and PrivateTmp hide these folders from the service. */
@@ -30,6 +26,8 @@ export interface ServicePaths {
   readonly data: string
   readonly config: string
 }
+
+export const unitFileOf = (name: string): string => `/etc/systemd/system/${name}.service`
 
 /** Returns the words that start this program. */
 export function programWords(): string[] {
@@ -65,7 +63,7 @@ export function run(program: string, ...words: string[]): void {
   })
 }
 
-const succeeds = (program: string, ...words: string[]): boolean =>
+export const succeeds = (program: string, ...words: string[]): boolean =>
   spawnSync(program, words, { stdio: 'ignore' }).status === 0
 
 /** The group outlives a deleted user unless login.defs has USERGROUPS_ENAB. */
@@ -97,34 +95,47 @@ export function quoted(word: string): string {
   return /^[\w@+./-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
 }
 
+export function commandLine(words: readonly string[]): string {
+  return words
+    .map(quoted)
+    .join(' ')
+    .replaceAll('$', () => '$$')
+}
+
 export function unitText(
   shipped: string,
   program: readonly string[],
   { data, config }: ServicePaths,
 ): string {
   const words = [...program, 'edge', '--data', data, '--config', config]
-  const lines = [
-    `ExecStart=${words
-      .map(quoted)
-      .join(' ')
-      .replaceAll('$', () => '$$')}`,
-  ]
+  const lines = [`ExecStart=${commandLine(words)}`]
   if (data !== service.data) lines.push(`ReadWritePaths=${quoted(data)}`)
   return shipped.replace(/^ExecStart=.*$/m, () => lines.join('\n'))
 }
 
-/** Resolves when the edge listens. Returns false if it ran already, and with the same unit and settings. */
-export async function startService(paths: ServicePaths, hasNewSettings: boolean): Promise<boolean> {
-  const shipped = shippedUnits.map(path => fileURLToPath(new URL(path, import.meta.url))).find(existsSync)!
-  const text = unitText(await readTextFile(shipped), programWords(), paths)
-  const isNewUnit = text !== (await readOptionalText(unitFile))
-  if (isNewUnit) {
-    await writeWhole(unitFile, text, { file: 0o644 })
+export function shippedUnit(name: string): Promise<string> {
+  const paths = shippedFolders.map(folder =>
+    fileURLToPath(new URL(`${folder}${name}.service`, import.meta.url)),
+  )
+  return readTextFile(paths.find(existsSync)!)
+}
+
+/** Writes and enables a unit. Returns whether its text is new. */
+export async function installUnit(name: string, text: string): Promise<boolean> {
+  const isNew = text !== (await readOptionalText(unitFileOf(name)))
+  if (isNew) {
+    await writeWhole(unitFileOf(name), text, { file: 0o644 })
     run('systemctl', 'daemon-reload')
   }
-  if (!succeeds('systemctl', 'is-enabled', unit)) run('systemctl', 'enable', unit)
+  if (!succeeds('systemctl', 'is-enabled', name)) run('systemctl', 'enable', name)
+  return isNew
+}
+
+/** Resolves when the edge listens. Returns false if it ran already, and with the same unit and settings. */
+export async function startService(paths: ServicePaths, hasNewSettings: boolean): Promise<boolean> {
+  const isNewUnit = await installUnit(unit, unitText(await shippedUnit(unit), programWords(), paths))
   // Other programs have written the user, the owners of the files and the link of the unit.
-  for (const folder of [dirname(unitFile), paths.data]) await flushFileSystem(folder)
+  for (const folder of [dirname(unitFileOf(unit)), paths.data]) await flushFileSystem(folder)
   if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false
   run('systemctl', 'restart', unit)
   return true

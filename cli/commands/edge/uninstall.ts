@@ -14,6 +14,7 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { canAsk } from '../../command-caller.ts'
 import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
@@ -21,6 +22,7 @@ import { edgeAccount } from '../../read-edge-settings.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
 import { removeOwnEdge } from '../network/remove.ts'
+import { removeHostingService } from './hosting-service.ts'
 import { identityIn, requireNotSequencer } from './leave.ts'
 import { requireOtherCopies } from './only-copies.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
@@ -58,7 +60,11 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const { settings } = await readSettingsFile(config)
   const addresses = await readAddresses(settings['chain.addresses'] || join(data, 'contracts.json'))
   const parts = isService ? `the service inxt-edge, the user ${service.user}, ` : ''
-  createTerminal(process.stderr).line(`\n  This deletes ${parts}${config} and the edge's files in ${data}.\n`)
+  const hasRuntime = (await runtimeFolderOf(join(data, 'hosting'))) === serviceFolder
+  const folders = hasRuntime ? `${data} and ${serviceFolder}` : data
+  createTerminal(process.stderr).line(
+    `\n  This deletes ${parts}${config} and the edge's files in ${folders}.\n`,
+  )
   await requireConsent(options.yes)
   // A set-up that stopped early has left nothing that could be an only copy.
   const isUnused = addresses === undefined && !valuables.some(name => existsSync(join(data, name)))
@@ -67,11 +73,13 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const units = await terminal.step('the edge has stopped', async () => {
     const paths = isService ? await removeUnits() : []
     await stopProcess(data)
+    await removeHostingService(data)
     return paths
   })
   const kept = await terminal.step('its files are deleted', async () => {
     await forgetNetworksOf(keyFileIn(data))
     if (!config.startsWith(`${data}/`)) await rm(config, { force: true })
+    if (hasRuntime) await deleteServiceFolder()
     const others = await deleteData(data, config)
     if (isService) await removeUser()
     return others
@@ -91,7 +99,8 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
 
 /** Returns undefined if the edge could not leave, and the operator gives up what only this server has. */
 async function leaveOrAsk(edge: OwnEdge, options: UninstallOptions): Promise<RecordChanges | undefined> {
-  const volumes = await readdir(join(edge.data, 'hosting', 'volumes')).catch(() => [])
+  const runtimeFolder = await runtimeFolderOf(join(edge.data, 'hosting'))
+  const volumes = await readdir(join(runtimeFolder, 'volumes')).catch(() => [])
   if (volumes.some(name => !name.startsWith('.'))) {
     const doubt = new Fault('content/missing', 'this server may have the only copy of a volume', {
       hint: 'Make a backup with `sudo inxt edge backup FILE`.',
@@ -165,6 +174,14 @@ async function stopProcess(data: string): Promise<void> {
   process.kill(pid, 'SIGTERM')
   for (const endsAt = realClock.now() + stopMs; (await lockOwner(data)) !== undefined; await delay(200))
     if (realClock.now() > endsAt) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
+}
+
+/** The folder may be a mount point. With the file of its owner in place, an interrupted command can continue. */
+async function deleteServiceFolder(): Promise<void> {
+  const paths = (await readdir(serviceFolder)).map(name => join(serviceFolder, name))
+  for (const path of [...paths.filter(one => one !== ownerFile), ownerFile])
+    await rm(path, { recursive: true, force: true })
+  await rmdir(serviceFolder).catch(() => {})
 }
 
 /** Returns the names that stay. The folder may have files of the operator, and may be a mount point. */

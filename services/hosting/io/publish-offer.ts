@@ -20,6 +20,7 @@ import {
 import { type PriceName, parsePrices } from '../../../registry-contract/payments/prices.ts'
 import type { Peers } from '../../host.ts'
 import { imageArchitecture } from '../placement.ts'
+import { clearRuntime } from '../privileged/open-runtime.ts'
 
 const ttlMs = 60 * 60_000
 /** These have the volumes under Podman, and the list of those in a cluster. */
@@ -67,11 +68,12 @@ export async function withdrawOffer(peers: Pick<Peers, 'records' | 'self'>, fold
   if (existsSync(folder)) await createOfferPublication(peers, folder)(undefined)
 }
 
-/** Withdraws the offer of an earlier run, and deletes its images. The volumes stay, because they may have no copy. */
+/** Withdraws the last offer, ends its containers, and deletes its images. Volumes may have no copy, and stay. */
 export async function removeOffer(peers: Pick<Peers, 'records' | 'self'>, folder: string): Promise<void> {
   const left = (existsSync(folder) ? await readdir(folder) : []).filter(name => !dataNames.includes(name))
   if (left.length === 0) return
   await withdrawOffer(peers, folder)
+  await clearRuntime(folder)
   for (const name of left) await rm(join(folder, name), { recursive: true, force: true })
 }
 

@@ -2,22 +2,24 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { runTool } from '../io/run-tool.ts'
 import { connectToSocket, createRuntimeClient, type Runtime } from './client.ts'
 import { runtimeOperations } from './own-operations.ts'
-import { serviceFolder, socketOf } from './places.ts'
+import { lockName, runtimeFolderOf, serviceFolder, socketOf } from './places.ts'
 
 export interface OpenRuntime extends Runtime, AsyncDisposable {
   /** The runtime is a child of this process. Disposing of it, or the death of this process, ends all containers. */
   readonly isChild: boolean
 }
 
-export const runtimeProgram = fileURLToPath(new URL('./main.ts', import.meta.url))
+const program = fileURLToPath(new URL('./main.ts', import.meta.url))
 /** A call waits this long for a service that restarts. */
 const restartMs = 30_000
 /** The child of an edge that was killed ends its containers first. */
@@ -29,9 +31,9 @@ const childStartMs = 180_000
  */
 export async function openRuntime(ownFolder: string): Promise<OpenRuntime> {
   if (process.platform !== 'linux') throw new Fault('tool/missing', 'containers need Linux')
-  const isRoot = process.getuid!() === 0
-  const path = socketOf(isRoot ? ownFolder : serviceFolder)
-  const runtime = isRoot && !(await isServed(path)) ? childRuntime(ownFolder) : separateRuntime(path)
+  const folder = await folderFor(ownFolder)
+  const isOwn = folder !== serviceFolder && !(await isServed(socketOf(folder)))
+  const runtime = isOwn ? childRuntime(folder) : separateRuntime(socketOf(folder))
   try {
     await runtime.call(runtimeOperations.check, {})
     return runtime
@@ -39,6 +41,26 @@ export async function openRuntime(ownFolder: string): Promise<OpenRuntime> {
     await runtime[Symbol.asyncDispose]()
     throw error
   }
+}
+
+function folderFor(ownFolder: string): Promise<string> | string {
+  return process.getuid?.() === 0 ? runtimeFolderOf(ownFolder) : serviceFolder
+}
+
+/** Ends the containers of an earlier run and deletes their images, if a runtime has outlived that run. */
+export async function clearRuntime(ownFolder: string): Promise<void> {
+  const path = socketOf(await folderFor(ownFolder))
+  if (await isServed(path)) await separateRuntime(path).call(runtimeOperations.clear, {})
+}
+
+/** Ends the containers and mounts of a folder that no runtime serves. It needs root. Fault app/failed. */
+export async function endContainers(folder: string): Promise<void> {
+  await runTool('flock', ...lockedWords(folder, '--end-all'))
+}
+
+/** With -o, the programs that the runtime starts do not inherit the lock. */
+function lockedWords(folder: string, option: string): string[] {
+  return ['-o', join(folder, lockName), process.execPath, program, '--folder', folder, option]
 }
 
 export function isServed(path: string): Promise<boolean> {
@@ -49,7 +71,8 @@ export function isServed(path: string): Promise<boolean> {
 }
 
 function separateRuntime(path: string): OpenRuntime {
-  const client = createRuntimeClient(() => connectWithin(path, restartMs))
+  // The folder of the socket stays during a restart.
+  const client = createRuntimeClient(() => connectWithin(path, restartMs, () => existsSync(dirname(path))))
   return { ...client, isChild: false, async [Symbol.asyncDispose]() {} }
 }
 
@@ -78,23 +101,16 @@ function childRuntime(folder: string): OpenRuntime {
 }
 
 function startChild(folder: string, onEnd: () => void): ChildProcess {
-  // With -o, the programs that the runtime starts do not inherit the lock.
-  const words = [
-    '-o',
-    join(folder, 'runtime.lock'),
-    process.execPath,
-    runtimeProgram,
-    '--folder',
-    folder,
-    '--child',
-  ]
-  const child = spawn('flock', words, { detached: true, stdio: ['pipe', 'inherit', 'inherit'] })
+  const child = spawn('flock', lockedWords(folder, '--child'), {
+    detached: true,
+    stdio: ['pipe', 'inherit', 'inherit'],
+  })
   child.on('error', onEnd).on('exit', onEnd).unref()
   ;(child.stdin as Socket).on('error', () => {}).unref()
   return child
 }
 
-async function connectWithin(path: string, timeoutMs: number, mayStart = () => true): Promise<Socket> {
+async function connectWithin(path: string, timeoutMs: number, mayStart: () => boolean): Promise<Socket> {
   const endAt = realClock.now() + timeoutMs
   for (;;) {
     try {

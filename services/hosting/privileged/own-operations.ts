@@ -5,7 +5,7 @@ import { defineOperations } from './operation.ts'
 
 export const runtimeOperations = defineOperations('runtime', {
   /** Fails with the reason if this machine cannot run containers. */
-  check: { request: v.object({}), response: v.object({ version: v.string() }) },
-  /** Ends all containers, and unmounts all disks. Volumes keep their data. */
-  endAll: { request: v.object({}) },
+  check: { request: v.object({}) },
+  /** Ends all containers, and deletes their images. Volumes keep their data. */
+  clear: { request: v.object({}) },
 })

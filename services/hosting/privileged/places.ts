@@ -1,10 +1,20 @@
 // Where a hosting runtime has its data and its socket.
 
 import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** The folder of inxt-hosting.service. An edge that runs as root uses `hosting` in its data folder instead. */
 export const serviceFolder = '/var/lib/inxt-hosting'
+/** This file names the folder `hosting` of the edge that the service belongs to. */
+export const ownerFile = join(serviceFolder, 'edge-folder')
+export const lockName = 'runtime.lock'
+
+/** Returns the folder of the runtime for the folder `hosting` of an edge. Only root gets a true answer. */
+export async function runtimeFolderOf(ownFolder: string): Promise<string> {
+  const owner = await readFile(ownerFile, 'utf8').catch(() => undefined)
+  return owner === `${ownFolder}\n` ? serviceFolder : ownFolder
+}
 
 /** The path of a Unix socket has at most 107 bytes, so it cannot be in any data folder. */
 export function socketsFolderOf(folder: string): string {

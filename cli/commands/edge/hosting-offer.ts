@@ -1,0 +1,79 @@
+// Chooses what a server offers to applications, and asks its edge whether the offer stands.
+
+import { existsSync } from 'node:fs'
+import { statfs } from 'node:fs/promises'
+import { availableParallelism, totalmem } from 'node:os'
+import { dirname } from 'node:path'
+import { hostingApi, type MachinesResponse } from '../../../base/api/hosting.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { delay, realClock } from '../../../base/io/clock.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { gib, mib } from '../../../config/setting-definition.ts'
+import { runsNone } from '../../../services/hosting/placement.ts'
+import { ownEndpoint } from './settings-file.ts'
+
+export interface Capacity {
+  readonly cores: number
+  readonly memoryBytes: number
+  readonly freeDiskBytes: number
+}
+
+export type Offer = MachinesResponse['machines'][number]
+
+export const volumesHint = 'Volumes need btrfs-progs, a kernel with btrfs, and /dev/loop-control.'
+const offerMs = 120_000
+
+/** The volumes will be in `folder`, which may not exist yet. */
+export async function measureCapacity(folder: string): Promise<Capacity> {
+  if (!existsSync(folder)) return measureCapacity(dirname(folder))
+  const { bavail, bsize } = await statfs(folder)
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
+  return { cores: availableParallelism(), memoryBytes, freeDiskBytes: bavail * bsize }
+}
+
+/** Returns all that the edge and the system do not need. */
+export function usualOffer({ cores, memoryBytes, freeDiskBytes }: Capacity): Partial<Settings> {
+  const within = (min: number, value: number, max: number, unit: number): number =>
+    Math.min(max, Math.max(min, Math.floor(value / unit) * unit))
+  // Volumes with their copies take three shares, and the other files one.
+  const diskShare = freeDiskBytes / 5
+  return {
+    'hosting.processors': within(1, cores > 4 ? cores - 1 : cores, 1024, 1),
+    'hosting.memoryBytesMax': within(
+      64 * mib,
+      Math.max(memoryBytes - gib, memoryBytes / 2),
+      16_384 * gib,
+      64 * mib,
+    ),
+    'hosting.volumeBytesMax': within(gib, diskShare, 1024 * gib, gib),
+    'hosting.imageBytesMax': within(4 * gib, diskShare, 1024 * gib, gib),
+  }
+}
+
+/** Returns the reason why the running edge refuses all applications, or undefined. Faults of `callEdge`. */
+export async function refusalOf(settings: Settings): Promise<string | undefined> {
+  const { why } = await callEdge(ownEndpoint(settings), hostingApi.instance, { params: { name: 'any' } })
+  return why.startsWith(runsNone) ? why : undefined
+}
+
+/** Returns this machine as publishers find it, or undefined. */
+export async function ownOffer(settings: Settings): Promise<Offer | undefined> {
+  const answer = await callEdge(ownEndpoint(settings), hostingApi.machines, { query: {} }).catch(withoutFault)
+  return answer?.machines.find(({ edge }) => edge === settings['edge.address'])
+}
+
+/** Fault app/failed. */
+export async function awaitOffer(settings: Settings): Promise<Offer> {
+  let why: string | undefined
+  for (const endsAt = realClock.now() + offerMs; realClock.now() < endsAt; await delay(500)) {
+    why = await refusalOf(settings).catch(withoutFault)
+    if (why !== undefined) break
+    const offer = await ownOffer(settings)
+    if (offer !== undefined) return offer
+  }
+  throw new Fault('app/failed', why ?? 'the network does not list the offer of this machine', {
+    meaning: 'The edge serves, but takes no applications.',
+    hint: '`journalctl -u inxt-edge -u inxt-hosting` has the cause. Then run `sudo inxt edge join --hosting`.',
+  })
+}

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { chown, mkdir, mkdtempDisposable, readFile, rename, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { gib, mib } from '../../../config/setting-definition.ts'
+import { usualOffer } from './hosting-offer.ts'
+import { hostingUnitText } from './hosting-service.ts'
+import { moveDisks } from './move-volumes.ts'
+import { shippedUnit } from './systemd-service.ts'
+
+test('both commands of the unit name the installed program', async () => {
+  const text = hostingUnitText(await shippedUnit('inxt-hosting'), ['/usr/bin/node', '/opt/a $b/inxt.mjs'])
+  assert.equal(text.split('/usr/bin/node "/opt/a $$b/inxt.mjs" edge runtime').length, 3)
+  assert.doesNotMatch(text, /\/opt\/inxt\/current/)
+})
+
+test('a machine offers all that the edge does not need', () => {
+  const offer = (cores: number, memoryBytes: number, freeDiskBytes: number) =>
+    Object.values(usualOffer({ cores, memoryBytes, freeDiskBytes }))
+  assert.deepEqual(offer(1, 960 * mib, 2 * gib), [1, 448 * mib, gib, 4 * gib])
+  assert.deepEqual(offer(8, 16 * gib, 101 * gib), [7, 15 * gib, 20 * gib, 20 * gib])
+  assert.deepEqual(offer(2, 4 * gib, 90_000 * gib), [2, 3 * gib, 1024 * gib, 1024 * gib])
+})
+
+const skip = process.getuid?.() !== 0 && 'needs root'
+
+/** /dev/shm is another file system. */
+for (const parent of [tmpdir(), '/dev/shm'])
+  test(`only disks of root move to ${parent}, and overwrite nothing`, { skip }, async () => {
+    await using data = await mkdtempDisposable(join(tmpdir(), 'inxt-move-'))
+    await using target = await mkdtempDisposable(join(parent, 'inxt-move-'))
+    const volumes = join(data.path, 'hosting', 'volumes')
+    const [from, to] = [join(volumes, 'shop'), join(target.path, 'volumes', 'shop')]
+    const move = () => moveDisks(data.path, target.path)
+    await mkdir(from, { recursive: true })
+    for (const name of ['disk.img', 'copies.json', 'vote.json']) await writeFile(join(from, name), name)
+    await chown(join(from, 'disk.img'), 1000, 1000)
+    await assert.rejects(move(), /not a file of root/)
+    await chown(join(from, 'disk.img'), 0, 0)
+    await rename(volumes, `${volumes}.real`)
+    await symlink(`${volumes}.real`, volumes)
+    await assert.rejects(move(), /has a link/)
+    await rename(volumes, `${volumes}.link`)
+    await rename(`${volumes}.real`, volumes)
+    await move()
+    for (const name of ['disk.img', 'copies.json']) {
+      assert.equal(await readFile(join(to, name), 'utf8'), name)
+      assert.ok(!existsSync(join(from, name)))
+    }
+    assert.ok(existsSync(join(from, 'vote.json')))
+    await writeFile(join(from, 'disk.img'), 'another')
+    await assert.rejects(move(), /both .* exist/)
+  })

@@ -1,0 +1,132 @@
+// Installs and removes what applications need on a server: packages of the system, and inxt-hosting.service.
+
+import { existsSync } from 'node:fs'
+import { chmod, lstat, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
+import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
+import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import { printWarning } from '../../terminal.ts'
+import { installPackages } from './install-engine.ts'
+import { findDisks, moveDisks } from './move-volumes.ts'
+import { service } from './settings-file.ts'
+import {
+  commandLine,
+  giveToService,
+  installUnit,
+  programWords,
+  run,
+  type ServicePaths,
+  shippedUnit,
+  succeeds,
+  unitFileOf,
+} from './systemd-service.ts'
+
+const unit = 'inxt-hosting'
+/** Debian's packages, by a program of theirs. */
+const packages = {
+  podman: 'podman',
+  runc: 'runc',
+  catatonit: 'catatonit',
+  ip: 'iproute2',
+  nft: 'nftables',
+  'mkfs.btrfs': 'btrfs-progs',
+  'mkfs.ext4': 'e2fsprogs',
+} as const
+
+export function usesPodman(settings: Settings): boolean {
+  return settings['hosting.run'] === 'on' && settings['hosting.engine'] === 'podman'
+}
+
+/** Returns true if something was installed. Fault tool/missing. */
+export async function installHostingPackages(): Promise<boolean> {
+  // Fedora and its relatives keep catatonit beside Podman's other helpers.
+  const has = (program: string): boolean =>
+    isInstalled(program) || existsSync(`/usr/libexec/podman/${program}`)
+  const missing = (): string[] =>
+    Object.entries(packages).flatMap(([program, name]) => (has(program) ? [] : name))
+  if (missing().length === 0) return false
+  const problem = isInstalled('apt-get') ? await installPackages(missing()) : 'this system has no apt-get'
+  if (missing().length === 0) return true
+  throw new Fault(
+    'tool/missing',
+    `applications need ${missing().join(', ')}: ${problem ?? 'not found in PATH'}`,
+    {
+      hint: 'Install these packages, which have these names on Debian. Then run the same command again.',
+    },
+  )
+}
+
+export function hostingUnitText(shipped: string, program: readonly string[]): string {
+  return shipped.replaceAll(/\/opt\/inxt\/current\/bin\/inxt(?= edge runtime)/g, () => commandLine(program))
+}
+
+/** Release 0.3.0 ran applications only in an edge of root, which these files of an operator ask for. */
+async function rootDropIns(): Promise<string[]> {
+  const found: string[] = []
+  for (const name of await readdir(service.dropIns).catch(() => [])) {
+    const path = join(service.dropIns, name)
+    if (name.endsWith('.conf') && /^\s*User\s*=\s*(root|0)?\s*$/m.test(await readTextFile(path)))
+      found.push(path)
+  }
+  return found
+}
+
+/**
+ * Installs the unit, which the next start of the edge starts. An edge of root stays as it is, unless `dropsRoot`.
+ * Returns whether the edge must start again. Faults: config/*, state/unwritten.
+ */
+export async function installHostingService(paths: ServicePaths, dropsRoot: boolean): Promise<boolean> {
+  const dropIns = await rootDropIns()
+  const own = join(paths.data, 'hosting')
+  if (dropIns.length > 0 && !dropsRoot && (await runtimeFolderOf(own)) === own) return false
+  const setAside = dropsRoot ? dropIns : []
+  const disks = await findDisks(own)
+  const wasOfRoot = disks.length > 0 || (await lstat(own).catch(() => undefined))?.uid === 0
+  await claimServiceFolder(own)
+  if (wasOfRoot || setAside.length > 0) await leaveRoot(paths, setAside)
+  const isNewUnit = await installUnit(unit, hostingUnitText(await shippedUnit(unit), programWords()))
+  return isNewUnit || wasOfRoot || setAside.length > 0 || !succeeds('systemctl', 'is-active', unit)
+}
+
+/** Fault config/invalid. */
+export async function claimServiceFolder(own: string): Promise<void> {
+  const owner = (await readOptionalText(ownerFile))?.trim()
+  if (owner === own) return
+  if (owner !== undefined && existsSync(owner))
+    throw new Fault('config/invalid', `${serviceFolder} has the volumes of another edge, that of ${owner}`, {
+      hint: 'Uninstall that edge first, or name its folder with --data.',
+    })
+  await makeFolder(serviceFolder)
+  // The users of containers pass through it to their own files.
+  await chmod(serviceFolder, 0o711)
+  await writeWhole(ownerFile, `${own}\n`, { file: 0o600 })
+}
+
+/** The edge is stopped, so that it cannot change the files while root moves them. */
+async function leaveRoot(paths: ServicePaths, dropIns: readonly string[]): Promise<void> {
+  const own = join(paths.data, 'hosting')
+  if (existsSync(unitFileOf('inxt-edge'))) run('systemctl', 'stop', 'inxt-edge')
+  await moveDisks(paths.data)
+  for (const path of dropIns) {
+    await rename(path, `${path}.unused`)
+    printWarning(`the edge no longer runs as root. ${path} is now ${path}.unused, so none of its lines apply`)
+  }
+  run('systemctl', 'daemon-reload')
+  for (const name of ['store', 'layers']) await rm(join(own, name), { recursive: true, force: true })
+  giveToService(paths)
+}
+
+/** Ends the containers of the service, and removes its unit. The volumes stay. */
+export async function removeHostingService(data: string): Promise<void> {
+  if ((await runtimeFolderOf(join(data, 'hosting'))) !== serviceFolder) return
+  if (existsSync(unitFileOf(unit))) {
+    run('systemctl', 'disable', '--now', unit)
+    await rm(unitFileOf(unit))
+    run('systemctl', 'daemon-reload')
+  }
+  await endContainers(serviceFolder)
+}

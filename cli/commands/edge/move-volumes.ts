@@ -1,0 +1,87 @@
+// Moves the volumes of an edge that ran as root, or that was restored, to the folder of inxt-hosting.service.
+
+import { existsSync } from 'node:fs'
+import { lstat, readdir, rename, rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import {
+  makeFolder,
+  readTextFile,
+  syncFolder,
+  unlessMissing,
+  unwritten,
+  writeWhole,
+} from '../../../base/io/file.ts'
+import { flushFileSystem } from '../../../base/io/flush-files.ts'
+import { lockOwner } from '../../../daemon/io/folder-lock.ts'
+import { runTool } from '../../../services/hosting/io/run-tool.ts'
+import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
+import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import { copiesFile, diskFile } from '../../../services/hosting/privileged/volume-files.ts'
+
+/**
+ * Returns paths within `own`, the folder `hosting` of the edge. Root mounts what is moved, so a file that the user of
+ * the edge could have made is refused with Fault config/unreadable.
+ */
+export async function findDisks(own: string, target = serviceFolder): Promise<string[]> {
+  const folders = async (path: string): Promise<string[]> =>
+    (await readdir(join(own, path), { withFileTypes: true }).catch(() => []))
+      .filter(entry => entry.isDirectory() && !entry.name.startsWith('.'))
+      .map(({ name }) => join(path, name))
+  const disks = (await folders('volumes')).map(folder => join(folder, diskFile))
+  // Release 42b76520 kept the data in volumes of Podman.
+  const paths = [...disks.filter(path => existsSync(join(own, path))), ...(await folders('store/volumes'))]
+  for (const path of paths) {
+    const from = join(own, path)
+    const [stats, ...parents] = await Promise.all(
+      [from, dirname(dirname(from)), dirname(from), own].map(one => lstat(one)),
+    )
+    if (stats!.uid !== 0 || [stats!, ...parents].some(one => one.isSymbolicLink()))
+      throw new Fault('config/unreadable', `${from} is not a file of root, or its path has a link`, {
+        meaning: 'Root mounts only its own disks.',
+        hint: `If this edge has run applications, run \`sudo chown root ${from}\`. Otherwise delete its folder.`,
+      })
+    if (existsSync(join(target, path)))
+      throw new Fault('config/unreadable', `both ${from} and ${join(target, path)} exist`, {
+        meaning: 'They are volumes of the same application, and neither is overwritten.',
+        hint: 'Move the outdated one away, and run the same command again.',
+      })
+  }
+  return paths
+}
+
+/** Faults: state/locked, state/unwritten, and those of `findDisks`. */
+export async function moveDisks(data: string, target = serviceFolder): Promise<void> {
+  const own = join(data, 'hosting')
+  const pid = await lockOwner(data)
+  if (pid !== undefined) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
+  // An edge that was killed may have left containers and mounts.
+  if ((await lstat(join(own, 'store')).catch(() => undefined))?.uid === 0) await endContainers(own)
+  for (const path of await findDisks(own, target)) {
+    const [from, to] = [join(own, path), join(target, path)]
+    await makeFolder(dirname(to), 0o700)
+    // The list of the copies on a disk goes first, so that a second run finds the rest by the disk.
+    const list = join(dirname(from), copiesFile)
+    if (basename(from) === diskFile && (await lstat(list).catch(unlessMissing))?.isFile()) {
+      await writeWhole(join(dirname(to), copiesFile), await readTextFile(list))
+      await rm(list)
+    }
+    await move(from, to).catch(cause => Promise.reject(unwritten(to, cause)))
+    for (const folder of [dirname(to), dirname(from)]) await syncFolder(folder)
+  }
+}
+
+async function move(from: string, to: string): Promise<void> {
+  try {
+    return await rename(from, to)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
+  }
+  const draft = `${to}.half`
+  await rm(draft, { recursive: true, force: true })
+  await runTool('cp', '--archive', '--sparse=always', from, draft)
+  await flushFileSystem(dirname(to))
+  await rename(draft, to)
+  await syncFolder(dirname(to))
+  await rm(from, { recursive: true })
+}

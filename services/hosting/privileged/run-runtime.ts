@@ -1,0 +1,89 @@
+// The hosting runtime: a process of root that manages containers and volumes for one edge (docs/decisions/0061).
+
+import { execFileSync } from 'node:child_process'
+import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { withoutFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
+import { createLog } from '../../../base/io/log.ts'
+import { handle, type RuntimeContext, type RuntimeParts } from './operation.ts'
+import { runtimeOperations } from './own-operations.ts'
+import { openParts } from './parts.ts'
+import { lockName, ownerFile, socketOf, socketsFolderOf } from './places.ts'
+import { serveOperations } from './server.ts'
+
+/** Running operations get this time to finish when the process stops. */
+const finishMs = 20_000
+const keptNames = ['volumes', lockName, basename(ownerFile), 'lost+found']
+
+export class RuntimeProcess {
+  readonly #context: RuntimeContext
+  #opened: Promise<RuntimeParts> | undefined
+  #close = async (): Promise<void> => {}
+
+  /** The members of `group` may call it. */
+  static async open(folder: string, group = 'root'): Promise<RuntimeProcess> {
+    const socketsFolder = socketsFolderOf(folder)
+    const edgeGroupId = Number(execFileSync('getent', ['group', group], { encoding: 'utf8' }).split(':')[2])
+    const log = createLog({ name: 'hosting' })
+    process.on('unhandledRejection', err => log.error({ err }, 'a task of the hosting runtime failed'))
+    await mkdir(folder, { recursive: true })
+    await mkdir(socketsFolder, { recursive: true, mode: 0o700 })
+    await chown(socketsFolder, 0, edgeGroupId)
+    await chmod(socketsFolder, 0o750)
+    return new RuntimeProcess({ folder, socketsFolder, edgeGroupId, log })
+  }
+
+  private constructor(context: RuntimeContext) {
+    this.#context = context
+  }
+
+  /** A signal then ends only this process. Containers and mounts stay for the next one. */
+  async serve(): Promise<void> {
+    await this.#listen()
+    for (const signal of ['SIGTERM', 'SIGINT'])
+      process.once(signal, () => void this.#close().then(() => process.exit()))
+  }
+
+  /** Serves until the edge closes the standard input, or dies. */
+  async serveAsChild(): Promise<void> {
+    // The edge needs its runtime while it stops, also if the signal went to both.
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => {})
+    await this.#listen()
+    await new Promise(resolve => process.stdin.on('close', resolve).resume())
+    await this.#close()
+    await this.endAllAndExit()
+  }
+
+  async endAllAndExit(): Promise<never> {
+    // Parts that cannot open have started nothing.
+    await (await this.#parts().catch(withoutFault))?.endAll()
+    await rm(this.#context.socketsFolder, { recursive: true, force: true })
+    process.exit()
+  }
+
+  async #listen(): Promise<void> {
+    const { folder, log } = this.#context
+    const own = handle(runtimeOperations, { check() {}, clear: () => this.#clear() })
+    const find = async (name: string) =>
+      [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
+    const server = await serveOperations(socketOf(folder), find, log)
+    this.#close = () => Promise.race([server.close(), delay(finishMs)])
+  }
+
+  async #clear(): Promise<void> {
+    const { folder } = this.#context
+    await (await this.#parts()).endAll()
+    this.#opened = undefined
+    for (const name of await readdir(folder))
+      if (!keptNames.includes(name)) await rm(join(folder, name), { recursive: true, force: true })
+  }
+
+  #parts(): Promise<RuntimeParts> {
+    this.#opened ??= openParts(this.#context).catch(error => {
+      this.#opened = undefined
+      throw error
+    })
+    return this.#opened
+  }
+}

@@ -1,0 +1,38 @@
+// Finds the processes of a server that are outside its network namespace: the hosting runtime and its containers.
+
+import { globSync, readdirSync, readFileSync, readlinkSync, rmdirSync } from 'node:fs'
+
+function orNothing<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch {
+    // The process has ended, or the group is still in use.
+    return undefined
+  }
+}
+
+export const mountsOf = (folder: string): string | undefined =>
+  orNothing(() => readlinkSync(`${folder}/ns/mnt`))
+
+/** Returns the processes in this mount namespace, and all their descendants. */
+export function processesWith(mounts: string): number[] {
+  const all = readdirSync('/proc').filter(name => /^\d+$/.test(name))
+  const found = new Set(all.filter(pid => mountsOf(`/proc/${pid}`) === mounts))
+  for (const pid of found)
+    for (const task of orNothing(() => readdirSync(`/proc/${pid}/task`)) ?? []) {
+      const children = orNothing(() => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8'))
+      for (const child of children?.match(/\d+/g) ?? []) found.add(child)
+    }
+  return [...found].map(Number)
+}
+
+/** Returns a function that removes the control groups of the pods among these processes, once they have ended. */
+export function controlGroupsOf(pids: readonly number[]): () => void {
+  const text = pids.map(pid => orNothing(() => readFileSync(`/proc/${pid}/cgroup`, 'utf8'))).join('\n')
+  const pods = new Set(text.match(/libpod_parent\/(libpod-)?[0-9a-f]{64}/g))
+  return () => {
+    for (const pod of pods)
+      for (const group of globSync(`/sys/fs/cgroup/{,*/}${pod}/**/`).sort().reverse())
+        orNothing(() => rmdirSync(group))
+  }
+}
