@@ -49,7 +49,7 @@ test('elsewhere the default limits are named with the keys that change them', ()
     notes[0],
     'web: at most 256 MiB of memory unless you set mem_limit, and 0.25 CPU cores unless you set cpus',
   )
-  assert.equal(notes.at(-1), 'on 192.0.2.1 it can reach no other servers (hosting.internet)')
+  assert.equal(notes.at(-1), 'on 192.0.2.1 it can reach no other servers (see hosting.internet)')
 })
 
 test('release 0.3.0 finds the services only if it would run them as they say', () => {

@@ -55,7 +55,7 @@ export function limitNotes(
   if (closed.length > 0) {
     const hasProxy = closed.every(({ terms }) => terms!.outgoing === 'proxy')
     const reach = hasProxy ? 'other servers only through HTTP_PROXY' : 'no other servers'
-    notes.push(`on ${closed.map(({ edge }) => edge).join(', ')} it can reach ${reach} (hosting.internet)`)
+    notes.push(`on ${closed.map(({ edge }) => edge).join(', ')} it can reach ${reach} (see hosting.internet)`)
   }
   return notes
 }

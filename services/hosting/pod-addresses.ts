@@ -2,6 +2,7 @@
 
 /** RFC 5737 reserves this range for examples, so no program means a real host by it. */
 const prefix = '192.0.2.'
+export const podSubnet = `${prefix}0/24`
 export const bridgeAddress = `${prefix}1`
 export const slotMax = 97
 

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, request as requestHttp } from 'node:http'
-import { type AddressInfo, connect, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { proxyVariables, serveInternet } from './internet-proxy.ts'
-import { serveWaysOut } from './links.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-internet-'))
 const socketPath = join(folder, 'proxy')
@@ -30,15 +29,16 @@ const accept = serveInternet({
   permits: () => false,
   refuses: origin => (origin.endsWith(`:${mailPort}`) ? 'its port is not allowed' : undefined),
 })
-const end = await serveWaysOut(socketPath, [{ address: '', port: 0, accept }])
-/** The forwarder begins each connection with the number of its way. */
+const proxy = createTcpServer({ allowHalfOpen: true }, accept).listen(socketPath)
+const connections = new Set<Socket>()
 function createConnection(): Socket {
   const socket = connect(socketPath)
-  socket.write(Uint8Array.of(0))
+  connections.add(socket)
   return socket
 }
 after(async () => {
-  end()
+  proxy.close()
+  for (const socket of connections) socket.destroy()
   server.close()
   mail.close()
   await rm(folder, { recursive: true })

@@ -94,7 +94,7 @@ test('a query goes to the first resolver that answers, by the transport of its c
 test('only a private network has ordinary connections and services without limits', () => {
   const terms = (isPrivateNetwork: boolean, internet?: string) => {
     const settings = { ...settingsFrom([]), ...(internet && { 'hosting.internet': internet }) }
-    const { allowsUnlimited, outgoing } = grantedTerms({ settings, isPrivateNetwork })
+    const { allowsUnlimited, outgoing } = grantedTerms({ settings, isPrivateNetwork }, true)
     return `${allowsUnlimited} ${outgoing}`
   }
   assert.deepEqual(

@@ -23,7 +23,7 @@ const repeatMs = 60_000
 const reportedMax = 20
 
 const closedText =
-  'this machine allows no outgoing connections; its operator decides that by hosting.internet'
+  'this machine allows no direct connections; they need a private network, nftables and hosting.internet'
 
 /** `report` writes a line to the application's log. Without `outgoing`, everything is refused. */
 export function outgoingWays(

@@ -7,15 +7,17 @@ import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Host } from '../../host.ts'
 import type { Internet } from './internet-proxy.ts'
 import type { Links, Outside } from './links.ts'
+import { isInstalled } from './run-tool.ts'
 
 /** The pods of a cluster have its network policies in place of these ways, and always have limits. */
-export function grantedTerms({
-  settings,
-  isPrivateNetwork,
-}: Pick<Host, 'settings' | 'isPrivateNetwork'>): MachineTerms {
+export function grantedTerms(
+  { settings, isPrivateNetwork }: Pick<Host, 'settings' | 'isPrivateNetwork'>,
+  hasNft = isInstalled('nft'),
+): MachineTerms {
   const internet = settings['hosting.internet']
   const allowsUnlimited = isPrivateNetwork && settings['hosting.engine'] === 'podman'
-  const outgoing = allowsUnlimited && internet !== 'off' ? 'direct' : internet === 'on' ? 'proxy' : 'none'
+  const isDirect = allowsUnlimited && internet !== 'off' && hasNft
+  const outgoing = isDirect ? 'direct' : internet === 'on' ? 'proxy' : 'none'
   return { allowsUnlimited, memoryBytes: settings['hosting.memoryBytesMax'], outgoing }
 }
 

@@ -7,6 +7,7 @@ import type { PodNetwork } from '../privileged/container-operations.ts'
 import type { Forwarding } from './forwarder-control.ts'
 import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
 import { linksOf, type Outside, type WayOut } from './links.ts'
+import { outgoingWays } from './outgoing-connections.ts'
 import { type PodVersion, sharesLoopback } from './pod-version.ts'
 
 export interface NetworkOptions extends Outside, Pick<Reports, 'onLine'> {
@@ -40,7 +41,8 @@ export function planNetwork({ deployment, services }: PodVersion, options: Netwo
     ...links.map(({ address, names }) => ({ address, names })),
   ]
   const proxyAddress = isShared ? '127.0.0.1' : bridgeAddress
-  const ways: WayOut[] = [...links]
+  const report = (text: string): void => options.onLine('inxt', 'warn', text)
+  const ways: WayOut[] = isShared ? [] : [...outgoingWays(options.outgoing, bridgeAddress, report), ...links]
   if (internet !== undefined)
     ways.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
   const entrances = [

@@ -4,15 +4,19 @@
 // The network has no link to the machine, so there is no other way in or out. The process also keeps the application
 // within its bandwidth. It gives up root before it opens a socket, and ends when its edge is gone.
 
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { createPacer } from '../limit-byte-rate.ts'
+import { encodeDestination, outgoingPort } from '../outgoing-rules.ts'
+import { framed, readMessage } from './dns-frames.ts'
 import { controlSocket, type ForwarderPlan, outgoingMax, outSocket, signals } from './forwarder-control.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
 /** The edge has this time to connect after the start, and to fetch an outgoing connection. */
 const edgeMs = 30_000
+const queriesMax = 100
 
 const user = Number(process.argv[2])
 process.setgroups!([])
@@ -21,26 +25,33 @@ process.setuid!(user)
 // The folder gives the sockets the group of the edge.
 process.umask(0o117)
 
+type Way = ForwarderPlan['ways'][number]
+type Listener = { close(): void }
+
+const keyOf = ({ address, port, isUdp }: Way): string => `${address}:${port}${isUdp ? '/udp' : ''}`
+
 let plan: ForwarderPlan
 let incomingPace: ReturnType<typeof createPacer>
 let outgoingPace: typeof incomingPace
-const listeners = new Map<string, Server>()
+const listeners = new Map<string, Listener>()
 /** These take the next connections of the edge. */
 const waiting: ((socket: Socket) => void)[] = []
 
 async function listen(where: ListenOptions, accept: (socket: Socket) => void): Promise<Server> {
-  const server = createServer({ allowHalfOpen: true }, socket => accept(socket.on('error', () => {})))
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, socket =>
+    accept(socket.on('error', () => {})),
+  )
   await once(server.listen({ ...where, backlog: 4096 }), 'listening')
   return server
 }
 
-/** Returns a connection to the way with this number in the edge, or undefined if the edge takes none. */
-function connectOut(way: number): Promise<Socket | undefined> {
+/** Returns a connection to this way in the edge, or undefined if the edge takes none. */
+function connectOut(way: Way): Promise<Socket | undefined> {
   if (waiting.length >= outgoingMax) return Promise.resolve(undefined)
   return new Promise(resolve => {
     const take = (socket: Socket): void => {
       clearTimeout(timer)
-      socket.write(Uint8Array.of(way))
+      socket.write(Uint8Array.of(plan.ways.findIndex(one => keyOf(one) === keyOf(way))))
       resolve(socket)
     }
     const timer = setTimeout(() => {
@@ -60,14 +71,37 @@ function enter(socket: string, incoming: Socket): void {
   passOn(outgoing, incoming, outgoingPace)
 }
 
-async function leave(address: string, port: number, incoming: Socket): Promise<void> {
-  const outgoing = await connectOut(plan.ways.findIndex(one => one.address === address && one.port === port))
+async function leave(way: Way, incoming: Socket): Promise<void> {
+  const { localAddress = '', remotePort = 0 } = incoming
+  const outgoing = await connectOut(way)
   if (outgoing === undefined || incoming.destroyed) {
     incoming.destroy()
     return void outgoing?.destroy()
   }
+  if (way.port === outgoingPort) outgoing.write(encodeDestination(localAddress, remotePort))
   passOn(incoming, outgoing, outgoingPace)
   passOn(outgoing, incoming, incomingPace)
+}
+
+/** A client repeats a query that is dropped. */
+async function listenForQueries(way: Way): Promise<Listener> {
+  const server = createSocket('udp4')
+  let open = 0
+  server.on('message', async (query, { address, port }) => {
+    if (open >= queriesMax) return
+    open++
+    const outgoing = await connectOut(way)
+    try {
+      outgoing?.write(framed(query))
+      if (outgoing) server.send(await readMessage(outgoing), port, address)
+    } catch {
+      // The edge has refused the query, or has ended.
+    }
+    outgoing?.destroy()
+    open--
+  })
+  await once(server.bind(way.port, way.address), 'listening')
+  return server.on('error', () => {})
 }
 
 /** Open connections, and the listeners that the next plan also has, stay. */
@@ -75,12 +109,14 @@ async function follow(next: ForwarderPlan): Promise<void> {
   plan = next
   incomingPace = createPacer(plan.bytesPerSMax)
   outgoingPace = createPacer(plan.bytesPerSMax)
-  const wanted = new Map<string, () => Promise<Server>>()
+  const wanted = new Map<string, () => Promise<Listener>>()
   for (const { socket } of plan.entrances)
     wanted.set(socket, () => listen({ path: socket }, incoming => enter(socket, incoming)))
-  for (const { address, port } of plan.ways)
-    wanted.set(`${address}:${port}`, () =>
-      listen({ host: address, port }, incoming => void leave(address, port, incoming)),
+  for (const way of plan.ways)
+    wanted.set(keyOf(way), () =>
+      way.isUdp
+        ? listenForQueries(way)
+        : listen({ host: way.address, port: way.port }, incoming => void leave(way, incoming)),
     )
   for (const [key, server] of listeners)
     if (!wanted.has(key)) {

@@ -10,7 +10,9 @@ import { chmod, chown, mkdir, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
-import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
+import { isInstalled } from '../io/run-tool.ts'
+import { localRoute, outgoingRules } from '../outgoing-rules.ts'
+import { bridgeAddress, podSubnet, serviceAddress } from '../pod-addresses.ts'
 import { removeTree } from './container-layers.ts'
 import type { PodNetwork } from './container-operations.ts'
 import { identify, type KnownProcess } from './container-process.ts'
@@ -19,13 +21,15 @@ import { forwarderUser } from './container-users.ts'
 const forwarderProgram = fileURLToPath(new URL('../io/port-forwarder.ts', import.meta.url))
 const forwarderStartMs = 30_000
 
-/** Fault app/failed. */
-export function createBridge(podPid: number): Promise<void> {
-  return configure(podPid, [
+/** Without nft, outgoing connections are refused at once. Fault app/failed. */
+export async function createBridge(podPid: number): Promise<void> {
+  await configure(podPid, [
     'link add services address 02:00:00:00:00:01 type bridge',
     `address add ${bridgeAddress}/24 dev services`,
     'link set services up',
+    localRoute,
   ])
+  if (isInstalled('nft')) await configure(podPid, [outgoingRules(podSubnet)], ['nft', '-f', '-'])
 }
 
 /** Addresses that are no longer used may stay. Fault app/failed. */
@@ -40,7 +44,10 @@ export async function configureBridge(podPid: number, { addresses }: PodNetwork)
 /** Writes `hosts` and `resolv.conf` in place, because running containers have them mounted. */
 export async function writeNetworkFiles(folder: string, { hosts }: PodNetwork): Promise<void> {
   const lines = hosts.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
-  const files = { hosts: ['127.0.0.1 localhost\n', ...lines].join(''), 'resolv.conf': '' }
+  const files = {
+    hosts: ['127.0.0.1 localhost\n', ...lines].join(''),
+    'resolv.conf': `nameserver ${bridgeAddress}\n`,
+  }
   for (const [name, text] of Object.entries(files)) {
     await using file = await open(join(folder, name), constants.O_WRONLY | constants.O_CREAT)
     await file.chmod(0o644)
@@ -57,7 +64,11 @@ export async function connectService(podPid: number, pid: number, slot: number):
     `link add to${pid} type veth peer name eth0 address ${hardware} netns ${pid}`,
     `link set to${pid} master services up`,
   ])
-  await configure(pid, [`address add ${serviceAddress(slot)}/24 dev eth0`, 'link set eth0 up'])
+  await configure(pid, [
+    `address add ${serviceAddress(slot)}/24 dev eth0`,
+    'link set eth0 up',
+    `route add default via ${bridgeAddress}`,
+  ])
 }
 
 /**
@@ -88,16 +99,12 @@ export async function startForwarder(podPid: number, folder: string, group: numb
   throw new Fault('app/failed', `the network of the application cannot be entered: ${text.trim()}`)
 }
 
-function configure(pid: number, commands: readonly string[]): Promise<void> {
+function configure(pid: number, commands: readonly string[], program = ['ip', '-batch', '-']): Promise<void> {
   return new Promise((resolve, reject) => {
-    const child = execFile(
-      'nsenter',
-      [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'],
-      (error, _, text) => {
-        if (error === null) return resolve()
-        reject(new Fault('app/failed', `the network of the application cannot be set up: ${text.trim()}`))
-      },
-    )
+    const child = execFile('nsenter', [`--net=/proc/${pid}/ns/net`, ...program], (error, _, text) => {
+      if (error === null) return resolve()
+      reject(new Fault('app/failed', `the network of the application cannot be set up: ${text.trim()}`))
+    })
     child.stdin!.on('error', () => {}).end(`${commands.join('\n')}\n`)
   })
 }
