@@ -102,7 +102,6 @@ const leftOut = [
   'hosting/layers',
   'hosting/pods',
   'hosting/imports',
-  'hosting/oom',
   'hosting/images-*',
   'hosting/sockets',
   'hosting/archives',

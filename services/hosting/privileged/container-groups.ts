@@ -32,6 +32,11 @@ export async function readUsage(pid: number): Promise<Omit<ContainerUsage, 'serv
   }
 }
 
+/** Returns how many processes of the whole machine the kernel has killed for lack of memory. */
+export async function countMemoryKills(): Promise<number> {
+  return Number(/^oom_kill (\d+)/m.exec(await readFile('/proc/vmstat', 'utf8'))?.[1] ?? 0)
+}
+
 /** Creates the group if it is missing. Rejects with the error of the system. */
 export async function limitMemory(group: string, bytes: number): Promise<void> {
   const [folder, file] = isUnified()

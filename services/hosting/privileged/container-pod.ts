@@ -14,7 +14,7 @@ import { basename, join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson, unlessMissing } from '../../../base/io/file.ts'
 import { addCopies, fillVolume } from './container-files.ts'
-import { readUsage } from './container-groups.ts'
+import { countMemoryKills, readUsage } from './container-groups.ts'
 import { bytesIn, createLayers, moveLayer, removeLayers, removeTree } from './container-layers.ts'
 import {
   configureBridge,
@@ -73,6 +73,8 @@ interface Run {
   readonly startedAt: number
   /** It is false while the process waits for its network. */
   readonly hasBegun: boolean
+  /** The machine's count of kills for lack of memory, and when it was last seen to rise. */
+  readonly kills: { readonly count: number; readonly seenAt: number }
   readonly exit?: NonNullable<ContainerState['exit']>
 }
 
@@ -81,6 +83,8 @@ const recordEnding = '.service.json'
 /** systemd gives a unit that stops a limited time. */
 const removalMsMax = 25_000
 const killedCode = 128 + 9
+/** A killed process may need this long to give its memory back. */
+const dyingMs = 10_000
 
 /** Containers without a memory limit are in this control group. */
 export function sharedGroupOf(podman: Podman): string {
@@ -277,7 +281,8 @@ export class Pod {
     })
     const process = await this.#processOf(container)
     if (!sharesLoopback) await connectService(holder.pid, process.pid, record.slot)
-    const run = { attempt, process, startedAt: Date.now(), hasBegun: false }
+    const kills = { count: await countMemoryKills(), seenAt: 0 }
+    const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }
     await this.#keep(service, { ...record, run })
     await this.#podman.run(['start', container]).catch(async error => {
       await this.#keep(service, record)
@@ -316,16 +321,17 @@ export class Pod {
     const { run } = record
     if (run === undefined || run.exit !== undefined) return record
     const container = this.containerOf(service)
+    const count = await countMemoryKills()
+    const kills = count === run.kills.count ? run.kills : { count, seenAt: Date.now() }
     if (isRunning(run.process)) {
-      if (run.hasBegun) return record
+      if (run.hasBegun && kills === run.kills) return record
       // Podman takes the start of a running container for a success.
-      await this.#podman.run(['start', container])
-      return this.#keep(service, { ...record, run: { ...run, hasBegun: true } })
+      if (!run.hasBegun) await this.#podman.run(['start', container])
+      return this.#keep(service, { ...record, run: { ...run, kills, hasBegun: true } })
     }
     const code = Number(await this.#podman.run(['wait', container]))
-    // Podman also sets the flag if another process of the group was killed, and keeps it for later runs.
-    const isOutOfMemory =
-      code === killedCode && (await this.#podman.inspect(container, 'State.OOMKilled'))[0] === 'true'
+    // Podman's own flag misses kills, and the counter of a container's group ends with the container.
+    const isOutOfMemory = code === killedCode && Date.now() < kills.seenAt + dyingMs
     return this.#keep(service, { ...record, run: { ...run, exit: { code, isOutOfMemory } } })
   }
 

@@ -231,7 +231,6 @@ export class Podman {
 
   /** Returns the output of a command of Podman. */
   async run(words: readonly string[], own: ExecFileOptions = {}): Promise<string> {
-    // conmon leaves a file in its working folder when a program runs out of memory.
     const usual = { timeout: commandMs, maxBuffer: outputBytesMax, env: this.#env, cwd: this.#folder }
     try {
       const options = { ...usual, ...own, encoding: 'utf8' } as const
