@@ -25,8 +25,8 @@ import { lastWords } from './io/run-tool.ts'
 import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
+import { openServiceOrders } from './owner-orders.ts'
 import { runsNone } from './placement.ts'
-import { openServiceOrders } from './service-orders.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 
 /** `acceptCacheClient` serves a Redis client of an application. */

@@ -15,9 +15,9 @@ import type { FindApplication, PublishedApplication } from './applications.ts'
 import type { Deployment, Instance } from './deployment.ts'
 import { ExitHistory } from './exit-history.ts'
 import { createInstanceStates } from './instance-states.ts'
+import { openServiceOrders } from './owner-orders.ts'
 import { Reconciler } from './reconciler.ts'
 import { withDefaults } from './sealed-services.ts'
-import { openServiceOrders } from './service-orders.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 import { type Definition, Supervisor } from './supervisor.ts'
 import { takeoverOf } from './takeover.ts'
@@ -267,10 +267,7 @@ test('the database runs through an update, a broken one, and a restart of the ed
   await machines.open(1)
   await machines.pass(8000)
   assert.partialDeepStrictEqual(machines.answerOf(1), { state: 'running', root: 'second' })
-  assert.equal(
-    machines.eventsOf(1),
-    'start web, start db, stop web, start web, start web, start web',
-  )
+  assert.equal(machines.eventsOf(1), 'start web, start db, stop web, start web, start web, start web')
 })
 
 test('without a version to return to, a failed service is reported and the others serve', async () => {

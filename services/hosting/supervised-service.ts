@@ -1,8 +1,8 @@
 // One service under supervision: its state, its restart policy, and the orders of its owner.
 
 import type { ServiceExit, ServiceState } from '../../base/api/hosting.ts'
+import type { ContainerHealth } from './container-health.ts'
 import type { FullService } from './sealed-services.ts'
-import type { ServiceHealth } from './service-health.ts'
 
 export interface Exit {
   /** A signal gives 128 plus its number. */
@@ -55,7 +55,7 @@ export class Program {
   isAdopted = false
   /** It has ended with exit code 0, and does not start again. */
   isCompleted = false
-  health: ServiceHealth | undefined
+  health: ContainerHealth | undefined
   startedAt = 0
   restartAt = 0
   /** Counts the restarts by its policy. */

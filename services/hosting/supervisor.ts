@@ -3,9 +3,9 @@
 
 import type { ServiceExit, ServiceOrder, ServiceState } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
+import { ContainerHealth } from './container-health.ts'
 import { EntranceHealth, type Probe } from './entrance-health.ts'
 import type { HealthCheck } from './sealed-services.ts'
-import { ServiceHealth } from './service-health.ts'
 import {
   type Dependency,
   type Ending,
@@ -320,7 +320,7 @@ export class Supervisor {
     program.phase = 'running'
     program.isAdopted = false
     program.startedAt = this.#now()
-    program.health = health && new ServiceHealth(health, this.#now())
+    program.health = health && new ContainerHealth(health, this.#now())
     if (isEntrance) this.#resetEntrance(program)
   }
 

@@ -6,7 +6,7 @@ import type { HealthCheck } from './sealed-services.ts'
 const startIntervalMs = 5000
 
 /** It covers one run of a program. */
-export class ServiceHealth {
+export class ContainerHealth {
   state: 'starting' | 'healthy' | 'unhealthy' = 'starting'
   readonly check: HealthCheck
   /** The next check begins at this time. */
