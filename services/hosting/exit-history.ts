@@ -32,8 +32,10 @@ export class ExitHistory {
     this.#host = host
   }
 
-  /** The exit also goes into the log of the application. */
-  add(name: string, tenure: string, exit: Omit<ServiceExit, 'at'>): void {
+  /** The exit also goes into the log of the application. One that `isFound` after a restart may be known. */
+  add(name: string, tenure: string, exit: Omit<ServiceExit, 'at'>, isFound = false): void {
+    const last = this.of(name, tenure).findLast(({ service }) => service === exit.service)
+    if (isFound && last?.what === exit.what) return
     const { date, sites } = this.#host
     const at = Math.floor(date())
     const all = [...this.of(name, tenure), { at, ...exit }]

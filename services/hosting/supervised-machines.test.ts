@@ -295,6 +295,9 @@ test('the history of exits is bounded for each service, and hidden from the next
     'db,web,web,web,web,web',
   )
   assert.deepEqual(history.of('app', 'bob'), [])
+  for (const what of ['', 'crashed', 'crashed'])
+    history.add('app', 'ann', { service: 'db', cause: 'exit', what }, true)
+  assert.equal(history.of('app', 'ann').length, 7, 'an exit that a new edge finds is added once')
 })
 
 for (const [volumes, states, keepers, expected] of [

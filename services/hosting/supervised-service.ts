@@ -64,8 +64,7 @@ export class Program {
   quickExits = 0
   /** The last order of the owner has this date. */
   orderedAt = 0
-  /** Says how it ended last. */
-  lastEnding = ''
+  lastEnding: Ending | undefined
   /** A start, a stop or a question for its exit is under way. */
   task: Promise<void> | undefined
   isChecking = false
@@ -92,7 +91,7 @@ export class Program {
     else this.phase = 'waiting'
     this.isCompleted = false
     this.restarts = this.quickExits = 0
-    this.lastEnding = ''
+    this.lastEnding = undefined
   }
 
   /** Applies the restart policy. */

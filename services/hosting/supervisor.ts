@@ -39,7 +39,8 @@ export interface Definition {
 export interface Owner {
   /** Returns the orders that apply now, the newest one last. */
   orders(): readonly Pick<ServiceOrder, 'service' | 'action' | 'at'>[]
-  onExit(exit: Omit<ServiceExit, 'at'>): void
+  /** An earlier process of the edge may have reported an exit that `isFound` at the adoption. */
+  onExit(exit: Omit<ServiceExit, 'at'>, isFound?: boolean): void
 }
 
 /** A program that ends within this time has not started. */
@@ -89,6 +90,8 @@ export class Supervisor {
     if (this.#owner !== undefined) return
     this.#owner = owner
     this.#obey(true)
+    for (const { service, lastEnding } of this.#all)
+      if (lastEnding !== undefined) owner.onExit({ service: service.name, ...lastEnding }, true)
     this.#step()
   }
 
@@ -338,7 +341,7 @@ export class Supervisor {
 
   #ended(program: Program, ending: Ending, isSuccess: boolean): void {
     program.ended(isSuccess, this.#now())
-    program.lastEnding = ending.what
+    program.lastEnding = ending
     this.#owner?.onExit({ service: program.service.name, ...ending })
     if (program.service.isEntrance) this.#resetEntrance(program)
   }
@@ -416,5 +419,5 @@ function hasFailed({ phase, isCompleted, health }: Program): boolean {
 }
 
 function failureOf({ health, lastEnding }: Program): string {
-  return health?.state === 'unhealthy' ? 'fails its health check' : lastEnding
+  return health?.state === 'unhealthy' ? 'fails its health check' : (lastEnding?.what ?? 'has ended')
 }

@@ -135,7 +135,7 @@ export class Versions {
     instance.resume?.()
     instance.supervisor?.follow({
       orders: () => (one.running?.instance === instance ? one.orders : []),
-      onExit: exit => this.#options.exits.add(one.name, tenure, exit),
+      onExit: (exit, isFound) => this.#options.exits.add(one.name, tenure, exit, isFound),
     })
   }
 

@@ -9,7 +9,7 @@ import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { ApplicationRule, HostedSites, Peers } from '../../host.ts'
-import type { Application } from '../application.ts'
+import { type Application, volumesOf } from '../application.ts'
 import type { FindApplication } from '../applications.ts'
 import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 import type { InstanceStates } from '../instance-states.ts'
@@ -69,11 +69,12 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
   const distance = (peer: string): number =>
     peer === peers.self ? 0 : (peers.rttMs(peer) ?? Number.MAX_VALUE)
   /** The state of a machine is that of the first entrance. Each further one has the state of its own service. */
-  const stateAt = (peer: string, { furtherEntrances = [] }: Application): InstanceState | undefined => {
+  const stateAt = (peer: string, application: Application): InstanceState | undefined => {
     const answer = states.answerOf(name, peer)
-    const { service } = furtherEntrances.find(one => one.name === entrance) ?? {}
+    const { service } = application.furtherEntrances?.find(one => one.name === entrance) ?? {}
     const own = answer?.services?.find(one => one.name === service)
-    if (own === undefined) return states.stateOf(name, peer)
+    const lacksLease = (): boolean => answer?.volumes === 'none' && volumesOf(application).length > 0
+    if (own === undefined || lacksLease()) return states.stateOf(name, peer)
     if (own.state === 'stopped') return 'stopped'
     if (own.state === 'running') return own.health === 'starting' ? 'starting' : 'running'
     return own.state === 'exited' ? 'failing' : 'starting'
