@@ -12,7 +12,7 @@ import { Autoscaling } from './autoscaling.ts'
 import { autoscalingView } from './autoscaling-view.ts'
 import type { Deployment, Running } from './deployment.ts'
 import { Hosted, spareIntervalMs } from './hosted-application.ts'
-import { imageArchitecture, isChosen } from './placement.ts'
+import { isChosen } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
 import { type Room, type VersionOptions, Versions } from './versions.ts'
 import { VolumeWriter, type WriterOptions } from './volume-writer.ts'
@@ -92,7 +92,6 @@ export class Reconciler {
       ...(copies && { volumes: replica?.holds ? 'writing' : 'none' }),
       ...(replica?.holds && { keepers: [...replica.members] }),
       ...(last.length > 0 && { exits: [...last] }),
-      architecture: imageArchitecture(process.arch),
     }
   }
 

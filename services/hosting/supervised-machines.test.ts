@@ -88,7 +88,7 @@ class Machines extends TestNetwork {
     const { of } = await openServiceOrders({ ...host, statements: { open } as Host['statements'] }, find)
     const answerOf = (peer: string, name: string): AppResponse => {
       if (!this.isAlive(peer)) throw new Fault('net/unreachable', 'no answer')
-      return { ...this.#machines.get(peer)!.reconciler.answer(name), engine: 'podman' }
+      return { ...this.#machines.get(peer)!.reconciler.answer(name), engine: 'podman', architecture: 'amd64' }
     }
     const states = createInstanceStates(
       host,

@@ -1,4 +1,4 @@
-// Brings the containers of an application to its published version, and back to the previous one if that does not start.
+// Brings the containers of an application to its published version, and back to the previous one if that fails.
 
 import type { ServiceOrder } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'

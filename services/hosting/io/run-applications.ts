@@ -12,6 +12,7 @@ import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
 import type { Engine, Launch, Reports } from '../engine.ts'
 import { engineProblem } from '../engine-choice.ts'
+import { imageArchitecture } from '../placement.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
 import { exportFolder } from './export-folder.ts'
@@ -95,7 +96,8 @@ export class Runner {
   }
 
   answer(name: string): AppResponse {
-    return { ...this.#reconciler.answer(name), engine: this.#engine.name }
+    const architecture = imageArchitecture(process.arch)
+    return { ...this.#reconciler.answer(name), engine: this.#engine.name, architecture }
   }
 
   free(): Room {
