@@ -100,6 +100,8 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   )
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
+  // As in the guide. Its visit also orders the certificate of the suffix, which no reader of a site asks for.
+  await requirePassing(soak)
   await invite(soak, { role: 'administrator', sites: 'all' })
   for (const name of [...firstActions, ...(soak.network.hasHosting ? firstApplicationActions : [])]) {
     await soak.act(name)
