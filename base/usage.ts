@@ -7,6 +7,8 @@
 //
 // To read: `context.usage.read('2026-12-23')` returns all sums of that day (UTC), `context.usage.days()` the days.
 
+import type { Work } from './work-in-steps.ts'
+
 /** Each service with its units. A new unit needs a line here, and nothing else. */
 export const usageUnits = {
   traffic: {
@@ -70,4 +72,6 @@ export interface UsageReader {
 export interface UsageLog extends UsageMeter, UsageReader {
   /** `report` adds what its caller has counted since the last time. */
   onCollect(report: () => void): void
+  /** The same for a report that grows with the number of sites. A read may run it again between two steps. */
+  onCollectInSteps(report: () => Work<void>): void
 }

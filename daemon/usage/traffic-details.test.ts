@@ -1,29 +1,30 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Usage } from '../../base/usage.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 import { emptyResponse } from '../../edge/semantics/message.ts'
 import { TrafficDetails } from './traffic-details.ts'
 
 function counting() {
   const clock = { now: Date.UTC(2026, 0, 1, 13, 30) }
   let sums: Record<string, number> = {}
-  let collect = (): void => {}
+  let collect: () => Work<void>
   const usage = {
     add({ unit, amount }: Usage) {
       if (amount > 0) sums[unit] = (sums[unit] ?? 0) + amount
     },
-    onCollect: (report: () => void) => void (collect = report),
+    onCollectInSteps: (report: () => Work<void>) => void (collect = report),
   }
   const details = new TrafficDetails(usage, () => clock.now)
   return {
     clock,
-    visit(path: string, times: number, status = 200, cacheStatus = 'INXT; hit') {
+    visit(path: string, times: number, status = 200, cacheStatus = 'INXT; hit', site = 'mysite') {
       for (let i = 0; i < times; i++)
-        details.add('mysite', emptyResponse(status, [['Cache-Status', cacheStatus]]), path)
+        details.add(site, emptyResponse(status, [['Cache-Status', cacheStatus]]), path)
     },
-    collected() {
+    collected(betweenSteps = (): void => {}) {
       sums = {}
-      collect()
+      for (const _ of collect()) betweenSteps()
       return sums
     },
   }
@@ -64,4 +65,18 @@ test('a scan adds few rows, and does not hide a page that becomes popular after 
   assert.equal(paths.size, 20)
   visit('/news', 50)
   assert.equal(collected()['path /news'], 50)
+})
+
+test('a report pauses after each site, and loses no request that arrives meanwhile, also at midnight', () => {
+  const { clock, visit, collected } = counting()
+  const visitAll = (): void => {
+    for (const site of ['a', 'b', 'c']) visit('/', 1, 200, 'INXT; hit', site)
+  }
+  collected()
+  clock.now += 86_400_000
+  visitAll()
+  let steps = 0
+  const first = collected(() => ++steps === 1 && visitAll())['status 200']!
+  assert.ok(steps >= 3)
+  assert.equal(first + (collected()['status 200'] ?? 0), 6)
 })

@@ -5,6 +5,7 @@
 // that is used once, such as one with a token, never reaches the disk.
 
 import type { UsageLog } from '../../base/usage.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import type { IngressResponse } from '../../edge/semantics/message.ts'
@@ -42,10 +43,10 @@ export class TrafficDetails {
   #paths = 0
   #day = 0
 
-  constructor(usage: Pick<UsageLog, 'add' | 'onCollect'>, now: () => number) {
+  constructor(usage: Pick<UsageLog, 'add' | 'onCollectInSteps'>, now: () => number) {
     this.#usage = usage
     this.#now = now
-    usage.onCollect(() => this.#report())
+    usage.onCollectInSteps(() => this.#report())
   }
 
   /** `path` has no query. */
@@ -89,15 +90,19 @@ export class TrafficDetails {
     }
   }
 
-  #report(): void {
+  *#report(): Work<void> {
     const hours = Math.floor(this.#now() / hourMs)
-    for (const [site, counts] of this.#sites)
-      if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
     const today = Math.floor(hours / 24)
-    if (today === this.#day) return
-    if (this.#day !== 0) {
-      this.#sites.clear()
-      this.#paths = 0
+    const isNewDay = this.#day !== 0 && today !== this.#day
+    for (const site of [...this.#sites.keys()]) {
+      const counts = this.#sites.get(site)
+      if (counts === undefined) continue
+      if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
+      if (isNewDay) {
+        this.#sites.delete(site)
+        this.#paths -= counts.path.counts.size + counts.missing.counts.size
+      }
+      yield
     }
     this.#day = today
   }

@@ -13,6 +13,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
 import { detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
+import { runToEnd, type Work } from '../../../base/work-in-steps.ts'
 import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
 export interface UsageStoreOptions {
@@ -24,6 +25,7 @@ export interface UsageStoreOptions {
   readonly file?: string
   readonly bytesMax?: number
   readonly daysMax?: number
+  readonly intervalMs?: number
 }
 
 export interface UsageStore extends UsageLog {
@@ -38,6 +40,8 @@ export const trafficDetailsFile = {
   file: 'traffic.sqlite',
   daysMax: detailDaysMax,
   bytesMax: 128 * 1024 * 1024,
+  // Each write has a row for every named path that was requested, and nothing is billed by these.
+  intervalMs: 60_000,
 }
 
 const writeIntervalMs = 10_000
@@ -45,8 +49,8 @@ const daysMaxDefault = 400
 const bytesMaxDefault = 256 * 1024 * 1024
 /** Sites with reports that are not written yet. More exist only while the disk fails. */
 const unwrittenMax = 100_000
-/** One transaction writes the sums of this many sites. */
-const batch = 100
+/** A transaction takes no further site once it has this many rows, so that readers wait for a few milliseconds. */
+const batchRows = 500
 
 interface SiteSums {
   /** The first report fixes this key. It is stored in the column `site`. */
@@ -70,12 +74,16 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   const table = createTable(database, options.daysMax ?? daysMaxDefault)
   const unwritten = new Map<string, SiteSums>()
   const reports: (() => void)[] = []
+  const longReports: (() => Work<void>)[] = []
   let tenureOf = (site: string): string => site
-  function* write(): Generator<void, void> {
+  function* write(): Work<void> {
     for (const report of reports) report()
+    for (const report of longReports) yield* report()
     const day = dayOf(now())
-    for (let batches = Math.ceil(unwritten.size / batch); batches > 0; batches--) {
-      const sites = firstOf(unwritten, batch)
+    // Sites that report meanwhile wait for the next time.
+    for (let left = unwritten.size; left > 0 && unwritten.size > 0; ) {
+      const sites = firstBatch(unwritten)
+      left -= sites.length
       try {
         table.add(day, sites)
       } catch (error) {
@@ -87,9 +95,9 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
       yield
     }
   }
-  const writeAll = (): void => void [...write()]
+  const writeAll = (): void => runToEnd(write())
   const stop = startInterval(
-    writeIntervalMs,
+    options.intervalMs ?? writeIntervalMs,
     () => runInSlices(write()),
     error => log.warn({ err: error }, 'usage cannot be written'),
   )
@@ -110,6 +118,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
       if ([...labels].some(isSold)) writeAll()
     },
     onCollect: report => void reports.push(report),
+    onCollectInSteps: report => void longReports.push(report),
     read(day, site) {
       writeAll()
       return table.read(day, site === undefined ? undefined : tenureOf(site))
@@ -126,10 +135,15 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   }
 }
 
-function firstOf<T>(items: Iterable<T>, count: number): T[] {
-  const first: T[] = []
-  for (const item of items) if (first.push(item) === count) break
-  return first
+function firstBatch(unwritten: ReadonlyMap<string, SiteSums>): [string, SiteSums][] {
+  const sites: [string, SiteSums][] = []
+  let rows = 0
+  for (const site of unwritten) {
+    sites.push(site)
+    for (const units of site[1].services.values()) rows += units.size
+    if (rows >= batchRows) break
+  }
+  return sites
 }
 
 /** Returns the day in UTC, as in `2026-12-23`. */
