@@ -83,6 +83,9 @@ const siteFetchesMax = 8
 /** Uploads and copies leave larger blocks out of the memory, where they would replace those of readers. */
 const bulkKeptBytesMax = 32 * 1024
 
+/** A full memory takes a block from the disk only if it is read twice among this many others. */
+const readOnceMax = 512
+
 const fromMemory: Source = { from: 'memory' }
 const fromDisk: Source = { from: 'disk' }
 
@@ -199,12 +202,25 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
 
 /** The blocks of this edge: in memory, in use by readers, and on disk. */
 function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
-  const memory = createSieve<Uint8Array>({ bytesMax: memoryBytesMax, bytesOf: bytes => bytes.length })
+  let isFull = false
+  const memory = createSieve<Uint8Array>({
+    bytesMax: memoryBytesMax,
+    bytesOf: bytes => bytes.length,
+    onEvicted: () => (isFull = true),
+  })
   const inUse = new BlocksInUse()
   const remember = (key: string, bytes: Uint8Array, isBulk = false): void => {
     if (isBulk && bytes.length > bulkKeptBytesMax) return
     memory.set(key, bytes)
     inUse.set(key, bytes)
+  }
+  const readOnce = new Set<string>()
+  /** Each block that passes through a full memory costs the garbage collector more than a second read does. */
+  const admits = (key: string): boolean => {
+    if (!isFull || readOnce.delete(key)) return true
+    if (readOnce.size >= readOnceMax) readOnce.clear()
+    readOnce.add(key)
+    return false
   }
   const hot = (cid: CID): Uint8Array | undefined => {
     const key = formatCid(cid)
@@ -228,7 +244,8 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       const bytes = store.getNow?.(key)
       if (bytes === undefined) return undefined
       meter.count('blocks.disk')
-      remember(key, bytes)
+      if (admits(key)) remember(key, bytes)
+      else inUse.set(key, bytes)
       return bytes
     },
     async find(cid: CID, isBulk = false): Promise<Found | undefined> {
