@@ -25,6 +25,8 @@ const settings = [
   'origin.privateNetworks=127.0.0.0/8',
   'content.siteBytesMax=4294967296',
   'edge.shutdownDelayMs=0',
+  // Edges are free by default. Those of a devnet have prices, and count for their bills every five seconds.
+  'payments.prices=',
 ]
 
 const run = promisify(execFile)

@@ -43,7 +43,7 @@ export function rowsOf({ records, sites }: { readonly records: number; readonly 
     row('backup', 'a backup of the edge', backup),
     row('join', 'a fourth edge joins and fetches its sites', joining),
     row('list', `${sites} sites are listed`, network => list(network, sites)),
-    row('scrub', 'stored blocks are checked at 64 MiB a second', scrub),
+    row('scrub', 'stored blocks are checked at 8 MiB a second', scrub),
   ]
 }
 
@@ -207,13 +207,18 @@ async function list(network: PrivateNetwork, sites: number): Promise<Work> {
   }
 }
 
-/** A pass over the store begins with the start of the edge. */
+/** A pass over the store begins with the start of the edge, and must outlast the measurement. */
 async function scrub(network: PrivateNetwork): Promise<Work> {
-  await network.restartSequencer('store.scrubBytesPerS=64MiB')
+  await network.command('publish', network.writeSite('scrubbed', largeFile(300)), 'scrubbed')
+  await network.settle()
+  await network.restartSequencer('store.scrubBytesPerS=8MiB')
+  await network.settle()
   const scrubbed = async (): Promise<number> => (await network.status()).counts['store.scrubbed'] ?? 0
   return async () => {
     const before = await scrubbed()
     await delay(8000)
-    return { blocks: (await scrubbed()) - before }
+    const blocks = (await scrubbed()) - before
+    if (blocks === 0) throw new Error('No block was checked during the measurement.')
+    return { blocks }
   }
 }
