@@ -107,6 +107,8 @@ export class Network {
       await writeNotesApplication(join(prefix, 'soak', 'notes'))
       // The test bed would not find the containers.
       stack.defer(async () => void (await Promise.all(hosts.map(host => host.cutPower()))))
+      for (const signal of ['SIGINT', 'SIGTERM'])
+        process.once(signal, () => void stack.disposeAsync().finally(() => process.exit(1)))
     }
     await network.laptop.install()
     return network

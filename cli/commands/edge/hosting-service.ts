@@ -101,8 +101,7 @@ export async function claimServiceFolder(own: string): Promise<void> {
       hint: 'Uninstall that edge first, or name its folder with --data.',
     })
   await makeFolder(serviceFolder)
-  // The users of containers pass through it to their own files.
-  await chmod(serviceFolder, 0o711)
+  await chmod(serviceFolder, 0o700)
   await writeWhole(ownerFile, `${own}\n`, { file: 0o600 })
 }
 
