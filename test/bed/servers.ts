@@ -28,7 +28,6 @@ stop() {
 start_hosting() {
   test -e $(file hosting).enabled && ! is_active hosting || return 0
   rm -f /run/inxt-hosting/runtime.sock
-  umask "$(value hosting UMask)"
   unshare --net $(value hosting ExecStart) </dev/null >>/var/log/hosting 2>&1 &
   echo $! >/run/hosting.pid
   while is_active hosting && ! test -e /run/inxt-hosting/runtime.sock; do sleep 0.1; done

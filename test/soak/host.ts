@@ -8,7 +8,7 @@ import { bootServer, type Server } from '../bed/servers.ts'
 import type { Testbed } from '../bed/testbed.ts'
 import { type Ran, until } from '../e2e/devnet.ts'
 import { dropCache, formatDisk, snapshotDisk, untilUnmounted } from './disk.ts'
-import { controlGroupsOf, mountsOf, processesWith } from './machine-processes.ts'
+import { controlGroupsOf, machineOf, processesWith } from './machine-processes.ts'
 
 export interface Premises {
   readonly bed: Testbed
@@ -100,12 +100,12 @@ export class Host {
     if (!this.isOn) return
     const { mountPoint } = this
     const { bed, hasContainers } = this.#premises
-    const mounts = mountsOf(dirname(this.#on.root))!
+    const namespace = machineOf(dirname(this.#on.root))!
     this.#server = undefined
     bed.setLink(this.machine, 'down')
     const pids = new Set<number>()
     const findMore = (): number[] => {
-      const found = [...bed.processes(this.machine), ...(hasContainers ? processesWith(mounts) : [])]
+      const found = [...bed.processes(this.machine), ...(hasContainers ? processesWith(namespace) : [])]
       return found.filter(pid => !pids.has(pid))
     }
     for (let more = findMore(); more.length > 0; more = findMore())

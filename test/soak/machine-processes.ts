@@ -11,13 +11,14 @@ function orNothing<T>(read: () => T): T | undefined {
   }
 }
 
-export const mountsOf = (folder: string): string | undefined =>
-  orNothing(() => readlinkSync(`${folder}/ns/mnt`))
+/** Podman leaves the mount namespace of a server, but keeps its host name. */
+export const machineOf = (folder: string): string | undefined =>
+  orNothing(() => readlinkSync(`${folder}/ns/uts`))
 
-/** Returns the processes in this mount namespace, and all their descendants. */
-export function processesWith(mounts: string): number[] {
+/** Returns the processes in this UTS namespace, and all their descendants. */
+export function processesWith(machine: string): number[] {
   const all = readdirSync('/proc').filter(name => /^\d+$/.test(name))
-  const found = new Set(all.filter(pid => mountsOf(`/proc/${pid}`) === mounts))
+  const found = new Set(all.filter(pid => machineOf(`/proc/${pid}`) === machine))
   for (const pid of found)
     for (const task of orNothing(() => readdirSync(`/proc/${pid}/task`)) ?? []) {
       const children = orNothing(() => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8'))
@@ -29,7 +30,7 @@ export function processesWith(mounts: string): number[] {
 /** Returns a function that removes the control groups of the pods among these processes, once they have ended. */
 export function controlGroupsOf(pids: readonly number[]): () => void {
   const text = pids.map(pid => orNothing(() => readFileSync(`/proc/${pid}/cgroup`, 'utf8'))).join('\n')
-  const pods = new Set(text.match(/libpod_parent\/(libpod-)?[0-9a-f]{64}/g))
+  const pods = new Set(text.match(/(libpod_parent|inxt-\w+)\/(libpod-)?[0-9a-f]{64}/g))
   return () => {
     for (const pod of pods)
       for (const group of globSync(`/sys/fs/cgroup/{,*/}${pod}/**/`).sort().reverse())

@@ -23,6 +23,8 @@ export class RuntimeProcess {
 
   /** The members of `group` may call it. */
   static async open(folder: string, group = 'root'): Promise<RuntimeProcess> {
+    // With the mask of an edge, the users of containers could not enter their control groups.
+    process.umask(0o022)
     const socketsFolder = socketsFolderOf(folder)
     const edgeGroupId = Number(execFileSync('getent', ['group', group], { encoding: 'utf8' }).split(':')[2])
     const log = createLog({ name: 'hosting' })
