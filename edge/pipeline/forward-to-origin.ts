@@ -169,8 +169,16 @@ function upgradeFields({ fields }: OriginAnswer): Field[] {
 }
 
 /** The body is in memory, so all requests waiting for the same resource can share it. */
-export function originFailed({ failure, what }: OriginFailure): IngressResponse {
+export function originFailed({ failure, what, isStopped }: OriginFailure): IngressResponse {
   if (failure === 'refused') return originRefused(what)
+  if (isStopped)
+    return errorPage({
+      status: 503,
+      title: 'This application is stopped',
+      what: `${what}.`,
+      meaning: 'It answers again when its owner starts it.',
+      hint: 'Try again later.',
+    })
   return errorPage({
     status: failure === 'silent' ? 504 : failure === 'busy' ? 503 : 502,
     title:

@@ -54,6 +54,8 @@ export interface OriginFailure {
   readonly what: string
   /** TLS failed for the host that this visitor named, so the server may work for others. */
   readonly isOfHost?: boolean
+  /** The origin is an application that its owner has stopped. */
+  readonly isStopped?: boolean
 }
 
 export interface Origin {

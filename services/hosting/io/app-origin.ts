@@ -120,7 +120,8 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
       for (let tries = 0; cancellationOf(request).reason === undefined; tries++) {
         const outcome = await send(request, found.application)
         if (typeof outcome !== 'string') return outcome
-        if (isAt('stopped')) return { failure: 'busy', what: `${rule.target} was stopped by its owner` }
+        if (isAt('stopped'))
+          return { failure: 'busy', what: `${rule.target} was stopped by its owner`, isStopped: true }
         // A machine that has just stopped the application says why at the next question.
         const isComing = (outcome === 'down' && tries === 0) || isAt('starting')
         if (!isComing || held >= heldMax || performance.now() > endsAt) break
