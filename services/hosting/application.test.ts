@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { type Application, parseApplication, type Service } from './application.ts'
+import { type Application, limitsOf, parseApplication, type Service } from './application.ts'
+import { createApplications } from './applications.ts'
 
 const service: Service = {
   name: 'web',
@@ -26,6 +27,31 @@ const application: Application = {
 
 test('an application is read as it was written', () => {
   assert.deepEqual(parseApplication(JSON.stringify(application)), application)
+})
+
+test('what release 0.3.0 would ignore needs version 3', () => {
+  const entrance = { name: 'api', service: 'web', port: 81 }
+  const parse = (changes: object) => parseApplication(JSON.stringify({ ...application, ...changes }))
+  const nine = Array.from({ length: 9 }, (_, i) => ({ ...service, name: `s${i}` }))
+  for (const changes of [{ furtherEntrances: [entrance] }, { isGuarded: true }, { services: nine }]) {
+    assert.equal(parse({ ...changes, version: 3 }).version, 3)
+    assert.throws(() => parse(changes), /its version is unknown/)
+  }
+  for (const wrong of [{ name: '../a' }, { service: 'none' }, { port: 0 }])
+    assert.throws(
+      () => parse({ version: 3, furtherEntrances: [{ ...entrance, ...wrong }] }),
+      /furtherEntrances/,
+    )
+})
+
+test('a publisher can lift limits only in a private network', async () => {
+  const text = JSON.stringify({ ...application, services: [{ ...service, unlimited: ['memoryBytes'] }] })
+  const files = { read: async (_: string, path: string) => new Map([[path, Buffer.from(text)]]) }
+  const limitIn = async (isPrivateNetwork: boolean) => {
+    const find = createApplications({ rootOf: () => 'root' }, files, isPrivateNetwork)
+    return limitsOf((await find('shop', new AbortController()))!.application.services[0]!).memoryBytes
+  }
+  assert.deepEqual([await limitIn(true), await limitIn(false)], [undefined, 2 ** 26])
 })
 
 test('an application with volumes is for one machine at a time', () => {
