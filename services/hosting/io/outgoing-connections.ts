@@ -1,7 +1,7 @@
 // Makes the outgoing TCP connections of an application, and passes its DNS queries on to the machine's resolvers.
 //
-// Both arrive through the forwarder (outgoing-rules.ts). The edge checks the address that it connects to, so a name that
-// leads into a private network changes nothing.
+// Both arrive through the forwarder (outgoing-rules.ts). The edge checks the address that it connects to, so a name
+// that leads into a private network changes nothing.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
