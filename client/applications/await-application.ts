@@ -67,7 +67,7 @@ async function failureOf(
       ? 'Correct the cause, and deploy again.'
       : root === ''
         ? 'There is no version to return to, so the other services go on. Correct the cause, and deploy again.'
-        : `The machines return to the previous version until their edges restart. To keep it: inxt rollback ${name}`
+        : `The machines return to the previous version. To publish it again: inxt rollback ${name}`
   return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
 }
 

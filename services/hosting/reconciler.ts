@@ -23,8 +23,8 @@ export interface ReconcilerOptions extends VersionOptions, WriterOptions {
   readonly find: FindApplication
   /** Is called at each look at an application that is published for this machine. */
   readonly onListed: (deployment: Deployment) => void
-  /** Called with the names that this machine must learn again after a restart, and with its free room. */
-  readonly onChange: (names: readonly string[], free: Room) => Promise<void>
+  /** Called with the names that this machine must learn again after a restart, its free room, and its fallbacks. */
+  readonly onChange: (names: readonly string[], free: Room, proven: readonly Deployment[]) => Promise<void>
 }
 
 const intervalMs = 1000
@@ -50,9 +50,12 @@ export class Reconciler {
     this.#writer = new VolumeWriter(host, options, this.#versions)
   }
 
-  learn(name: string): void {
+  /** `proven` ran here before a restart. It runs again if the published version does not start. */
+  learn(name: string, proven?: Deployment): void {
     if (this.#hosted.has(name) || this.#hosted.size >= namesMax || !isApplicationName(name)) return
     const hosted = new Hosted(name)
+    hosted.previous = proven
+    hosted.tenure = proven?.tenure ?? ''
     hosted.undecidedUntil = this.#host.clock.now() + decisionMs
     this.#hosted.set(name, hosted)
     this.#scheduleRound()
@@ -66,7 +69,8 @@ export class Reconciler {
     this.#scheduleRound()
     // The edge has stopped during an update side by side.
     if (one.running !== undefined) return void running.instance.stop().catch(err => this.#logBug(name, err))
-    one.running = one.previous = running
+    one.running = running
+    if (one.tenure !== tenure) one.previous = running
     one.tenure = tenure
     one.orders = this.#options.orders(name)
     if (volumesOf(application).length === 0 && this.running(name)) this.#versions.supervise(one, running)
@@ -312,6 +316,7 @@ export class Reconciler {
 
   #changed(): Promise<void> {
     const listed = [...this.#hosted].flatMap(([name, { isListed }]) => (isListed ? [name] : []))
-    return this.#options.onChange(listed, this.free())
+    const proven = [...this.#hosted.values()].flatMap(({ running, previous }) => (running && previous) ?? [])
+    return this.#options.onChange(listed, this.free(), proven)
   }
 }

@@ -4,6 +4,7 @@
 //
 //   control    The edge sends a plan as a line of JSON, and gets `ready` or an error. The forwarder ends with it.
 //   out        The edge connects once for each line `outgoing`, and gets the number of a way as the first byte.
+//   probe      It answers if the first entrance accepts a connection.
 //   entrances  These have the names that the plan gives them.
 
 import { once } from 'node:events'
@@ -28,10 +29,12 @@ export type Forwarding = Omit<ForwarderPlan, 'ways'> & { readonly ways: readonly
 
 export const controlSocket = 'control'
 export const outSocket = 'out'
+export const probeSocket = 'probe'
 export const signals = { ready: 'ready', outgoing: 'outgoing' } as const
 /** Each service may keep a pool of connections to a database elsewhere. */
 export const outgoingMax = 2000
 const lineCharactersMax = 200
+const probeMs = 3000
 
 export class Forwarder implements Disposable {
   readonly folder: string
@@ -72,6 +75,12 @@ export class Forwarder implements Disposable {
     this.#control.write(`${JSON.stringify(plan)}\n`)
     const answer = await new Promise<string>(resolve => this.#answers.push(resolve))
     if (answer !== signals.ready) throw failure(answer)
+  }
+
+  isEntranceOpen(): Promise<boolean> {
+    const socket = connect(join(this.folder, probeSocket)).setTimeout(probeMs, () => socket.destroy())
+    socket.on('data', () => socket.destroy()).on('error', () => {})
+    return new Promise(resolve => socket.on('close', () => resolve(socket.bytesRead > 0)))
   }
 
   /** Ends the process, and with it all connections of the application. */

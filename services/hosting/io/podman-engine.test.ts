@@ -118,6 +118,7 @@ describe('an application in a pod', { skip }, () => {
     await openEngine()
     stack.defer(() => engine.close())
     await deploy([db, web('1'), job])
+    assert.equal(running!.instance.problem(), '', `${lines}`)
     firstAnswer = await visit()
     assert.match(firstAnswer, /^1\n[0-9a-f-]{36}\nsmall$/)
   })

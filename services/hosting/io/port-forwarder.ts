@@ -11,7 +11,14 @@ import { createInterface } from 'node:readline'
 import { createPacer } from '../limit-byte-rate.ts'
 import { encodeDestination, outgoingPort } from '../outgoing-rules.ts'
 import { framed, readMessage } from './dns-frames.ts'
-import { controlSocket, type ForwarderPlan, outgoingMax, outSocket, signals } from './forwarder-control.ts'
+import {
+  controlSocket,
+  type ForwarderPlan,
+  outgoingMax,
+  outSocket,
+  probeSocket,
+  signals,
+} from './forwarder-control.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
 /** The edge has this time to connect after the start, and to fetch an outgoing connection. */
@@ -71,6 +78,16 @@ function enter(socket: string, incoming: Socket): void {
   passOn(outgoing, incoming, outgoingPace)
 }
 
+/** Answers only if the main entrance accepts a connection. It sends nothing, so the application renders no page. */
+function probe(asking: Socket): void {
+  const { addresses = [], port = 0 } = plan?.entrances[0] ?? {}
+  if (addresses.length === 0) return void asking.destroy()
+  const entrance = connectToFirst(addresses, port).on('error', () => asking.destroy())
+  entrance.on('connect', () => asking.end(signals.ready))
+  asking.resume().on('end', () => asking.destroy())
+  asking.on('close', () => entrance.destroy())
+}
+
 async function leave(way: Way, incoming: Socket): Promise<void> {
   const { localAddress = '', remotePort = 0 } = incoming
   const outgoing = await connectOut(way)
@@ -127,6 +144,7 @@ async function follow(next: ForwarderPlan): Promise<void> {
 }
 
 await listen({ path: outSocket }, socket => (waiting.shift() ?? (() => socket.destroy()))(socket))
+await listen({ path: probeSocket }, probe)
 const first = Promise.withResolvers<Socket>()
 const controlServer = await listen({ path: controlSocket }, first.resolve)
 const unclaimed = setTimeout(() => process.exit(), edgeMs)

@@ -67,7 +67,10 @@ export class PodInstance implements Instance {
         stop: service => containers.stop(service),
         exitOf: service => containers.exitOf(service),
         passes: (service, check) => containers.passes(service, check),
-        probe: path => probeEntrance(this.#direct, path),
+        probe: async path => {
+          if (path !== '') return probeEntrance(this.#direct, path)
+          return (await this.#forwarder?.isEntranceOpen()) ? 'well' : 'closed'
+        },
       },
       options.now,
     )

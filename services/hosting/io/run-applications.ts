@@ -27,6 +27,12 @@ export interface RunnerOptions
   readonly onFree: (free: Room) => void
 }
 
+/** The content of applications.json. */
+interface Kept {
+  readonly names?: readonly string[]
+  readonly proven?: readonly Deployment[]
+}
+
 const usageIntervalMs = 30_000
 const imageFilesMax = 2000
 const imagesPrefix = 'images-'
@@ -50,11 +56,15 @@ export class Runner {
     // An edge that was killed during a start has left the decrypted files of the application.
     for (const name of await readdir(folder))
       if (name.startsWith(imagesPrefix)) await rm(join(folder, name), { recursive: true, force: true })
-    const kept = (await readJson(join(folder, 'applications.json'))) as { names?: string[] } | undefined
+    const kept = (await readJson(join(folder, 'applications.json'))) as Kept | undefined
     const runner = new Runner(host, options)
-    for (const running of (await engine.adopt?.(one => runner.#reportsOf(one))) ?? [])
-      runner.#reconciler.adopt(running)
-    for (const name of kept?.names ?? []) runner.#reconciler.learn(name)
+    const adopted = (await engine.adopt?.(one => runner.#reportsOf(one))) ?? []
+    for (const name of kept?.names ?? [])
+      runner.#reconciler.learn(
+        name,
+        kept?.proven?.find(one => one.name === name),
+      )
+    for (const running of adopted) runner.#reconciler.adopt(running)
     host.beforeLeaving(signal => runner.#reconciler.handOver(signal))
     host.stack.defer(async () => {
       runner.#reconciler.close()
@@ -85,10 +95,16 @@ export class Runner {
         },
         prune: () => this.#prune(),
       },
-      async onChange(names, free) {
+      async onChange(names, free, versions) {
+        const proven = versions.map(({ name, tenure, root, application }) => ({
+          name,
+          tenure,
+          root,
+          application,
+        }))
         await writeWhole(
           join(options.folder, 'applications.json'),
-          `${JSON.stringify({ version: 1, names })}\n`,
+          `${JSON.stringify({ version: 1, names, proven })}\n`,
         )
         options.onFree(free)
       },
