@@ -7,7 +7,7 @@ import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Host } from '../../host.ts'
-import { volumesOf } from '../application.ts'
+import { limitsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch, Reports, ServiceUsage } from '../engine.ts'
 import { containerOperations as operations } from '../privileged/container-operations.ts'
@@ -208,11 +208,10 @@ export class PodmanEngine implements Engine {
     return instance
   }
 
-  /** Only a private network has services without a limit. */
   async #shareMemory(): Promise<void> {
-    const { settings, isPrivateNetwork } = this.#host
-    if (isPrivateNetwork)
-      await this.#ask(operations.shareMemory, { bytesMax: settings['hosting.memoryBytesMax'] })
+    const services = [...this.#instances.values()].flatMap(({ version }) => version.services)
+    if (services.some(service => limitsOf(service).memoryBytes === undefined))
+      await this.#ask(operations.shareMemory, { bytesMax: this.#host.settings['hosting.memoryBytesMax'] })
   }
 
   /** `reference` is within `folder`, such as `oci:images/web`. Returns the ID of the image. */

@@ -21,7 +21,7 @@ export async function createLayers(folder: string, bytesMax: number | undefined)
 export async function moveLayer(upper: string, to: string): Promise<void> {
   // An overlay needs its work folder on the same file system.
   const folders = [upper, join(dirname(upper), 'work')]
-  await mkdir(to)
+  await mkdir(to, { mode: 0o700 })
   await runTool('mv', ...folders, to)
   for (const from of folders) await symlink(join(to, basename(from)), from)
 }
