@@ -4,6 +4,7 @@
 // `attach` and `execute` may be repeated without harm. Paths and commands in requests apply inside a container.
 
 import * as v from 'valibot'
+import type { Infer } from '../../../base/schema.ts'
 import { serviceNamePattern } from '../application.ts'
 import { slotMax } from '../pod-addresses.ts'
 import { grantedCapabilities } from '../sealed-services.ts'
@@ -51,7 +52,7 @@ const definition = v.strictObject({
   volumes: listOf(v.strictObject({ name: volumeName, ...mount })),
   copies: listOf(v.strictObject({ id: digest, ...mount })),
 })
-export type ContainerDefinition = v.InferOutput<typeof definition>
+export type ContainerDefinition = Infer<typeof definition>
 
 const network = v.strictObject({
   hosts: listOf(v.strictObject({ address, names: listOf(hostName) })),
@@ -76,7 +77,7 @@ const container = {
   // A new volume begins with this copy, and not with the files of the image.
   seeds: listOf(v.strictObject({ volume: volumeName, id: digest })),
 }
-export type Container = v.InferOutput<v.ObjectSchema<typeof container, undefined>>
+export type Container = Infer<v.ObjectSchema<typeof container, undefined>>
 
 const exit = v.object({ code: v.number(), isOutOfMemory: v.boolean() })
 const containerState = v.object({
