@@ -8,6 +8,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson, type Schema } from '../../../base/schema.ts'
 import { faultIn, readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
+import type { ChannelStream } from '../../../overlay/io/channel-stream.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
@@ -28,6 +29,8 @@ const copyService = 'volume-copies'
 const messageBytesMax = 256 * 1024
 /** A machine that vanishes while it sends a copy does not end the connection. */
 const silentMs = 10_000
+/** Opening a stream takes two round trips, so that of the next copy is opened early, and kept this long. */
+const spareMs = silentMs / 2
 
 export class CopyExchange {
   readonly #host: ExchangeHost
@@ -35,6 +38,7 @@ export class CopyExchange {
   readonly #messages: PeerRequests
   /** A machine gets one copy of an application at a time. */
   readonly #served = new Map<string, Duplex>()
+  readonly #spares = new Map<string, ChannelStream>()
   readonly #sending = new Set<Promise<unknown>>()
 
   constructor(host: ExchangeHost, find: Find) {
@@ -86,7 +90,10 @@ export class CopyExchange {
   async request(tenure: string, peer: string, ids: readonly string[]): Promise<CopyStream & Disposable> {
     if (!this.#host.tenures.isCurrent(tenure))
       throw new Fault('content/missing', 'the name has another owner')
-    const stream = await this.#host.peers.channel.connect(peer, copyService)
+    const spare = this.#spares.get(peer)
+    this.#spares.delete(peer)
+    const stream =
+      spare?.destroyed === false ? spare : await this.#host.peers.channel.connect(peer, copyService)
     stream.setTimeout(silentMs, () => stream.destroy())
     const parts = async function* () {
       for (let part = await next(stream); part.length > 0; part = await next(stream)) yield part
@@ -94,11 +101,22 @@ export class CopyExchange {
     try {
       writeMessage(stream, 0, encode({ ...this.#about(tenure), ids }))
       const described = decode(copy, await next(stream))
-      return { copy: described, parts: parts(), [Symbol.dispose]: () => void stream.destroy() }
+      const dispose = (): void => {
+        stream.destroy()
+        this.#openSpare(peer).catch(() => {})
+      }
+      return { copy: described, parts: parts(), [Symbol.dispose]: dispose }
     } catch (error) {
       stream.destroy()
       throw error
     }
+  }
+
+  async #openSpare(peer: string): Promise<void> {
+    const stream = await this.#host.peers.channel.connect(peer, copyService)
+    this.#spares.get(peer)?.destroy()
+    this.#spares.set(peer, stream)
+    stream.setTimeout(spareMs, () => stream.destroy())
   }
 
   async #serve(stream: Duplex, from: string): Promise<void> {

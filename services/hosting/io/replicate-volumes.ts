@@ -1,5 +1,5 @@
-// The volumes of all applications on this machine: opens the store and the replica of each, exports and imports volumes,
-// and deletes those that are no longer used.
+// The volumes of all applications on this machine: opens the store and the replica of each, exports and imports
+// volumes, and deletes those that are no longer used.
 
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
