@@ -24,13 +24,19 @@ async function branchOf(folder: string): Promise<string | undefined> {
   return own ?? branchVariables.map(name => process.env[name]).find(Boolean)
 }
 
-export async function gitSource(folder: string): Promise<VersionSource> {
+/** Only the repository of the working folder is asked. Another one may have come with the files of somebody else. */
+async function changesOf(folder: string, workingFolder: string): Promise<string | undefined> {
+  const [found, own] = await Promise.all(
+    [folder, workingFolder].map(one => git(one, 'rev-parse', '--absolute-git-dir')),
+  )
+  if (own === undefined || found !== own) return undefined
+  return git(folder, 'status', '--porcelain', '--untracked-files=no')
+}
+
+export async function gitSource(folder: string, workingFolder = '.'): Promise<VersionSource> {
   const commit = await git(folder, 'rev-parse', '--verify', 'HEAD')
   if (commit === undefined) return {}
-  const [branch, changes] = await Promise.all([
-    branchOf(folder),
-    git(folder, 'status', '--porcelain', '--untracked-files=no'),
-  ])
+  const [branch, changes] = await Promise.all([branchOf(folder), changesOf(folder, workingFolder)])
   return { commit, ...(branch && { branch: branch.slice(0, 255) }), ...(changes && { isModified: true }) }
 }
 
