@@ -25,6 +25,8 @@ export interface SecondariesOptions {
 }
 
 interface Version {
+  /** The next owner of the domain gets neither these records nor their differences. */
+  readonly owner: string
   readonly zone: Zone
   readonly journal: Journal
   readonly madeAt: number
@@ -50,7 +52,7 @@ export class Secondaries {
 
   /** Returns the version that `prepare` made last, or the present zone for its SOA alone. */
   zoneOf(built: Built, isWhole: boolean): Zone {
-    const zone = isWhole ? this.#versions.get(built.log.id.domain)?.zone : built.zone
+    const zone = isWhole ? this.#versionOf(built)?.zone : built.zone
     return zone !== undefined && !built.zone.isUnavailable ? zone : createUnavailableZone(built.log.apex)
   }
 
@@ -65,14 +67,15 @@ export class Secondaries {
       while (present()?.isLookingUp && realClock.now() < endsAt) await delay(100)
       const built = present()
       if (built === undefined || built.zone.isUnavailable) return
-      const last = this.#versions.get(domain)
+      const last = this.#versionOf(built)
       const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
       if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return
       const zone = await runInSlices(fixedCopy(built.zone))
       const journal = last?.journal ?? createJournal()
       if (last !== undefined) await runInSlices(journal.record(last.zone, zone))
-      if (present()?.log.id.owner === built.log.id.owner)
-        this.#versions.set(domain, { zone, journal, madeAt: Date.now() })
+      const { owner } = built.log.id
+      if (present()?.log.id.owner === owner)
+        this.#versions.set(domain, { owner, zone, journal, madeAt: Date.now() })
     })
   }
 
@@ -105,6 +108,11 @@ export class Secondaries {
 
   problemsOf(domain: string): readonly string[] {
     return this.#notified.get(domain)?.problems ?? []
+  }
+
+  #versionOf({ log: { id } }: Built): Version | undefined {
+    const version = this.#versions.get(id.domain)
+    return version?.owner === id.owner ? version : undefined
   }
 
   #stopNotifying(domain: string): void {

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseName } from '../../resolver/wire/name.ts'
+import { createZone } from '../../resolver/zone/build-zone.ts'
+import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import type { Built } from './built-zones.ts'
+import { Secondaries, type SecondariesOptions } from './serve-secondaries.ts'
+
+const domain = 'example.com'
+const apex = parseName(domain)
+
+/** The zone has a host with the name of its owner, and enough others to make a difference the shorter transfer. */
+function builtBy(owner: string, serial: number): Built {
+  const hosts = [owner, ...'abcdefgh'].map(host => `${host} A 192.0.2.1\n`).join('')
+  const text = `$TTL 60\n@ SOA a hostmaster ${serial} 60 60 60 60\n@ NS a\n${hosts}`
+  return {
+    log: { id: { domain, owner }, apex },
+    zone: createZone(readZone(text, apex).records, apex),
+  } as Built
+}
+
+test('the next owner of a domain gets no record of the one before, whatever its serial', async () => {
+  await using stack = new AsyncDisposableStack()
+  const secondaries = new Secondaries({ context: { stack } } as unknown as SecondariesOptions)
+  const transferOf = async (built: Built) => {
+    await secondaries.prepare(domain, () => built)
+    return secondaries.zoneOf(built, true)
+  }
+  await transferOf(builtBy('ann', 1))
+  const same = await transferOf(builtBy('bob', 1))
+  assert.equal(same.node(parseName('ann.example.com'), apex), undefined)
+  assert.ok(same.node(parseName('bob.example.com'), apex))
+  const own = await transferOf(builtBy('bob', 2))
+  assert.equal(secondaries.journalOf(domain)!.since(own, 1)?.length, 1)
+  const later = await transferOf(builtBy('eve', 3))
+  assert.equal(secondaries.journalOf(domain)!.since(later, 2), undefined)
+})
