@@ -123,3 +123,23 @@ test('an owner reads only the usage of the own tenure, and payments read all of 
   network.owners.set('shop', ann)
   assert.deepEqual(store.read(day!, 'shop'), [requests('shop', 11)])
 })
+
+test('what is counted between the steps of a write stays with its owner after a sale', async t => {
+  const network = new TestNetwork()
+  network.owners.set('shop', ann)
+  const store = await openUsageStore({ ...optionsIn(await folderOf(t)), now: () => firstDay })
+  t.after(() => store.close())
+  store.separateBy(network.start(1).tenures)
+  let [counted, late] = [0, 5]
+  store.onCollectInSteps(function* () {
+    if (counted > 0) store.add(requests('shop', counted))
+    yield
+    ;[counted, late] = [late, 0]
+    if (counted > 0) store.add(requests('shop', 0))
+  })
+  const [day] = store.days()
+  network.owners.set('shop', bob)
+  store.namesChanged(['shop'])
+  assert.deepEqual(store.read(day!, 'shop'), [])
+  assert.deepEqual(store.read(day!), [requests('shop', 5)])
+})

@@ -56,6 +56,8 @@ interface SiteSums {
   /** The first report fixes this key. It is stored in the column `site`. */
   readonly tenure: string
   readonly services: Map<UsageService, Map<string, number>>
+  /** An amount of 0 announces a report. This many writes had begun at the last one. */
+  announcedAt?: number
 }
 
 /** Throws `state/locked` if another process uses the folder, `config/unreadable` if it cannot be used. */
@@ -76,7 +78,9 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   const reports: (() => void)[] = []
   const longReports: (() => Work<void>)[] = []
   let tenureOf = (site: string): string => site
+  let writeCount = 0
   function* write(): Work<void> {
+    const thisWrite = ++writeCount
     for (const report of reports) report()
     for (const report of longReports) yield* report()
     const day = dayOf(now())
@@ -91,7 +95,12 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
         meter.count('usage.writesFailed')
         return
       }
-      for (const [site] of sites) unwritten.delete(site)
+      for (const [site, { tenure, announcedAt = 0 }] of sites) {
+        unwritten.delete(site)
+        // What was counted between two steps belongs to this owner, also if the name is sold before the next write.
+        if (announcedAt >= thisWrite && tenure === tenureOf(site))
+          unwritten.set(site, { tenure, services: new Map(), announcedAt })
+      }
       yield
     }
   }
@@ -104,8 +113,12 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   return {
     add(usage) {
       if (!unwritten.has(usage.site) && unwritten.size >= unwrittenMax) return meter.count('usage.dropped')
-      const sums = unwritten.get(usage.site) ?? { tenure: tenureOf(usage.site), services: new Map() }
+      const sums: SiteSums = unwritten.get(usage.site) ?? {
+        tenure: tenureOf(usage.site),
+        services: new Map(),
+      }
       addTo(sums, usage)
+      if (usage.amount === 0) sums.announcedAt = writeCount
       unwritten.set(usage.site, sums)
     },
     separateBy(tenures) {
