@@ -80,3 +80,15 @@ test('a query of the owner rounds no number', async () => {
   const rows = await open('numbers').query('SELECT 9007199254740993, -7, 9e999')
   assert.deepEqual(rows, [['9007199254740993', -7, 'Infinity']])
 })
+
+test('an import that turns foreign keys off after other statements keeps the rows too', async () => {
+  const { database, query } = open('late')
+  await query(`CREATE TABLE user (id INTEGER PRIMARY KEY); INSERT INTO user VALUES (1);
+    CREATE TABLE post (author REFERENCES user ON DELETE CASCADE); INSERT INTO post VALUES (1)`)
+  const tables = Array.from({ length: 100 }, (_, i) => `CREATE TABLE other${i} (a);`)
+  await database.import(`${tables.join('\n')}
+    PRAGMA foreign_keys=OFF;
+    CREATE TABLE __new_user (id INTEGER PRIMARY KEY, name); INSERT INTO __new_user (id) SELECT id FROM user;
+    DROP TABLE user; ALTER TABLE __new_user RENAME TO user; PRAGMA foreign_keys=ON;`)
+  assert.deepEqual(await query('SELECT * FROM post'), [[1]])
+})

@@ -34,10 +34,10 @@ export class Scripts {
     }
     const checkedAtOnce = (): number => copy.inTransaction(addedPagesMax, load)
     const checkedAtEnd = (): number => copy.withoutForeignKeys(addedPagesMax, load)
-    if (turnsOffForeignKeys(sql.slice(0, 1000))) return checkedAtEnd()
     // Exports have rows before the tables, indexes and rows that they refer to. While it checks foreign keys, SQLite
     // reads all of those rows again for each row that they may refer to.
     const isExport = sql.startsWith('PRAGMA defer_foreign_keys=TRUE;')
+    if (turnsOffForeignKeys(isExport ? sql.slice(0, 1000) : sql)) return checkedAtEnd()
     const [first, second] = isExport ? [checkedAtEnd, checkedAtOnce] : [checkedAtOnce, checkedAtEnd]
     try {
       return first()
