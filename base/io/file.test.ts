@@ -93,6 +93,17 @@ describe('atomic writes', () => {
     assert.equal((await stat(path)).mode & 0o777, 0o644)
   })
 
+  test('a link in place of any temporary file is not followed', async () => {
+    const [path, target] = [join(home, 'own'), join(home, 'other')]
+    await writeFile(target, 'kept')
+    const body = `const { symlink } = await import('node:fs/promises')
+      await write(path, 'one')
+      await symlink(${JSON.stringify(target)}, path + '.' + process.pid + '-1.half')
+      await write(path, 'two')`
+    assert.match(elsewhere(path, body).stderr, /ELOOP/)
+    assert.equal(await readFile(target, 'utf8'), 'kept')
+  })
+
   test('the Fault names a path that cannot be written', async () => {
     await writeFile(join(home, 'flat'), 'a file where a folder should be')
     const path = join(home, 'flat', 'a')

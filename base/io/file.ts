@@ -7,6 +7,7 @@
 // one fixed temporary name per file, which leaves nothing behind but mixes the content of two processes (two
 // deployments, tests that share compiled contracts).
 
+import { constants } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileText, sizeText } from '../bytes.ts'
@@ -28,6 +29,8 @@ export interface Modes {
 /** Temporary files are named `<file>.<process>-<number>.half`. */
 const temporaryName = /\.(\d+)-\d+\.half$/
 let temporaryFiles = 0
+/** Root also writes into the folder of an edge, whose user can make links there. */
+const withoutLink = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_NOFOLLOW
 /** Folders where this process removes, or has removed, temporary files of others. */
 const cleanups = new Map<string, Promise<void>>()
 
@@ -46,7 +49,7 @@ export async function writeWhole(
   try {
     await makeFolder(folder, modes.folder)
     await cleanOnce(folder)
-    const file = await open(temporary, modes.forOtherUser ? 'wx' : 'w', modes.file)
+    const file = await open(temporary, modes.forOtherUser ? 'wx' : withoutLink, modes.file)
     try {
       if (modes.forOtherUser) await file.chmod(0o644)
       const isWhole = typeof content === 'string' || content instanceof Uint8Array

@@ -5,7 +5,7 @@ import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { unlessMissing } from '../../base/io/file.ts'
-import { runtimeFolderOf } from '../../services/hosting/privileged/places.ts'
+import { isFolderOfRoot, runtimeFolderOf, serviceFolder } from '../../services/hosting/privileged/places.ts'
 import { receiveVolumes, sendVolumes } from '../../services/hosting/privileged/volume-backup.ts'
 import { copiesFile } from '../../services/hosting/privileged/volume-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
@@ -13,17 +13,21 @@ import { type AddFile, fileOf, type Manifest } from './archive.ts'
 
 const partBytes = 8 * 1024 * 1024
 
-export const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
+const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
 
 export async function tenuresIn(data: string): Promise<string[]> {
-  const names = (await fs.readdir(volumesIn(data)).catch(unlessMissing)) ?? []
-  return names.filter(name => !name.startsWith('.'))
+  const names: string[] = []
+  for (const folder of [volumesIn(data), join(await runtimeFolderOf(join(data, 'hosting')), 'volumes')])
+    names.push(...((await fs.readdir(folder).catch(unlessMissing)) ?? []))
+  return [...new Set(names)].filter(name => !name.startsWith('.'))
 }
 
 export async function addVolumes(add: AddFile, data: string): Promise<Manifest['volumes']> {
   const volumes: Manifest['volumes'][number][] = []
   for (const tenure of await tenuresIn(data)) {
-    const copy = await sendVolumes(await diskFolderOf(data, tenure), async stream => {
+    const folder = await diskFolderOf(data, tenure)
+    if (folder === undefined) continue
+    const copy = await sendVolumes(folder, async stream => {
       let count = 0
       for await (const part of inParts(stream)) await add(fileOf(`volumes/${tenure}/${count++}`, part))
     }).catch(naming(tenure))
@@ -32,11 +36,25 @@ export async function addVolumes(add: AddFile, data: string): Promise<Manifest['
   return volumes
 }
 
-/** An edge without root has only its vote, and inxt-hosting.service has the disk. */
-async function diskFolderOf(data: string, tenure: string): Promise<string> {
-  const own = join(volumesIn(data), tenure)
-  if (existsSync(join(own, copiesFile))) return own
-  return join(await runtimeFolderOf(join(data, 'hosting')), 'volumes', tenure)
+/**
+ * An edge without root has only its vote, and inxt-hosting.service has the disk. Root mounts nothing in the folder of
+ * such an edge, which could replace the file after any check. Returns undefined if there is no disk.
+ */
+async function diskFolderOf(data: string, tenure: string): Promise<string | undefined> {
+  const own = join(data, 'hosting')
+  const runtimeFolder = await runtimeFolderOf(own)
+  const folder = join(runtimeFolder, 'volumes', tenure)
+  if (runtimeFolder === serviceFolder && existsSync(join(folder, copiesFile))) return folder
+  const subject = `the volumes of ${labelOfTenure(tenure)}`
+  if (process.getuid?.() !== 0 && existsSync(serviceFolder))
+    throw new Fault('config/unreadable', `only root can read ${subject}`, {
+      hint: 'Run the command with sudo.',
+    })
+  if (!existsSync(join(volumesIn(data), tenure, copiesFile))) return undefined
+  if (runtimeFolder === own && (process.getuid?.() !== 0 || (await isFolderOfRoot(own)))) return folder
+  throw new Fault('config/unreadable', `${subject} are still in the folder of an edge without root`, {
+    hint: 'Run `sudo inxt edge join --hosting`, which moves them.',
+  })
 }
 
 async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -302,6 +302,9 @@ test('root reads and mounts nothing that the user of the edge has prepared', { s
   await writeWhole(at('old/hosting/volumes/shop/disk.img'), '')
   await fs.chown(at('old/hosting/volumes/shop/disk.img'), 1234, 1234)
   await assert.rejects(backUp('a.tar.gz'), /is not a file of root/)
+  await fs.chown(at('old/hosting/volumes/shop/disk.img'), 0, 0)
+  await fs.chown(at('old/hosting'), 1234, 1234)
+  await assert.rejects(backUp('a.tar.gz'), /shop are still in the folder of an edge without root/)
 })
 
 test('the volumes of a running application return, with what no copy has yet', { skip }, async t => {

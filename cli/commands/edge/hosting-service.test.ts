@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { chown, mkdir, mkdtempDisposable, readFile, rename, symlink, writeFile } from 'node:fs/promises'
+import { chown, mkdir, mkdtempDisposable, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -8,6 +8,7 @@ import { gib, mib } from '../../../config/setting-definition.ts'
 import { usualOffer } from './hosting-offer.ts'
 import { hostingUnitText } from './hosting-service.ts'
 import { moveDisks } from './move-volumes.ts'
+import { giveToOwner } from './server-files.ts'
 import { shippedUnit } from './systemd-service.ts'
 
 test('both commands of the unit name the installed program', async () => {
@@ -39,6 +40,9 @@ for (const parent of [tmpdir(), '/dev/shm'])
     await chown(join(from, 'disk.img'), 1000, 1000)
     await assert.rejects(move(), /not a file of root/)
     await chown(join(from, 'disk.img'), 0, 0)
+    await chown(join(data.path, 'hosting'), 1000, 1000)
+    await assert.rejects(move(), /in a folder of root/)
+    await chown(join(data.path, 'hosting'), 0, 0)
     await rename(volumes, `${volumes}.real`)
     await symlink(`${volumes}.real`, volumes)
     await assert.rejects(move(), /has a link/)
@@ -53,3 +57,19 @@ for (const parent of [tmpdir(), '/dev/shm'])
     await writeFile(join(from, 'disk.img'), 'another')
     await assert.rejects(move(), /both .* exist/)
   })
+
+test('the set-up follows no link in the folder of an edge without root', { skip }, async () => {
+  await using root = await mkdtempDisposable(join(tmpdir(), 'inxt-links-'))
+  const [data, other] = [join(root.path, 'data'), join(root.path, 'other')]
+  const [own, file] = [join(data, 'hosting'), join(other, 'file')]
+  for (const folder of [own, other]) await mkdir(folder, { recursive: true })
+  for (const path of [file, join(own, 'store'), join(data, 'identity.pem')]) await writeFile(path, 'kept')
+  await symlink(other, join(data, 'chain'))
+  await symlink(file, join(own, 'containers.conf'))
+  for (const folder of [data, own]) await chown(folder, 1000, 1000)
+  await giveToOwner({ data, config: '' }, false)
+  await moveDisks(data, join(root.path, 'target'))
+  assert.equal((await stat(join(data, 'identity.pem'))).uid, 1000)
+  assert.deepEqual([(await stat(other)).uid, (await stat(file)).uid], [0, 0])
+  assert.equal(await readFile(file, 'utf8'), 'kept')
+})

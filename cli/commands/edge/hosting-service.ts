@@ -1,14 +1,19 @@
 // Installs and removes what applications need on a server: packages of the system, and inxt-hosting.service.
 
 import { existsSync } from 'node:fs'
-import { chmod, lstat, readdir, rename, rm } from 'node:fs/promises'
+import { chmod, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
 import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
-import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import {
+  isFolderOfRoot,
+  ownerFile,
+  runtimeFolderOf,
+  serviceFolder,
+} from '../../../services/hosting/privileged/places.ts'
 import { printWarning } from '../../terminal.ts'
 import { installPackages } from './install-engine.ts'
 import { findDisks, moveDisks } from './move-volumes.ts'
@@ -84,8 +89,9 @@ export async function installHostingService(paths: ServicePaths, dropsRoot: bool
   const own = join(paths.data, 'hosting')
   if (dropIns.length > 0 && !dropsRoot && (await runtimeFolderOf(own)) === own) return false
   const setAside = dropsRoot ? dropIns : []
-  const disks = await findDisks(own)
-  const wasOfRoot = disks.length > 0 || (await lstat(own).catch(() => undefined))?.uid === 0
+  // A refusal must come before the edge is stopped.
+  await findDisks(own)
+  const wasOfRoot = await isFolderOfRoot(own)
   await claimServiceFolder(own)
   if (wasOfRoot || setAside.length > 0) await leaveRoot(paths, setAside)
   const isNewUnit = await installUnit(unit, hostingUnitText(await shippedUnit(unit), programWords()))
@@ -115,11 +121,23 @@ async function leaveRoot(paths: ServicePaths, dropIns: readonly string[]): Promi
     printWarning(`the edge no longer runs as root. ${path} is now ${path}.unused, so none of its lines apply`)
   }
   run('systemctl', 'daemon-reload')
-  for (const name of ['store', 'layers']) await rm(join(own, name), { recursive: true, force: true })
+  for (const name of (await isFolderOfRoot(own)) ? ['store', 'layers', 'pods'] : [])
+    await rm(join(own, name), { recursive: true, force: true })
   giveToService(paths)
 }
 
-/** Ends the containers of the service, and removes its unit. The volumes stay. */
+/** Gives a restored data folder to the user of the edge. Its disks go to root's folder, also while hosting is off. */
+export async function settleRestored(paths: ServicePaths): Promise<void> {
+  if ((await rootDropIns()).length > 0) return
+  const own = join(paths.data, 'hosting')
+  if ((await findDisks(own)).length > 0) {
+    await claimServiceFolder(own)
+    await moveDisks(paths.data)
+  }
+  giveToService(paths)
+}
+
+/** Ends the containers of the service, and removes its unit. The volumes stay. Fault app/failed. */
 export async function removeHostingService(data: string): Promise<void> {
   if ((await runtimeFolderOf(join(data, 'hosting'))) !== serviceFolder) return
   if (existsSync(unitFileOf(unit))) {

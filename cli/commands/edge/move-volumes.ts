@@ -16,12 +16,12 @@ import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { lockOwner } from '../../../daemon/io/folder-lock.ts'
 import { runTool } from '../../../services/hosting/io/run-tool.ts'
 import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
-import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import { isFolderOfRoot, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { copiesFile, diskFile } from '../../../services/hosting/privileged/volume-files.ts'
 
 /**
  * Returns paths within `own`, the folder `hosting` of the edge. Root mounts what is moved, so a file that the user of
- * the edge could have made is refused with Fault config/unreadable.
+ * the edge could have made or placed is refused with Fault config/unreadable.
  */
 export async function findDisks(own: string, target = serviceFolder): Promise<string[]> {
   const folders = async (path: string): Promise<string[]> =>
@@ -36,11 +36,19 @@ export async function findDisks(own: string, target = serviceFolder): Promise<st
     const [stats, ...parents] = await Promise.all(
       [from, dirname(dirname(from)), dirname(from), own].map(one => lstat(one)),
     )
-    if (stats!.uid !== 0 || [stats!, ...parents].some(one => one.isSymbolicLink()))
-      throw new Fault('config/unreadable', `${from} is not a file of root, or its path has a link`, {
-        meaning: 'Root mounts only its own disks.',
-        hint: `If this edge has run applications, run \`sudo chown root ${from}\`. Otherwise delete its folder.`,
-      })
+    if (
+      stats!.uid !== 0 ||
+      !(await isFolderOfRoot(own)) ||
+      [stats!, ...parents].some(one => one.isSymbolicLink())
+    )
+      throw new Fault(
+        'config/unreadable',
+        `${from} is not a file of root in a folder of root, or its path has a link`,
+        {
+          meaning: 'Root mounts only its own disks.',
+          hint: `If this edge has run applications, run \`sudo chown root ${own} ${from}\`. Otherwise delete its folder.`,
+        },
+      )
     if (existsSync(join(target, path)))
       throw new Fault('config/unreadable', `both ${from} and ${join(target, path)} exist`, {
         meaning: 'They are volumes of the same application, and neither is overwritten.',
@@ -56,7 +64,7 @@ export async function moveDisks(data: string, target = serviceFolder): Promise<v
   const pid = await lockOwner(data)
   if (pid !== undefined) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
   // An edge that was killed may have left containers and mounts.
-  if ((await lstat(join(own, 'store')).catch(() => undefined))?.uid === 0) await endContainers(own)
+  if ((await isFolderOfRoot(own)) && existsSync(join(own, 'store'))) await endContainers(own)
   for (const path of await findDisks(own, target)) {
     const [from, to] = [join(own, path), join(target, path)]
     await makeFolder(dirname(to), 0o700)
@@ -79,7 +87,10 @@ async function move(from: string, to: string): Promise<void> {
   }
   const draft = `${to}.half`
   await rm(draft, { recursive: true, force: true })
-  await runTool('cp', '--archive', '--sparse=always', from, draft)
+  await runTool('cp', '--archive', '--sparse=always', from, draft).catch(async error => {
+    await rm(draft, { recursive: true, force: true })
+    throw error
+  })
   await flushFileSystem(dirname(to))
   await rename(draft, to)
   await syncFolder(dirname(to))

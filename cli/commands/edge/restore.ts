@@ -33,12 +33,17 @@ import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installBackupTimer, scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
-import { installHostingPackages, installHostingService, usesPodman } from './hosting-service.ts'
+import {
+  installHostingPackages,
+  installHostingService,
+  settleRestored,
+  usesPodman,
+} from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
 import { identityIn } from './leave.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, service, writeSettings } from './settings-file.ts'
-import { giveToService, prepareService, type ServicePaths, startService } from './systemd-service.ts'
+import { prepareService, type ServicePaths, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
   data: string
@@ -81,7 +86,7 @@ export async function edgeRestore(
       await installHostingPackages().catch(({ message }: Fault) => printWarning(message))
       await installHostingService(restored, false)
     }
-    giveToService(restored)
+    await settleRestored(restored)
     const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses?.builtIn !== undefined)
       await rememberNetwork({ ...network, addresses: network.addresses })

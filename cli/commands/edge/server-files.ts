@@ -7,7 +7,7 @@
 //   <data>/chain/                 the copy of the built-in chain
 
 import { existsSync } from 'node:fs'
-import { chmod, chown, lchown, readdir, stat } from 'node:fs/promises'
+import { chmod, chown, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { currentNetwork, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
@@ -16,7 +16,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { type DerivedSettings, lastChoiceName } from './derive-settings.ts'
 import { writeSettings } from './settings-file.ts'
-import type { ServicePaths } from './systemd-service.ts'
+import { run, type ServicePaths } from './systemd-service.ts'
 
 export const keyFileIn = (data: string): string => join(data, 'operator.json')
 
@@ -57,12 +57,14 @@ async function update(file: string, text: string): Promise<boolean> {
 }
 
 /** The edge runs as the owner of the data folder. */
-async function giveToOwner({ data, config }: ServicePaths, isNewConfig: boolean): Promise<void> {
+export async function giveToOwner({ data, config }: ServicePaths, isNewConfig: boolean): Promise<void> {
   const { uid, gid } = await stat(data)
-  const copy = (await readdir(join(data, 'chain')).catch(() => [])).map(name => join('chain', name))
   const files = ['identity.pem', 'operator.json', 'contracts.json', profileName, lastChoiceName, 'chain']
-  for (const file of [...files, ...copy].map(name => join(data, name)).filter(existsSync))
-    await lchown(file, uid, gid)
+  // The edge can put a link in place of a folder at any time. `chown` follows none, and Node.js would.
+  const paths = files.map(name => join(data, name)).filter(existsSync)
+  const give = async () => run('chown', '-RP', `${uid}:${gid}`, ...paths)
+  // It fails if the running edge deletes a file meanwhile.
+  await give().catch(give)
   if (!isNewConfig) return
   await chown(config, config.startsWith(`${data}/`) ? uid : 0, gid)
   await chmod(config, 0o640)

@@ -1,15 +1,14 @@
 // Installs and starts the edge as a service of systemd, with the unit of deploy/systemd.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, globSync, realpathSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { chmod } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { requireGlibc } from '../../../base/io/c-library.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
-import { diskFile } from '../../../services/hosting/privileged/volume-files.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'
@@ -85,9 +84,6 @@ export async function prepareService({ data, config }: ServicePaths): Promise<vo
 /** Makes the user of the service the owner of all its files. */
 export function giveToService({ data, config }: ServicePaths): void {
   run('chown', '-R', `${service.user}:`, data, config)
-  // A backup mounts only the disks of root.
-  const disks = globSync(`hosting/volumes/*/${diskFile}`, { cwd: data }).map(path => join(data, path))
-  if (disks.length > 0) run('chown', '--no-dereference', 'root:', ...disks)
 }
 
 /** systemd.syntax(7) and systemd.service(5) define the quoting. */

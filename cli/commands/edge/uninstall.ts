@@ -9,6 +9,7 @@ import { forgetNetworksOf } from '../../../client/io/network-list.ts'
 import { listMembers } from '../../../client/team/members.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
+import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
 import { lockOwner } from '../../../daemon/io/folder-lock.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -99,9 +100,7 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
 
 /** Returns undefined if the edge could not leave, and the operator gives up what only this server has. */
 async function leaveOrAsk(edge: OwnEdge, options: UninstallOptions): Promise<RecordChanges | undefined> {
-  const runtimeFolder = await runtimeFolderOf(join(edge.data, 'hosting'))
-  const volumes = await readdir(join(runtimeFolder, 'volumes')).catch(() => [])
-  if (volumes.some(name => !name.startsWith('.'))) {
+  if ((await tenuresIn(edge.data)).length > 0) {
     const doubt = new Fault('content/missing', 'this server may have the only copy of a volume', {
       hint: 'Make a backup with `sudo inxt edge backup FILE`.',
     })

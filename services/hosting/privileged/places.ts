@@ -1,7 +1,7 @@
 // Where a hosting runtime has its data and its socket.
 
 import { createHash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { lstat, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** The folder of inxt-hosting.service. An edge that runs as root uses `hosting` in its data folder instead. */
@@ -14,6 +14,12 @@ export const lockName = 'runtime.lock'
 export async function runtimeFolderOf(ownFolder: string): Promise<string> {
   const owner = await readFile(ownerFile, 'utf8').catch(() => undefined)
   return owner === `${ownFolder}\n` ? serviceFolder : ownFolder
+}
+
+/** The user of an edge can rename a file of root, but cannot make such a folder, or a link of root to one. */
+export async function isFolderOfRoot(path: string): Promise<boolean> {
+  const stats = await lstat(path).catch(() => undefined)
+  return stats?.uid === 0 && !stats.isFile()
 }
 
 /** The path of a Unix socket has at most 107 bytes, so it cannot be in any data folder. */
