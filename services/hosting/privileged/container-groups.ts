@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { ContainerUsage } from './container-operations.ts'
 
 const root = '/sys/fs/cgroup'
-const isUnified = (): boolean => existsSync(join(root, 'cgroup.controllers'))
+const isUnified = (top = root): boolean => existsSync(join(top, 'cgroup.controllers'))
 
 /** Measures the group of a process. Returns undefined if it has just ended. */
 export async function readUsage(pid: number): Promise<Omit<ContainerUsage, 'service'> | undefined> {
@@ -37,15 +37,28 @@ export async function countMemoryKills(): Promise<number> {
   return Number(/^oom_kill (\d+)/m.exec(await readFile('/proc/vmstat', 'utf8'))?.[1] ?? 0)
 }
 
-/** Creates the group if it is missing. Rejects with the error of the system. */
-export async function limitMemory(group: string, bytes: number): Promise<void> {
-  const [folder, file] = isUnified()
-    ? [join(root, group), 'memory.max']
-    : [join(root, 'memory', group), 'memory.limit_in_bytes']
+/** Creates the group if it is missing. It keeps its limit while it needs more. Rejects with the error of the system. */
+export async function limitMemory(group: string, bytes: number, top = root): Promise<void> {
+  const [folder, file] = isUnified(top)
+    ? [join(top, group), 'memory.max']
+    : [join(top, 'memory', group), 'memory.limit_in_bytes']
   if (!existsSync(folder)) await mkdir(folder)
-  if (isUnified() && !existsSync(join(folder, file)))
-    await writeFile(join(root, 'cgroup.subtree_control'), '+memory')
-  await writeFile(join(folder, file), `${bytes}`, { flag: 'r+' })
+  if (isUnified(top)) {
+    if (!existsSync(join(folder, file))) await writeFile(join(top, 'cgroup.subtree_control'), '+memory')
+    // Version 1 refuses such a limit with EBUSY. Version 2 would kill programs until it holds.
+    if ((await neededBytes(folder)) > bytes) return
+  }
+  await writeFile(join(folder, file), `${bytes}`, { flag: 'r+' }).catch(error => {
+    if (error.code !== 'EBUSY') throw error
+  })
+}
+
+/** Returns the memory of a group of version 2 without the caches that the kernel can drop. */
+async function neededBytes(folder: string): Promise<number> {
+  const stat = await readFile(join(folder, 'memory.stat'), 'utf8')
+  const caches = [...stat.matchAll(/^(?:active_file|inactive_file|slab_reclaimable) (\d+)$/gm)]
+  const usedBytes = Number(await readFile(join(folder, 'memory.current'), 'utf8'))
+  return caches.reduce((left, [, bytes]) => left - Number(bytes), usedBytes)
 }
 
 /** Removes a group without processes, and those below it. */

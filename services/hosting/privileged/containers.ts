@@ -52,8 +52,6 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
       let leftBytes = bytesMax
       for (const pod of await pods()) leftBytes -= await pod.limitedBytes()
       await limitMemory(sharedGroupOf(podman), Math.max(sharedBytesMin, leftBytes)).catch(cause => {
-        // The group uses more at the moment. The edge asks again.
-        if (cause.code === 'EBUSY') return
         throw new Fault('app/failed', `the machine cannot limit the memory of services: ${cause.code}`, {
           cause,
         })
