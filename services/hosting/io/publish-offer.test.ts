@@ -52,7 +52,7 @@ test('an offer that could not be stored does not block the next one', async () =
 
 test('a machine that is no longer offered deletes its images, and keeps the volumes', async () => {
   await createOfferPublication(peers, folder)(offer)
-  for (const name of ['store', 'volumes']) await mkdir(join(folder, name))
+  for (const name of ['store', 'volumes', 'applications.json']) await mkdir(join(folder, name))
   await removeOffer(peers, folder)
-  assert.deepEqual([published.size, await readdir(folder)], [0, ['volumes']])
+  assert.deepEqual([published.size, await readdir(folder)], [0, ['applications.json', 'volumes']])
 })

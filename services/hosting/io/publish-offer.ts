@@ -23,8 +23,8 @@ import { imageArchitecture } from '../placement.ts'
 import { clearRuntime } from '../privileged/open-runtime.ts'
 
 const ttlMs = 60 * 60_000
-/** These have the volumes under Podman, and the list of those in a cluster. */
-const dataNames = ['volumes', 'claims.json']
+/** Volumes under Podman, the list of those in a cluster, and the names without which both would count as unused. */
+const dataNames = ['volumes', 'claims.json', 'applications.json']
 const nothing = { processors: 0, memoryBytes: 0, cpuHourInxt: 0, gbMonthInxt: 0 }
 
 /** The returned function replaces the offer. Without an offer, it withdraws the last one. */

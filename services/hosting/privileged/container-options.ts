@@ -49,6 +49,8 @@ export function createOptions(definition: ContainerDefinition, place: Placement)
     // The publisher has made volumes of the image's own. Podman's would not be copied.
     '--image-volume=ignore',
     '--no-healthcheck',
+    // Otherwise a command such as /sbin/init would get other mounts, and writable control groups.
+    '--systemd=false',
     ...(memoryBytes === undefined
       ? [`--cgroup-parent=/${place.sharedGroup}`]
       : [`--memory=${memoryBytes}`, `--memory-swap=${memoryBytes}`]),

@@ -12,7 +12,7 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, mkdtempDisposable, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { readJson, unlessMissing } from '../../../base/io/file.ts'
+import { isDiskFull, readJson, unlessMissing } from '../../../base/io/file.ts'
 import { addCopies, fillVolume } from './container-files.ts'
 import { countMemoryKills, readUsage } from './container-groups.ts'
 import { bytesIn, createLayers, moveLayer, removeLayers, removeTree } from './container-layers.ts'
@@ -156,7 +156,8 @@ export class Pod {
 
   async writeNote(note: string): Promise<void> {
     await this.#live()
-    await this.#write('note', note)
+    if (note === '') await rm(join(this.#folder, 'note'), { force: true })
+    else if (note !== (await this.readNote())) await this.#write('note', note)
   }
 
   async readNote(): Promise<string> {
@@ -173,7 +174,10 @@ export class Pod {
     const record = await this.#live()
     await kill(record.forwarder)
     const forwarder = await startForwarder(record.holder.pid, this.#sockets, this.#context.edgeGroupId)
-    await this.#writeJson('pod.json', { ...record, forwarder })
+    await this.#writeJson('pod.json', { ...record, forwarder }).catch(error => {
+      // An edge must reach its applications on a full disk. The forwarder then ends only with that edge.
+      if (!isDiskFull(error)) throw error
+    })
     return this.#sockets
   }
 

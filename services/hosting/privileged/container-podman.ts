@@ -11,12 +11,13 @@ import {
 } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createWriteStream, existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtempDisposable, readdir, rm, statfs, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readdir, rm, statfs } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
+import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import type { Command } from '../engine.ts'
 import { limitBytes } from '../io/limit-bytes.ts'
 import { unmount } from '../io/loop-disk.ts'
@@ -121,7 +122,9 @@ export class Podman {
     // Podman runs in other working folders.
     const podman = new Podman(resolve(folder))
     await mkdir(folder, { recursive: true })
-    await writeFile(join(folder, 'containers.conf'), podmanSettings())
+    // A runtime must also start on a full disk, or the running containers would get no traffic.
+    const [file, settings] = [join(folder, 'containers.conf'), podmanSettings()]
+    if ((await readOptionalText(file)) !== settings) await writeWhole(file, settings)
     await rm(podman.#imports, { recursive: true, force: true })
     return podman
   }

@@ -18,8 +18,10 @@ import { connectToSocket, createRuntimeClient } from './client.ts'
 import { type ContainerDefinition, containerOperations as operations } from './container-operations.ts'
 import { Podman, runningFolder } from './container-podman.ts'
 import { forwarderUser } from './container-users.ts'
+import { endContainers } from './open-runtime.ts'
 import type { RuntimeParts } from './operation.ts'
 import { openParts } from './parts.ts'
+import { socketsFolderOf } from './places.ts'
 import { type RuntimeServer, serveOperations } from './server.ts'
 import { skip, until, writeImage } from './testing-containers.ts'
 
@@ -41,6 +43,15 @@ test('a store opens by a relative path and after a move, and keeps its volumes',
   await second.removeVolumes(['app.data'])
   assert.ok(!existsSync(join(second.volumesFolder, 'app.data')))
   await second.removeAll()
+})
+
+test('containers that cannot be ended are an error', { skip }, async t => {
+  const folder = join(root, 'broken')
+  for (const path of [socketsFolderOf(folder), runningFolder(folder)])
+    t.after(() => rm(path, { recursive: true, force: true }))
+  await mkdir(join(folder, 'pods', 'app'), { recursive: true })
+  await writeFile(join(folder, 'store'), 'no folder')
+  await assert.rejects(endContainers(folder), { code: 'app/failed' })
 })
 
 describe('a pod', { skip }, () => {

@@ -7,6 +7,7 @@
 
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { isFault } from '../../../base/fault.ts'
 import { RuntimeProcess } from './run-runtime.ts'
 
 const { values } = parseArgs({
@@ -18,5 +19,12 @@ const { values } = parseArgs({
   },
 })
 const runtime = await RuntimeProcess.open(resolve(values.folder!), values.group)
-if (values['end-all']) await runtime.endAllAndExit()
-await (values.child ? runtime.serveAsChild() : runtime.serve())
+try {
+  if (values['end-all']) await runtime.endAllAndExit()
+  await (values.child ? runtime.serveAsChild() : runtime.serve())
+} catch (error) {
+  if (!isFault(error)) throw error
+  // The caller reports the last words.
+  console.error(`the containers cannot be ended: ${error.message}`)
+  process.exit(1)
+}

@@ -3,8 +3,9 @@
 import { execFileSync } from 'node:child_process'
 import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { withoutFault } from '../../../base/fault.ts'
+import { isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { unlessMissing } from '../../../base/io/file.ts'
 import { createLog } from '../../../base/io/log.ts'
 import { handle, type RuntimeContext, type RuntimeParts } from './operation.ts'
 import { runtimeOperations } from './own-operations.ts'
@@ -14,7 +15,7 @@ import { serveOperations } from './server.ts'
 
 /** Running operations get this time to finish when the process stops. */
 const finishMs = 20_000
-const keptNames = ['volumes', lockName, basename(ownerFile), 'lost+found']
+const keptNames = ['volumes', 'store', lockName, basename(ownerFile), 'lost+found']
 
 export class RuntimeProcess {
   readonly #context: RuntimeContext
@@ -58,8 +59,12 @@ export class RuntimeProcess {
   }
 
   async endAllAndExit(): Promise<never> {
-    // Parts that cannot open have started nothing.
-    await (await this.#parts().catch(withoutFault))?.endAll()
+    const parts = await this.#parts().catch(async error => {
+      // Containers of an earlier process may still run, and their volumes must then not be moved or deleted.
+      const pods = await readdir(join(this.#context.folder, 'pods')).catch(unlessMissing)
+      if (!isFault(error) || pods?.length) throw error
+    })
+    await parts?.endAll()
     await rm(this.#context.socketsFolder, { recursive: true, force: true })
     process.exit()
   }
@@ -77,8 +82,10 @@ export class RuntimeProcess {
     const { folder } = this.#context
     await (await this.#parts()).endAll()
     this.#opened = undefined
-    for (const name of await readdir(folder))
-      if (!keptNames.includes(name)) await rm(join(folder, name), { recursive: true, force: true })
+    // Release 42b76520 kept volumes in the store.
+    for (const parent of [folder, join(folder, 'store')])
+      for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])
+        if (!keptNames.includes(name)) await rm(join(parent, name), { recursive: true, force: true })
   }
 
   #parts(): Promise<RuntimeParts> {

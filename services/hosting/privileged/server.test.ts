@@ -19,6 +19,7 @@ const trial = defineOperations('trial', {
   echo: { request: nothing, response: v.number() },
   failLate: { request: nothing },
   crash: { request: nothing },
+  fill: { request: nothing },
   wait: { request: nothing },
 })
 
@@ -42,6 +43,7 @@ async function open(t: TestContext) {
       await send(Buffer.from('half'))
       throw new Fault('store/full', 'no room', { hint: 'Make some.' })
     },
+    fill: () => Promise.reject(Object.assign(new Error('/a/private/path'), { code: 'ENOSPC' })),
     crash: () => assert.fail('/a/private/path'),
     async wait(_, { send, signal }) {
       await Promise.all([once(signal, 'abort'), send(Buffer.from('waiting'))])
@@ -80,6 +82,7 @@ test('a Fault arrives whole, also after output and with unread input; a bug stay
   const fault = { code: 'store/full', message: 'no room', hint: 'Make some.' }
   await assert.rejects(buffer(runtime.read(trial.failLate, {}, { input: [Buffer.alloc(5_000_000)] })), fault)
   await assert.rejects(runtime.call(trial.crash, {}), /had an error, and has logged it/)
+  await assert.rejects(runtime.call(trial.fill, {}), { message: 'the disk of the machine has no space left' })
 })
 
 test('input that breaks off is not taken for whole', async t => {

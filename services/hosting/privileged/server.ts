@@ -6,6 +6,7 @@ import { createServer, type Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import * as v from 'valibot'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { isDiskFull } from '../../../base/io/file.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { parse, parseJson } from '../../../base/schema.ts'
 import { write } from '../io/write-stream.ts'
@@ -69,9 +70,10 @@ async function answer(socket: Socket, find: FindHandler, signal: AbortSignal, lo
     reply = operation.response === undefined ? {} : { result }
   } catch (error) {
     if (!isFault(error) && !signal.aborted) log.error({ err: error }, 'an operation failed')
-    const fault = isFault(error)
-      ? error
-      : new Fault('app/failed', 'the hosting runtime had an error, and has logged it')
+    const what = isDiskFull(error)
+      ? 'the disk of the machine has no space left'
+      : 'the hosting runtime had an error, and has logged it'
+    const fault = isFault(error) ? error : new Fault('app/failed', what)
     reply = { fault: { code: fault.code, what: fault.message, meaning: fault.meaning, hint: fault.hint } }
   }
   // An operation that was aborted may return early, which is no result.
