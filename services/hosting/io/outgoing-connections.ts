@@ -21,6 +21,8 @@ const dnsIdleMs = 10_000
 /** A program that tries again and again must not push everything else out of the log. */
 const repeatMs = 60_000
 const reportedMax = 20
+/** IXFR and AXFR. */
+const transferTypes = [251, 252]
 
 const closedText =
   'this machine allows no direct connections; they need a private network, nftables and hosting.internet'
@@ -93,11 +95,21 @@ async function passQueries(
   socket.setTimeout(dnsIdleMs, () => socket.destroy())
   for (;;) {
     const query = await readMessage(socket)
+    if (!isLookUp(query)) return void socket.destroy()
     const answer = outgoing && (await askInTurn(outgoing.nameServers(), ask, query))
     if (outgoing === undefined) report(`a name was not looked up: ${closedText}`)
     else if (answer === undefined) report('a name was not looked up: no resolver of the machine answers')
     if (!socket.write(framed(answer ?? failureFor(query)))) await once(socket, 'drain')
   }
+}
+
+/** A name server may trust the machine with updates and zone transfers. An application gets neither. */
+function isLookUp(query: Buffer): boolean {
+  // RFC 1035 §4.1: a standard query has one question, whose type follows its name.
+  if ((query[2]! & 0xf8) !== 0 || query.readUInt16BE(4) !== 1) return false
+  let at = 12
+  while (query[at]! > 0 && query[at]! < 64) at += query[at]! + 1
+  return query[at] === 0 && at + 3 <= query.length && !transferTypes.includes(query.readUInt16BE(at + 1))
 }
 
 async function askInTurn(servers: readonly string[], ask: Ask, query: Buffer): Promise<Buffer | undefined> {
