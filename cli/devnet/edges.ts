@@ -5,12 +5,14 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
+import { lockName } from '../../services/hosting/privileged/places.ts'
 import type { IpcMessage } from './ipc-message.ts'
 import type { EdgePlan } from './plan.ts'
 
@@ -84,7 +86,7 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
     await ended
     throw error
   }
-  return { plan, pid: child.pid!, ended, stop: () => stop(child, ended) }
+  return { plan, pid: child.pid!, ended, stop: () => stop(child, ended).then(() => awaitRuntime(plan)) }
 }
 
 async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<string>): Promise<void> {
@@ -110,4 +112,10 @@ async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> 
   const timer = setTimeout(() => child.kill('SIGKILL'), stopDeadlineMs)
   await ended
   clearTimeout(timer)
+}
+
+/** The hosting runtime of a killed edge still ends its containers, and needs the folder for that. */
+async function awaitRuntime({ folder }: EdgePlan): Promise<void> {
+  const lock = join(folder, 'hosting', lockName)
+  if (existsSync(lock)) await once(spawn('flock', ['--wait', '90', lock, 'true'], { stdio: 'ignore' }), 'exit')
 }
