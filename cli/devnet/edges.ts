@@ -117,5 +117,6 @@ async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> 
 /** The hosting runtime of a killed edge still ends its containers, and needs the folder for that. */
 async function awaitRuntime({ folder }: EdgePlan): Promise<void> {
   const lock = join(folder, 'hosting', lockName)
-  if (existsSync(lock)) await once(spawn('flock', ['--wait', '90', lock, 'true'], { stdio: 'ignore' }), 'exit')
+  if (existsSync(lock))
+    await once(spawn('flock', ['--wait', '90', lock, 'true'], { stdio: 'ignore' }), 'exit')
 }

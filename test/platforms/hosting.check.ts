@@ -149,6 +149,7 @@ describe('applications under systemd', () => {
     await follow('Stop offering a machine')
     assert.equal(await programs(), '')
     await machine.run('test ! -e /etc/systemd/system/inxt-hosting.service; ! grep inxt-hosting /proc/mounts')
+    await machine.run('test ! -e /var/lib/inxt-hosting/store/overlay-images')
     assert.match(await follow('Set-up'), /Applications may use/)
     await keepsNotes()
   })
@@ -159,6 +160,7 @@ describe('applications under systemd', () => {
     await machine.run(`inxt edge restore backup.tar.gz --address ${address}`)
     await keepsNotes()
     assert.equal(await userOfEdge(), 'inxt')
+    assert.equal(await machine.run('stat -c %U:%G /etc/inxt/edge.json'), 'root:inxt\n')
   })
 
   test('uninstalling leaves nothing', async () => {

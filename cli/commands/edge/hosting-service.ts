@@ -9,6 +9,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
 import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
 import {
+  deleteImages,
   isFolderOfRoot,
   ownerFile,
   runtimeFolderOf,
@@ -137,7 +138,7 @@ export async function settleRestored(paths: ServicePaths): Promise<void> {
   giveToService(paths)
 }
 
-/** Ends the containers of the service, and removes its unit. The volumes stay. Fault app/failed. */
+/** Ends the containers of the service, and removes its unit and the images. The volumes stay. Fault app/failed. */
 export async function removeHostingService(data: string): Promise<void> {
   if ((await runtimeFolderOf(join(data, 'hosting'))) !== serviceFolder) return
   if (existsSync(unitFileOf(unit))) {
@@ -146,4 +147,5 @@ export async function removeHostingService(data: string): Promise<void> {
     run('systemctl', 'daemon-reload')
   }
   await endContainers(serviceFolder)
+  await deleteImages(serviceFolder)
 }

@@ -81,9 +81,12 @@ export async function prepareService({ data, config }: ServicePaths): Promise<vo
   run('chown', `${user}:`, data)
 }
 
-/** Makes the user of the service the owner of all its files. */
+/** Makes the user of the service the owner of its data. It only reads the settings, which commands of root trust. */
 export function giveToService({ data, config }: ServicePaths): void {
-  run('chown', '-R', `${service.user}:`, data, config)
+  run('chown', '-R', `${service.user}:`, data)
+  if (config.startsWith(`${data}/`)) return
+  run('chown', `root:${service.user}`, config)
+  run('chmod', 'g=r', config)
 }
 
 /** systemd.syntax(7) and systemd.service(5) define the quoting. */

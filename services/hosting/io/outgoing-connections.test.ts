@@ -89,7 +89,13 @@ test('a query goes to the first resolver that answers, by the transport of its c
   assert.equal(`${(await ways.askByTcp(query)).subarray(query.length)}`, 'tcp')
   assert.equal(`${(await ways.askByUdp(query)).subarray(query.length)}`, 'udp')
   assert.equal((await ways.sendToDns(Uint8Array.of(0, 1, 7))).length, 0, 'a message without a header ends it')
-  const others = { update: [2, 0x28], questions: [5, 2], pointer: [12, 0xc0], IXFR: [16, 251], AXFR: [16, 252] } as const
+  const others = {
+    update: [2, 0x28],
+    questions: [5, 2],
+    pointer: [12, 0xc0],
+    IXFR: [16, 251],
+    AXFR: [16, 252],
+  } as const
   for (const [name, [at, byte]] of Object.entries(others))
     await assert.rejects(ways.askByTcp(Buffer.from(query).fill(byte, at, at + 1)), /has ended/, name)
 })

@@ -1,8 +1,9 @@
 // Where a hosting runtime has its data and its socket.
 
 import { createHash } from 'node:crypto'
-import { lstat, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { lstat, readdir, readFile, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { unlessMissing } from '../../../base/io/file.ts'
 
 /** The folder of inxt-hosting.service. An edge that runs as root uses `hosting` in its data folder instead. */
 export const serviceFolder = '/var/lib/inxt-hosting'
@@ -30,4 +31,13 @@ export function socketsFolderOf(folder: string): string {
 
 export function socketOf(folder: string): string {
   return join(socketsFolderOf(folder), 'runtime.sock')
+}
+
+/** Deletes all but the volumes from the folder of a runtime whose containers have ended. */
+export async function deleteImages(folder: string): Promise<void> {
+  // Release 42b76520 kept volumes in the store.
+  const kept = ['volumes', 'store', lockName, basename(ownerFile), 'lost+found']
+  for (const parent of [folder, join(folder, 'store')])
+    for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])
+      if (!kept.includes(name)) await rm(join(parent, name), { recursive: true, force: true })
 }

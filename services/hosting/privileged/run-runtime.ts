@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
@@ -10,12 +10,11 @@ import { createLog } from '../../../base/io/log.ts'
 import { handle, type RuntimeContext, type RuntimeParts } from './operation.ts'
 import { runtimeOperations } from './own-operations.ts'
 import { openParts } from './parts.ts'
-import { lockName, ownerFile, socketOf, socketsFolderOf } from './places.ts'
+import { deleteImages, socketOf, socketsFolderOf } from './places.ts'
 import { serveOperations } from './server.ts'
 
 /** Running operations get this time to finish when the process stops. */
 const finishMs = 20_000
-const keptNames = ['volumes', 'store', lockName, basename(ownerFile), 'lost+found']
 
 export class RuntimeProcess {
   readonly #context: RuntimeContext
@@ -79,13 +78,9 @@ export class RuntimeProcess {
   }
 
   async #clear(): Promise<void> {
-    const { folder } = this.#context
     await (await this.#parts()).endAll()
     this.#opened = undefined
-    // Release 42b76520 kept volumes in the store.
-    for (const parent of [folder, join(folder, 'store')])
-      for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])
-        if (!keptNames.includes(name)) await rm(join(parent, name), { recursive: true, force: true })
+    await deleteImages(this.#context.folder)
   }
 
   #parts(): Promise<RuntimeParts> {
