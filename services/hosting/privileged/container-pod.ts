@@ -126,17 +126,7 @@ export class Pod {
     await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] })
     const hasDisk = await createLayers(this.#layers, writtenBytesMax)
     const network = ['--share', 'net', '--network', 'none', '--no-hosts', lowPortsOption]
-    await this.#podman.run([
-      'pod',
-      'create',
-      '--name',
-      this.name,
-      ...network,
-      '--uidmap',
-      users,
-      '--gidmap',
-      users,
-    ])
+    await this.#podman.createPod(['--name', this.name, ...network, '--uidmap', users, '--gidmap', users])
     await this.#podman.run(['pod', 'start', this.name])
     const infra = await this.#podman.run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', this.name])
     const holder = await this.#processOf(infra)

@@ -16,6 +16,7 @@ import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import type { Command } from '../engine.ts'
@@ -114,6 +115,7 @@ export class Podman {
   readonly #env: NodeJS.ProcessEnv
   /** A command that outlives the removal of all pods would leave mounts behind. */
   readonly #commands = new Set<Promise<unknown>>()
+  readonly #inTurn = createKeyedMutex()
 
   /** Fault tool/missing. */
   static async open(folder: string): Promise<Podman> {
@@ -170,9 +172,7 @@ export class Podman {
     try {
       const env = { ...this.#env, TMPDIR: draft.path }
       const options = { signal: over.signal, cwd: draft.path, env, timeout: importMs }
-      const id = (await this.run(['pull', '--quiet', `${format}:image`], options)).split('\n').at(-1)!
-      // An archive chooses its names. With that of Podman's pause image, it would run in the pods of others.
-      await this.run(['untag', id])
+      const id = await this.#inTurn('', () => this.#pullWithoutName(`${format}:image`, options))
       if (Number(await this.run(['image', 'inspect', '--format', '{{.Size}}', id])) <= bytesMax) return id
     } catch (error) {
       if (!over.signal.aborted) throw error
@@ -180,6 +180,25 @@ export class Podman {
       clearInterval(timer)
     }
     throw new Fault('bytes/too-large', `an image takes more than ${bytesMax} bytes when it is unpacked`)
+  }
+
+  /** An archive chooses its names. With that of Podman's pause image, it would run in the pods of others. */
+  async #pullWithoutName(source: string, options: ExecFileOptions): Promise<string> {
+    try {
+      const id = (await this.run(['pull', '--quiet', source], options)).split('\n').at(-1)!
+      await this.run(['untag', id])
+      return id
+    } catch (error) {
+      // The import may have been ended after it had set the names. Podman builds a missing pause image again.
+      const named = await this.run(['images', '--quiet', '--filter', 'reference=localhost/podman-pause'])
+      for (const id of new Set(named.match(/\S+/g))) await this.run(['untag', id])
+      throw error
+    }
+  }
+
+  /** Waits while an imported image may have the name of the pause image. */
+  async createPod(options: readonly string[]): Promise<void> {
+    await this.#inTurn('', () => this.run(['pod', 'create', ...options]))
   }
 
   /** Succeeds also if the pod does not exist. */

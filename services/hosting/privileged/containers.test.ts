@@ -208,6 +208,19 @@ describe('a pod', { skip }, () => {
     assert.match((await call(operations.readLog, { pod, service: 'reader' })).text, /copied/)
   })
 
+  test('has no image under the name of the pause image after an import that failed', async () => {
+    const named = () => podman('images', '--quiet', '--filter', 'reference=localhost/podman-pause')
+    assert.match(await named(), /\w/)
+    const request = { format: 'docker-archive', bytesMax: mib } as const
+    await assert.rejects(
+      call(operations.importImage, request, { input: [Buffer.from('none')] }),
+      /podman pull/,
+    )
+    assert.equal(await named(), '')
+    await call(operations.createPod, { pod: 'next', sharesLoopback: true })
+    await call(operations.removePod, { pod: 'next' })
+  })
+
   test('refuses fields that are not valid', async () => {
     const fields: object[] = [
       { imageId: '--help' },
