@@ -46,7 +46,7 @@ export async function findDisks(own: string, target = serviceFolder): Promise<st
         `${from} is not a file of root in a folder of root, or its path has a link`,
         {
           meaning: 'Root mounts only its own disks.',
-          hint: `If this edge has run applications, run \`sudo chown root ${own} ${from}\`. Otherwise delete its folder.`,
+          hint: `If this edge has run applications, run \`sudo chown root ${own} ${from}\`. If not, delete it.`,
         },
       )
     if (existsSync(join(target, path)))
@@ -64,7 +64,7 @@ export async function moveDisks(data: string, target = serviceFolder): Promise<v
   const pid = await lockOwner(data)
   if (pid !== undefined) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
   // An edge that was killed may have left containers and mounts.
-  if ((await isFolderOfRoot(own)) && existsSync(join(own, 'store'))) await endContainers(own)
+  if ((await isFolderOfRoot(own)) && (await isFolderOfRoot(join(own, 'store')))) await endContainers(own)
   for (const path of await findDisks(own, target)) {
     const [from, to] = [join(own, path), join(target, path)]
     await makeFolder(dirname(to), 0o700)
