@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -70,14 +69,14 @@ describe('atomic writes', () => {
     assert.equal(await readFile(path, 'utf8'), 'old')
   })
 
-  const full = '/dev/full'
-  test('a full disk has its own Fault', { skip: !existsSync(full) && `there is no ${full}` }, async () => {
-    const folder = join(home, 'full')
+  test('a full disk has its own Fault', async t => {
+    const folder = await mkdtemp(join(home, 'full-'))
+    if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', folder]).status !== 0)
+      return t.skip('needs the right to mount')
+    t.after(() => spawnSync('umount', [folder]))
     const path = join(folder, 'a')
     await writeWhole(path, 'old')
-    // Whichever number comes next, its draft is a disk without room.
-    for (let n = 0; n < 500; n++) await symlink(full, join(folder, `a.${process.pid}-${n}.half`))
-    await assert.rejects(writeWhole(path, 'new'), error => isFault(error, 'store/full'))
+    await assert.rejects(writeWhole(path, 'new'.repeat(100_000)), error => isFault(error, 'store/full'))
     assert.equal(await readFile(path, 'utf8'), 'old')
   })
 

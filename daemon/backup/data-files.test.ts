@@ -30,7 +30,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
   /** These files write to other folders. */
   const others = [
     /\.test\.ts$|^daemon\/(resolver|standalone|backup)\//,
-    /\/(function-process|redis-engine|try-engine|push-image)\.ts$/,
+    /\/(function-process|redis-engine|try-engine|push-image|container-groups)\.ts$/,
   ]
   const folders = ['chain', 'blocks', 'hosting', 'hosting/volumes', 'gateway']
   /** A file of these parts may also be in this folder. */

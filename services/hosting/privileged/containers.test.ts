@@ -211,7 +211,7 @@ describe('a pod', { skip }, () => {
   test('has no image under the name of the pause image after an import that failed', async () => {
     const named = () => podman('images', '--quiet', '--filter', 'reference=localhost/podman-pause')
     assert.match(await named(), /\w/)
-    const request = { format: 'docker-archive', bytesMax: mib } as const
+    const request = { format: 'docker-archive', bytesMax: 2 ** 40 } as const
     await assert.rejects(
       call(operations.importImage, request, { input: [Buffer.from('none')] }),
       /podman pull/,
