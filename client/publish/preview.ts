@@ -3,14 +3,16 @@
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
+import { cidOf } from './point-name.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
 import { whenRegistered } from './upload-missing-blocks.ts'
-import { branchHost, sendNote, versionHost } from './version-notes.ts'
+import { branchHost, readNotes, sendNote, versionHost } from './version-notes.ts'
 
 export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, StoredCode {
   /** It uses HTTPS if the edges listen at the usual port, and HTTP otherwise. */
@@ -28,6 +30,8 @@ export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, Stored
   readonly edges: readonly string[]
 }
 
+const defaultBranch = 'preview'
+
 /** Faults as those of `publishFolder`. */
 export async function previewFolder(request: FolderRequest): Promise<Preview> {
   await using stack = new AsyncDisposableStack()
@@ -37,8 +41,12 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   const { suffix } = request.network
   // A label of a host has at most 63 characters.
   const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
-  const ownHost = versionHost(cid, name, suffix)
   const { chain, wallet } = session.account
+  // The own host of such a version uses the live data and secrets, and that of a branch never does.
+  const usesLiveData = needsSite && (await isKept(session, name, cid))
+  const branchName = request.source?.branch ?? (usesLiveData ? defaultBranch : undefined)
+  const branch = branchHost(branchName, name, suffix)
+  const ownHost = usesLiveData ? branch : versionHost(cid, name, suffix)
   const isPrivate = await keepsPrivate(chain)
   // A team serves no version with access rules under its CID.
   const isByHash = !needsSite && !(isPrivate && ownHost !== undefined)
@@ -52,7 +60,8 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
       },
     )
   return await session.steps.step('every live edge serves the preview', async rename => {
-    const note = { at: Date.now(), isPreview: true, versions: [{ ...request.source, root: cid }] }
+    const version = { ...request.source, ...(branchName !== undefined && { branch: branchName }), root: cid }
+    const note = { at: Date.now(), isPreview: true, versions: [version] }
     const sent = await sendNote(session, name, note)
     const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
     const earlier =
@@ -62,7 +71,6 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
     if (earlier.size < others.length)
       rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
     const urls = await linksTo(siteUrls(isByHash ? `${cid}.ipfs.${suffix}` : ownHost!, edges))
-    const branch = branchHost(request.source?.branch, name, suffix)
     return {
       url: bestUrl(urls)!,
       cid,
@@ -74,6 +82,20 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
       edges: edges.map(({ address }) => address),
     }
   })
+}
+
+/** Whether the version is live, or one of the earlier ones that the site keeps. */
+async function isKept(
+  { account: { chain }, monitor }: Session,
+  name: string,
+  root: string,
+): Promise<boolean> {
+  const [{ contenthash }, notes] = await Promise.all([
+    readName(chain.reader, chain.addresses, name),
+    readNotes(chain, monitor.live(), name),
+  ])
+  const kept = notes.flatMap(({ isPreview, versions }) => (isPreview ? [] : versions))
+  return cidOf(contenthash) === root || kept.some(version => version.root === root)
 }
 
 /** Edges of release 42b76520 serve the files of a preview under its CID. Returns when it expires at each. */

@@ -87,6 +87,10 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     assert.equal(await read('http://club.inxt/count'), '200 one  ++')
     await succeed(`promote ${previews[1]!.url}`)
     assert.equal(await read('http://club.inxt/count'), '200 b  +++')
+    const unchanged = await previewFolder(await requestFor('club', club('b')))
+    assert.equal(unchanged.cid, previews[1]!.cid)
+    assert.match(await read(`${unchanged.url}count`), /^200 b key-of-the-previews-1 /)
+    assert.equal(await read('http://club.inxt/count'), '200 b  ++++', 'the preview has not counted')
   })
 
   test('a version whose start page fails does not replace one that works', async () => {
