@@ -32,7 +32,7 @@ import type {
 } from './container-operations.ts'
 import { createOptions, fitsOnLine, lowPortsOption, type Placement } from './container-options.ts'
 import type { Podman } from './container-podman.ts'
-import { identify, isRunning, type KnownProcess, kill } from './container-process.ts'
+import { handOverPipes, identify, isRunning, type KnownProcess, kill } from './container-process.ts'
 import { firstUser, userCount } from './container-users.ts'
 import type { RuntimeContext } from './operation.ts'
 
@@ -274,6 +274,7 @@ export class Pod {
       await this.#podman.run(['init', container])
     })
     const process = await this.#processOf(container)
+    await handOverPipes(process)
     if (!sharesLoopback) await connectService(holder.pid, process.pid, record.slot)
     const kills = { count: await countMemoryKills(), seenAt: 0 }
     const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }

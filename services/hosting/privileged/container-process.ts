@@ -1,6 +1,7 @@
 // Recognises a process that an earlier run of the runtime has started. A process ID alone may be in use again.
 
 import { readFileSync } from 'node:fs'
+import { chown, readFile, stat } from 'node:fs/promises'
 import { delay } from '../../../base/io/clock.ts'
 
 export interface KnownProcess {
@@ -29,6 +30,17 @@ export function identify(pid: number): KnownProcess | undefined {
 export function isRunning(known: KnownProcess | undefined): boolean {
   const now = known && identify(known.pid)
   return now !== undefined && now.bootId === known!.bootId && now.startTicks === known!.startTicks
+}
+
+/**
+ * Images of web servers log by opening /dev/stdout, which needs the rights to the pipe. Podman makes the pipes as root
+ * of the machine, and runc cannot change them from the container's range of users. The program must not have begun.
+ */
+export async function handOverPipes({ pid }: KnownProcess): Promise<void> {
+  const status = await readFile(`/proc/${pid}/status`, 'utf8')
+  const idOf = (field: string): number => Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)![1])
+  for (const path of [0, 1, 2].map(descriptor => `/proc/${pid}/fd/${descriptor}`))
+    if ((await stat(path)).isFIFO()) await chown(path, idOf('Uid'), idOf('Gid'))
 }
 
 export async function kill(known: KnownProcess | undefined): Promise<void> {

@@ -131,6 +131,15 @@ describe('a pod', { skip }, () => {
     assert.doesNotMatch(await podman('secret', 'ls', '--noheading'), /\w/)
   })
 
+  test('lets a program open /dev/stdout and /dev/stderr, as root and as another user', async () => {
+    for (const user of ['', '1000']) {
+      await create('logger', 9, 'echo out >/dev/stdout && echo error >/dev/stderr', { user })
+      await start('logger')
+      assert.equal((await exitOf('logger')).code, 0)
+    }
+    await call(operations.remove, { pod, service: 'logger' })
+  })
+
   test('outlives its runtime, and a repeated call starts nothing twice', async () => {
     const [pid, attempt] = [await pidOf('web'), randomUUID()]
     await create('job', 1, 'echo done; exit 3')
