@@ -11,14 +11,15 @@ import { type Application, applicationFile, parseApplication } from '../../servi
 import { areVolumesApart } from '../../services/hosting/engine-choice.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
+import { bestUrl, siteUrls } from '../publish/site-urls.ts'
 import { openToRead } from '../open-to-read.ts'
 
 export type Published = Application & { readonly states: ApplicationResponse['machines'] }
 
 const askMs = 3000
 
-export function urlOf({ suffix, edges }: Network, name: string): string {
-  return new URL(`http://${name}.${suffix}:${edges[0]!.httpPort}/`).href
+export function urlOf({ suffix, edges }: Pick<Network, 'suffix' | 'edges'>, name: string): string {
+  return bestUrl(siteUrls(`${name}.${suffix}`, edges))!
 }
 
 /** Returns the view of the first edge that answers. Faults: name/invalid, net/unreachable. */
