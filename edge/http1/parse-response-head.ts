@@ -78,7 +78,7 @@ function bodyOf(length: string | undefined, codings: string | undefined): Respon
   const named = listOf(codings)
   if (named.some(coding => kindOfName(coding) === 'malformed')) throw invalidField()
   // The field is not passed on, so the visitor would take compressed bytes for the content.
-  if (/gzip|deflate|compress/i.test(codings))
+  if (/gzip|deflate|compress|\bbr\b|zstd/i.test(codings))
     throw new InvalidResponse('its response has a transfer coding that was not requested')
   return named.at(-1) === 'chunked' ? 'chunked' : 'until close'
 }

@@ -190,3 +190,11 @@ test('a head that never ends is refused', () => {
     for (let i = 0; i < 30; i++) parser.receive(Buffer.from(`A: ${'b'.repeat(1000)}\r\n`))
   }, /too long/)
 })
+
+test('a compressing transfer coding is refused', () => {
+  const response = (codings: string): string =>
+    `HTTP/1.1 200 OK\r\nTransfer-Encoding: ${codings}\r\n\r\n1\r\na\r\n0\r\n\r\n`
+  assert.equal(parse('GET', response('chunked'))?.read.body, 'a')
+  for (const coding of ['gzip', 'deflate', 'compress', 'br', 'zstd'])
+    assert.equal(parse('GET', response(`${coding}, chunked`)), undefined, coding)
+})
