@@ -44,7 +44,12 @@ export async function awaitApplication(
           ({ edge, state, why }) => `${edge}: ${why || state}`,
         )
         const what = `${ready.length} of ${machinesText(count)} run ${name}`
-        throw new Fault(isLost ? 'app/failed' : 'publish/timeout', [what, ...reasons].join('\n'))
+        const message = [what, ...reasons].join('\n')
+        if (isLost) throw new Fault('app/failed', message)
+        throw new Fault('publish/timeout', message, {
+          meaning: 'The version is published. The machines go on starting it, without a time limit.',
+          hint: `Follow it with \`inxt app logs ${name}\`. To return to a previous version: inxt rollback ${name}`,
+        })
       }
       await delay(pollMs)
     }

@@ -60,6 +60,11 @@ export async function orderServices(
 
 /** A standby machine that knows no orders would start a stopped application. */
 function refuseUnable(action: ServiceOrder['action'], name: string, machines: readonly Machine[]): void {
+  // An edge that returns cannot tell whether its containers began before the order.
+  if (action === 'restart' && isUnseen(machines))
+    throw new Fault('app/failed', `no machine that answers runs ${name}, so nothing was restarted`, {
+      hint: `See its machines, and try again: inxt app status ${name}`,
+    })
   const idle = ['silent', 'refused', ...(action === 'stop' ? [] : ['none'])]
   for (const { edge, state, engine, architecture } of machines) {
     if (idle.includes(state)) continue
@@ -72,6 +77,11 @@ function refuseUnable(action: ServiceOrder['action'], name: string, machines: re
         hint: 'Upgrade that edge first.',
       })
   }
+}
+
+/** Whether only a machine that does not answer can have the containers. */
+function isUnseen(machines: readonly Machine[]): boolean {
+  return machines.some(({ state }) => state === 'silent') && machines.every(({ services }) => !services)
 }
 
 async function untilFollowed(
@@ -98,7 +108,8 @@ async function untilFollowed(
     }
     const isServing = machines.length > 0 && machines.every(({ state }) => state !== 'starting')
     const areDone =
-      machines.every(({ services }) => services.every(isDone)) && (action === 'stop' || isServing)
+      machines.every(({ services }) => services.every(isDone)) &&
+      (action === 'stop' ? !isUnseen(all) : isServing)
     if (!areDone) undoneAt = performance.now()
     else if (action === 'stop' || performance.now() > undoneAt + settleMs)
       return { machines: machines.map(({ edge, services }) => ({ edge, services })) }

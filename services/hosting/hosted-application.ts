@@ -7,6 +7,8 @@ import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
+const tooFew = 'too few of the machines that keep its volumes answer'
+const noCopy = `${tooFew}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
 /** This pause follows a failed start. */
 export const retryMs = 30_000
 /** A machine that does not run an application checks this often whether it has to. */
@@ -76,8 +78,7 @@ export class Hosted {
     if (isLeaving) return { state: 'refused', root, why: 'the machine is shutting down' }
     if (replica?.mayRun || replica?.awaitsHolder || now < this.undecidedUntil)
       return { state: 'starting', root, why }
-    if (replica?.lacksMajority)
-      return { state: 'refused', root, why: 'too few of the machines that keep its volumes answer' }
+    if (replica?.lacksMajority) return { state: 'refused', root, why: replica.head ? tooFew : noCopy }
     // The next machines then do not wait for this one.
     if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
     return { state: 'none', root, why: this.lacksRoom ? noRoom : '' }

@@ -18,6 +18,8 @@ export interface ServiceOrders {
 }
 
 const skewMsMax = 300_000
+/** Only the route knows the scopes of a deploy key. So edges accept any publisher, who could unpublish it too. */
+const actions = ['command', 'publish'] as const
 
 export async function openServiceOrders(host: Host, find: FindApplication): Promise<ServiceOrders> {
   const { sites, networkId, date } = host
@@ -32,8 +34,8 @@ export async function openServiceOrders(host: Host, find: FindApplication): Prom
       if (order.root !== sites.rootOf(name) || order.at > date() + skewMsMax) return 'old'
       if (known?.root === order.root && byDate(order, known) <= 0) return 'old'
       const signer = signerOf(name, order)
-      if (sites.may(signer, 'command', name)) return 'new'
-      if (sites.hasEverActed(signer, name, 'command')) return 'unproven'
+      if (actions.some(action => sites.may(signer, action, name))) return 'new'
+      if (actions.some(action => sites.hasEverActed(signer, name, action))) return 'unproven'
       throw new Fault('access/denied', `the order is not signed by a key that may run commands in ${name}`)
     },
     isNeeded: applies,
@@ -50,7 +52,6 @@ export async function openServiceOrders(host: Host, find: FindApplication): Prom
       .sort(byDate)
   const routes = serve(hostingApi.order, async ({ params: { name }, body: order, signal }) => {
     await host.access.require(signerOf(name, order), 'command', name)
-    await host.access.confirmRights()
     const { root, application } = await requireApplication(find, name, signal)
     const names = application.services.map(service => service.name)
     if (order.service !== '' && !names.includes(order.service))

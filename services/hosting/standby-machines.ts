@@ -54,7 +54,7 @@ export async function openStandbyMachines(
   const statements = await host.statements.open<Standby>({
     name: 'standbys',
     schema: standby,
-    subjectOf: ({ peer, build }) => `${peer} ${build}`,
+    subjectOf: ({ peer, build, by }) => `${peer} ${build} ${by}`,
     judge(name, one, known) {
       if ((known !== undefined && byDate(one, known) >= 0) || !isNeeded(name, one)) return 'old'
       if (!peers.verify(one.by, bytesOf(name, one), Buffer.from(one.signature, 'base64url')))
@@ -69,10 +69,14 @@ export async function openStandbyMachines(
     if (found === undefined || all.length === 0) return found
     const { application } = found
     const { machines, serviceKeys, volumeKeys } = application
-    const added = all
-      .filter(({ build, peer }) => build === application.build && !machines.includes(peer))
-      .filter(({ peer }) => peers.registered().some(edge => edge.peer === peer))
+    const ofBuild = all.filter(({ build, peer }) => build === application.build && !machines.includes(peer))
+    // A listed machine gets the volumes, so no edge may add itself.
+    const listed = new Set(machines)
+    for (const one of listed) for (const { by, peer } of ofBuild) if (by === one) listed.add(peer)
+    const added = ofBuild
+      .filter(({ by, peer }) => listed.has(by) && peers.registered().some(edge => edge.peer === peer))
       .sort(byDate)
+      .filter(({ peer }, i, sorted) => sorted.findIndex(one => one.peer === peer) === i)
       .slice(0, roomOf(application))
     const keys = (field: 'serviceKey' | 'volumeKey') =>
       Object.fromEntries(added.flatMap(one => (one[field] === undefined ? [] : [[one.peer, one[field]]])))

@@ -11,27 +11,30 @@ import type { Host } from '../host.ts'
 import type { SharedKind, SharedStatements } from '../statement-exchange.ts'
 import { TestNetwork } from '../testing-host.ts'
 import type { Application } from './application.ts'
-import type { FindApplication, PublishedApplication } from './applications.ts'
+import type { PublishedApplication } from './applications.ts'
 import type { Deployment, Instance } from './deployment.ts'
 import { ExitHistory } from './exit-history.ts'
-import { createInstanceStates } from './instance-states.ts'
+import { createInstanceStates, type InstanceStates } from './instance-states.ts'
 import { openServiceOrders } from './owner-orders.ts'
 import { Reconciler } from './reconciler.ts'
 import { withDefaults } from './sealed-services.ts'
-import { openStandbyMachines } from './standby-machines.ts'
+import { openStandbyMachines, type StandbyMachines } from './standby-machines.ts'
 import { type Definition, Supervisor } from './supervisor.ts'
 import { takeoverOf } from './takeover.ts'
 import { type Script, TestContainers } from './testing-containers.ts'
 
-const [ownerKey, strangerKey] = ['1', '2'].map(digit => `0x${digit.repeat(64)}`) as [string, string]
+const keyOf = (digit: string): string => `0x${digit.repeat(64)}`
+const [ownerKey, strangerKey, deployKey] = [keyOf('1'), keyOf('2'), keyOf('3')]
+const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
 const verify = createVerify()
 /** A box has its receiver and its purpose in front. */
 const seal = (to: string, key: Uint8Array, purpose: string) =>
   Buffer.concat([Buffer.from(`${to} ${purpose} `), key])
 
-interface Machine {
+interface Machine extends StandbyMachines {
+  readonly host: Host
+  readonly states: InstanceStates
   readonly reconciler: Reconciler
-  readonly find: FindApplication
   readonly orders: SharedStatements<ServiceOrder>
 }
 
@@ -41,12 +44,14 @@ class Machines extends TestNetwork {
   readonly countries = new Map<string, string>()
   /** The containers of a machine outlive its edge. */
   readonly containers = new Map<number, TestContainers>()
+  /** The version `endless` starts beside the running one, and never opens its port. */
+  readonly beside = new TestContainers(this.clock, { web: { answers: () => 'closed' } })
   readonly #machines = new Map<string, Machine>()
   #published!: PublishedApplication
 
   constructor() {
     super()
-    this.owners.set('app', signerOfText('', signText(ownerKey, ''))!)
+    this.owners.set('app', accountOf(ownerKey))
     this.publish('first')
   }
 
@@ -81,7 +86,10 @@ class Machines extends TestNetwork {
         countryOf: peer => this.countries.get(peer),
       },
     })
-    Object.assign(host.sites, { rootOf: () => this.#published.root, onChange() {} })
+    // As on an edge, `may` knows no scopes of a deploy key.
+    const may: Host['sites']['may'] = (key, action) =>
+      key === accountOf(ownerKey) || (key === accountOf(deployKey) && action === 'publish')
+    Object.assign(host.sites, { rootOf: () => this.#published.root, onChange() {}, may })
     const { find, invite } = await openStandbyMachines(host, async () => this.#published)
     let orders!: Machine['orders']
     const open = async (kind: SharedKind<ServiceOrder>) => (orders = await host.statements.open(kind))
@@ -111,6 +119,10 @@ class Machines extends TestNetwork {
             Buffer.from(deployment.application.serviceKeys![self]!, 'base64url'),
             'services of app',
           )
+          if (deployment.root === 'endless') {
+            const instance = instanceOf(host, deployment, this.beside)
+            return { ...deployment, pod: '', instance }
+          }
           await makeRoom(before !== undefined)
           const supervisor = before?.instance.supervisor as Supervisor | undefined
           await supervisor?.update(definitionOf(deployment), ['web'], async () => {})
@@ -124,7 +136,7 @@ class Machines extends TestNetwork {
         async prune() {},
       },
     })
-    this.#machines.set(self, { reconciler, find, orders })
+    this.#machines.set(self, { reconciler, find, orders, host, invite, states })
     host.stack.defer(() => reconciler.close())
     if (containers.events.length === 0) return
     const deployment = { ...this.#published, name: 'app', tenure: host.tenures.keyOf('app') }
@@ -137,6 +149,16 @@ class Machines extends TestNetwork {
     const { orders } = [...this.#machines].find(([peer]) => this.isAlive(peer))![1]
     orders.add('app', order)
     await orders.spread('app', order)
+    await this.pass(8000)
+  }
+
+  /** An edge that is not listed signs that another one is a standby machine. */
+  async forgeStandby(number: number, peer: string): Promise<void> {
+    const { host, invite, states } = this.#machines.get(TestNetwork.peerOf(number))!
+    const { root, application } = this.#published
+    const machines = host.peers.members().flatMap(edge => (edge.peer === peer ? [] : edge.peer))
+    const { serviceKeys: _, ...claimed } = { ...application, countries: [], machines }
+    await invite({ name: 'app', tenure: '', root, application: claimed }, states)
     await this.pass(8000)
   }
 
@@ -217,6 +239,30 @@ test('the owner’s list holds in an open network, and the owner’s countries i
     one.countries.set(TestNetwork.peerOf(2), 'US').set(TestNetwork.peerOf(3), 'DE')
   })
   assert.deepEqual(await machines.listAt(2), [1, 3].map(TestNetwork.peerOf))
+})
+
+test('an edge that the owner has excluded cannot make itself a standby machine', async () => {
+  const machines = await started(2, one => one.publish('first', { countries: ['DE'] }))
+  await machines.forgeStandby(2, TestNetwork.peerOf(2))
+  assert.deepEqual(await machines.listAt(1), [TestNetwork.peerOf(1)])
+})
+
+test('the edges pass on the order of a deploy key', async () => {
+  const machines = await started(1)
+  await machines.order('stop', '', deployKey)
+  assert.equal(machines.answerOf(1).state, 'stopped')
+})
+
+test('a stop applies during an update that does not end', async () => {
+  const machines = await started(1)
+  machines.publish('endless')
+  await machines.pass(8000)
+  assert.partialDeepStrictEqual(machines.answerOf(1), { state: 'running', root: 'first' })
+  await machines.order('stop')
+  assert.deepEqual(
+    [machines.answerOf(1).state, machines.containers.get(1)!.startedAt.size, machines.beside.startedAt.size],
+    ['stopped', 0, 0],
+  )
 })
 
 test('a stop outlasts a restart of the edge and a takeover, and ends with a start or a deployment', async () => {

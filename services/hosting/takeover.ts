@@ -2,6 +2,7 @@
 
 import type { ApplicationResponse } from '../../base/api/hosting.ts'
 import { type Application, volumesOf } from './application.ts'
+import { runsNone } from './placement.ts'
 
 type Machine = Pick<ApplicationResponse['machines'][number], 'peer' | 'state' | 'why' | 'keepers'>
 
@@ -28,7 +29,9 @@ function obstacleOf(
     return machines.filter(isAble).length > 1 ? '' : 'no standby machine answers and can run it'
   const { keepers } = machines.find(one => one.keepers !== undefined) ?? {}
   if (keepers === undefined) return 'no machine reports where its volumes are'
-  const alive = machines.filter(({ peer, state }) => keepers.includes(peer) && state !== 'silent')
+  const alive = machines.filter(
+    ({ peer, state, why }) => keepers.includes(peer) && state !== 'silent' && !why.startsWith(runsNone),
+  )
   if (alive.length < keepersMin)
     return `a takeover needs ${keepersMin} machines with its volumes, and it has ${alive.length}`
   return alive.filter(isAble).length > 1 ? '' : 'no standby machine with its volumes can run it'

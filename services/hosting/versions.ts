@@ -134,7 +134,7 @@ export class Versions {
   supervise(one: Hosted, { instance, tenure }: Running): void {
     instance.resume?.()
     instance.supervisor?.follow({
-      orders: () => (one.running?.instance === instance ? one.orders : []),
+      orders: () => (one.running?.instance === instance ? one.orders : this.#options.orders(one.name)),
       onExit: (exit, isFound) => this.#options.exits.add(one.name, tenure, exit, isFound),
     })
   }
@@ -174,7 +174,8 @@ export class Versions {
     const isPublished = isSame(running, deployment)
     if (isPublished) one.running = { ...running, ...deployment }
     // A new version ends the orders, but a stopped service must not start just before its update.
-    if (isPublished || one.failedRoot === deployment.root) one.orders = this.#options.orders(one.name)
+    const orders = this.#options.orders(one.name)
+    if (isPublished || one.failedRoot === deployment.root || orders.length > 0) one.orders = orders
     this.supervise(one, running)
     const isNew = isPublished && !isSame(one.previous, deployment)
     const failure = instance.failure()

@@ -39,7 +39,8 @@ class Disk implements CopyStore {
   }
 
   async fetch(peer: string, isWanted: (copy: Copy) => boolean): Promise<void> {
-    const copy = (await this.#reach(peer)).copies.at(-1)!
+    const copy = (await this.#reach(peer)).copies.at(-1)
+    if (copy === undefined) throw new Fault('content/missing', 'no copy')
     if (!isWanted(copy)) return
     this.copies.push(copy)
     this.isOwn = false
@@ -96,6 +97,18 @@ class Servers extends TestNetwork {
       replica.follow({ machines: this.#lists[0] }, this.#lists[1])
       replica.isAble = true
     }
+  }
+
+  /** Returns a function that sets the disk back to what it has now, with a row that no copy has. */
+  snapshot(peer: string): () => void {
+    const disk = this.#disks.get(peer)!
+    const { rows, vote, copies, isOwn } = disk
+    const kept = { rows: [...rows, 'unconfirmed'], vote, copies: [...copies], isOwn }
+    return () => void Object.assign(disk, kept)
+  }
+
+  wipe(peer: string): void {
+    this.#disks.delete(peer)
   }
 
   kill(peer: string): void {
@@ -207,6 +220,38 @@ test('a former holder that returns without a connection confirms nothing', async
   servers.cutOff.clear()
   await servers.pass(5000)
   await servers.assertWriter('b')
+})
+
+for (const machines of ['ab', 'abc'])
+  for (const isAlone of [false, true])
+    test(`a holder whose disk was set back loses no row of ${machines} (alone at first: ${isAlone})`, async () => {
+      const servers = await started(machines)
+      const setBack = servers.snapshot('a')
+      await servers.pass(5000)
+      for (const peer of isAlone ? machines : 'a') servers.kill(peer)
+      await servers.pass(100)
+      setBack()
+      servers.open('a')
+      await servers.pass(20_000)
+      if (isAlone) servers.open(...machines.slice(1))
+      await servers.pass(30_000)
+      await servers.assertWriter(servers.holders)
+    })
+
+test('a first machine that has lost its disk does not replace the copies of its standby machines', async () => {
+  const servers = await started('a')
+  servers.list('a', 'bc')
+  servers.open('b', 'c')
+  await servers.pass(10_000)
+  servers.kill('a')
+  await servers.pass(100)
+  servers.wipe('a')
+  servers.cutOff.add('a')
+  servers.open('a')
+  await servers.pass(2000)
+  servers.cutOff.clear()
+  await servers.pass(40_000)
+  await servers.assertWriter(servers.holders)
 })
 
 test('one of two members does not stay, because the other could never take over', async () => {

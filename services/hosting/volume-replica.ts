@@ -118,6 +118,8 @@ export class VolumeReplica {
   #isInUse = false
   /** The epoch is that of an earlier process, and no majority has confirmed it yet. */
   #isResuming: boolean
+  /** A server that was restored from a snapshot has less of that epoch than the other members. */
+  #mayBeSetBack: boolean
   #isSuspended = false
   /** The volumes may have more than the newest copy. */
   #isUnsaved: boolean
@@ -161,7 +163,7 @@ export class VolumeReplica {
     this.#membersAt = this.head ?? nothing
     // Only the winner of an epoch makes copies in it.
     this.#isResuming = store.isOwn && store.vote.candidate === self && store.vote.epoch === this.head?.epoch
-    this.#isInUse = this.#isResuming
+    this.#isInUse = this.#mayBeSetBack = this.#isResuming
     if (this.#isResuming) this.#lease.resume(this.#leaseNow)
     this.#tick()
   }
@@ -172,6 +174,7 @@ export class VolumeReplica {
 
   /** Traffic may pass to and from the programs only while this is true. */
   get holds(): boolean {
+    if (this.#mayBeSetBack && !this.#hasMajority(this.#members, peer => this.#others.has(peer))) return false
     return this.#lease.holds(this.#leaseNow)
   }
 
@@ -314,7 +317,10 @@ export class VolumeReplica {
       if (message.isHolder) this.#heldAt = at
       if (message.isSuspended)
         this.#lease.follow(from, message.epoch, (at + suspendedMs) / leaseScale - leaseMs)
-      if (isNew) this.#sendStatus()
+      // Only the writer makes copies in its epoch, so a newer one shows that its disk was set back.
+      if (this.#isWriter && message.head?.epoch === this.head!.epoch && message.head.index > this.head!.index)
+        this.#sendAll(this.#lease.release(this.#leaseNow, 0))
+      if (isNew || before?.isSuspended) this.#sendStatus()
     } else this.#sendAll(this.#lease.receive(message, from, this.#leaseNow))
     this.#advance()
   }
@@ -422,7 +428,7 @@ export class VolumeReplica {
 
   #tick(): void {
     const lease = this.#lease
-    if (this.holds) this.#heldAt = this.#now
+    if (this.holds) [this.#heldAt, this.#mayBeSetBack] = [this.#now, false]
     if (this.holds || !lease.isElected) this.#isResuming = false
     if (this.#isEligible()) lease.want(this.#leaseNow)
     const isDone = lease.isElected && !this.isAble && !this.#isUnsaved
@@ -555,7 +561,9 @@ export class VolumeReplica {
   }
 
   async #add(epoch: number, members: readonly string[]): Promise<void> {
-    const index = Math.max(Math.floor(this.#options.date()), (this.head?.index ?? 0) + 1)
+    // With the date, a disk that was set back would outrank the later copies of its epoch.
+    const date = this.#mayBeSetBack && !this.holds ? 0 : Math.floor(this.#options.date())
+    const index = Math.max(date, (this.head?.index ?? 0) + 1)
     const isNew = epoch !== this.head?.epoch || `${members}` !== `${this.head.members}`
     // From here on, an older copy must not count for the new members.
     if (isNew) this.#membersAt = { epoch, index }

@@ -276,11 +276,11 @@ describe('applications', { skip, concurrency: true }, () => {
     const folder = runningFolder(join(data, `edge-${host.number}`, 'hosting'))
     await until('nothing is left of its containers', 60_000, async () => !existsSync(folder) || undefined)
     await paid!.promise
-    // New volumes wait for the first machine, which is dead, so the buyer gets an application without any.
-    await command('app', 'deploy', join(place.folder, 'growing.yaml'), 'sold')
-    await command('name', 'transfer', 'sold', `0x${'11'.repeat(20)}`, '--yes')
+    // New volumes, such as a buyer's, wait for the first machine of the list, because it may have data.
+    await keepsWrites(left[0]!, () => command('app', 'deploy', file, 'web', '--drop-silent-machines'))
+    await command('name', 'transfer', 'web', `0x${'11'.repeat(20)}`, '--yes')
     await until('the buyer does not get the password', 120_000, async () => {
-      const { machines: now } = await command<ApplicationResponse>('app', 'status', 'sold')
+      const { machines: now } = await command<ApplicationResponse>('app', 'status', 'web')
       return now.find(({ why }) => why.includes('former owner'))
     })
   })
