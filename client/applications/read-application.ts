@@ -11,8 +11,8 @@ import { type Application, applicationFile, parseApplication } from '../../servi
 import { areVolumesApart } from '../../services/hosting/engine-choice.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
-import { bestUrl, siteUrls } from '../publish/site-urls.ts'
 import { openToRead } from '../open-to-read.ts'
+import { bestUrl, siteUrls } from '../publish/site-urls.ts'
 
 export type Published = Application & { readonly states: ApplicationResponse['machines'] }
 
