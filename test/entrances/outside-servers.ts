@@ -13,10 +13,13 @@ import { isNetworkPrivate } from '../private-network.ts'
 /** The mail server listens at all of these. The guard takes the first one for a public address. */
 export const mailAddresses = { public: '11.0.0.25', allowed: '10.55.0.25', closed: '10.56.0.25' } as const
 export const mailHost = 'mail.example.org'
-const resolverAddress = '127.0.0.253'
 
 /** Writes the certificate of the server to `mail.pem`. The result gets each mail that arrives over TLS. */
-export async function openOutsideServers(folder: string, stack: AsyncDisposableStack): Promise<string[]> {
+export async function openOutsideServers(
+  folder: string,
+  stack: AsyncDisposableStack,
+  resolverAddress = '127.0.0.253',
+): Promise<string[]> {
   assert.ok(
     process.env['INXT_NETWORK_OWNER'] === `${process.pid}` && isNetworkPrivate(),
     'needs its own namespaces',

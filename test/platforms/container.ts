@@ -1,5 +1,5 @@
 // An empty machine with a running systemd: a container of systemd-nspawn that sees only the /usr of this machine. It
-// shares the network namespace of the test.
+// shares the network namespace of the test, unless `network` names another one.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -18,6 +18,8 @@ export interface Machine extends AsyncDisposable {
   run(command: string): Promise<string>
   /** Stops all services in order. Disposing of the machine kills them. */
   shutDown(): Promise<void>
+  /** Ends all processes at once. */
+  kill(): Promise<void>
 }
 
 const loopDevices = 256
@@ -44,7 +46,7 @@ exec /usr/lib/systemd/systemd --unit=multi-user.target`
 export async function bootMachine(
   root: string,
   shared: string,
-  { hasContainers = false } = {},
+  { hasContainers = false, network = '' } = {},
 ): Promise<Machine> {
   if (!existsSync(root)) await install(root)
   const mounts = [
@@ -60,6 +62,7 @@ export async function bootMachine(
     '--resolv-conf=off',
     '--console=passive',
     '--kill-signal=SIGRTMIN+3',
+    ...(network ? [`--network-namespace-path=/run/netns/${network}`] : []),
   ]
   const start = hasContainers
     ? ['--capability=all', '--bind-ro=/etc/containers', '--', 'sh', '-c', containerInit]
@@ -83,11 +86,15 @@ export async function bootMachine(
   }
   const child = spawn('sh', words, { stdio: 'ignore', env })
   const ended = once(child, 'exit')
-  const attempt: Machine['attempt'] = async command => {
+  const findInit = async (): Promise<string> => {
     const children = await readFile(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8')
     const init = children.trim().split(' ').at(-1)!
     // The command must never run on the machine of the test.
     assert.equal((await readFile(`/proc/${init}/comm`, 'utf8')).trim(), 'systemd')
+    return init
+  }
+  const attempt: Machine['attempt'] = async command => {
+    const init = await findInit()
     const environment = ['-i', 'HOME=/root', 'NO_COLOR=1', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin']
     return ran('nsenter', ['--all', '-t', init, 'env', ...environment, 'sh', '-ec', `cd /shared; ${command}`])
   }
@@ -103,6 +110,10 @@ export async function bootMachine(
       child.kill('SIGTERM')
       await ended
       await group?.[Symbol.asyncDispose]()
+    },
+    async kill() {
+      process.kill(Number(await findInit()), 'SIGKILL')
+      await ended
     },
     async [Symbol.asyncDispose]() {
       await attempt('systemctl kill -s KILL "inxt-*"').catch(() => {})

@@ -14,3 +14,5 @@ export function archiveFor(arch: string): string {
 }
 
 export const clusterPrograms = join(downloads, 'kubernetes', 'bin')
+
+export const giteaProgram = join(downloads, 'gitea', 'bin', 'gitea')

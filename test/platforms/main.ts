@@ -1,13 +1,13 @@
 // `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and the registries of
 // npm and conda-forge.
 //
-//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [restart] [hosting] [arm64] [kubernetes]
+//   npm run platforms -- [--reuse] [--prepare-only] [CHECK…]
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { archiveFor, clusterPrograms, downloads } from './downloads.ts'
+import { archiveFor, clusterPrograms, downloads, giteaProgram } from './downloads.ts'
 
 const { values, positionals } = parseArgs({
   options: { reuse: { type: 'boolean' }, 'prepare-only': { type: 'boolean' } },
@@ -34,6 +34,20 @@ const preparations: Record<string, () => void> = {
   systemd: () => bundle(process.arch),
   restart: () => bundle(process.arch),
   hosting: () => bundle(process.arch),
+  applications() {
+    bundle(process.arch)
+    if (values.reuse && existsSync(giteaProgram)) return
+    run(
+      'micromamba',
+      'create',
+      '--yes',
+      '--prefix',
+      join(giteaProgram, '../..'),
+      '-c',
+      'conda-forge',
+      'gitea=1.25',
+    )
+  },
   arm64: () => bundle('arm64'),
   kubernetes() {
     if (values.reuse && existsSync(clusterPrograms)) return
