@@ -57,7 +57,7 @@ export const rights: readonly Right[] = [
       'proxy spare https://origin.test --replace --yes',
       'origin spare --url https://origin.test --yes',
       'follow spare --stop --yes',
-      { line: 'app deploy compose.yaml spare --yes', ends: /0 of the 1 machine/ },
+      { line: 'app deploy compose.yaml spare --yes', ends: /No server of this network runs applications/ },
       { line: 'app scale shop 1 --yes', ends: noApplication },
       'app remove shop --yes',
     ],
