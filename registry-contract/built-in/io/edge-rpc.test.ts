@@ -54,7 +54,7 @@ test('a client passes a silent and a removed edge, and keeps the present ones', 
 })
 
 test('a request above the rate limit of an edge is repeated until the edge reads it', async t => {
-  const codes = ['net/limited', 'net/limited', 'access/denied']
+  const codes = [...Array(13).fill('net/limited'), 'access/denied']
   const server = createServer((_, response) => {
     response.writeHead(429, { connection: 'close' }).end(JSON.stringify({ code: codes.shift(), what: 'no' }))
   }).listen(0, '127.0.0.1')

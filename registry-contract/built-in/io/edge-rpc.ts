@@ -19,8 +19,8 @@ const hedgeMs = 1000
 const readMs = 10_000
 /** An edge answers a transaction when a second one has it, or has waited for that in vain (replica.ts). */
 const sendMs = 50_000
-/** A program that publishes one site after the other reaches the rate limit of an edge, and then waits for its turn. */
-const [limitedPauseMs, limitedTriesMax] = [250, 12]
+/** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
+const [limitedPauseMs, limitedTriesMax] = [250, 120]
 
 export interface EdgeAnswer {
   readonly answer: RpcAnswer
