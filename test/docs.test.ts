@@ -112,7 +112,7 @@ describe('docs', () => {
     for (const page of pages) {
       const text = readFileSync(join(root, page), 'utf8')
       const folders = [
-        'base|config|resolver|edge|content|overlay|registry-contract|daemon',
+        'base|config|resolver|edge|content|overlay|registry-contract|daemon|local-resolver',
         'services|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
       ].join('|')
       for (const [, path] of text.matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+\\.\\w+)\``, 'g'))) {

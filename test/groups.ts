@@ -71,7 +71,7 @@ const longest = [
 const unitGroups = [
   /^(sim|overlay|content)\//,
   /^(registry-contract|cli|client)\//,
-  /^(edge|daemon)\//,
+  /^(edge|daemon|local-resolver)\//,
   /^(resolver|services)\//,
   /^test\/fuzz\//,
   // Each of these changes the working directory and the environment of its process.

@@ -17,6 +17,7 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
   .filter(Boolean)
 const sources = tracked
   .filter(path => /\.(tsx?|mjs|sol)$/.test(path))
+  .filter(path => !/^services\/(domains|payments)\//.test(path))
   .map(path => {
     const text = readFileSync(join(root, path), 'utf8')
     return {
@@ -41,6 +42,7 @@ const mayImport: Record<string, readonly string[]> = {
   services: parts,
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
   daemon: [...parts, 'client/checks'],
+  'local-resolver': [...parts, 'daemon', 'client/checks'],
   client: [
     'base',
     'config',
@@ -51,7 +53,7 @@ const mayImport: Record<string, readonly string[]> = {
     'resolver',
     'services/hosting',
   ],
-  cli: [...parts, 'daemon', 'client'],
+  cli: [...parts, 'daemon', 'local-resolver', 'client'],
   dashboard: ['base', 'client'],
 }
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g

@@ -2,7 +2,7 @@
 
 import { join, relative } from 'node:path'
 import type { Network } from '../../client/network-profile.ts'
-import type { LocalResolver } from '../../daemon/resolver/io/local-resolver.ts'
+import type { LocalResolver } from '../../local-resolver/io/local-resolver.ts'
 import type { Terminal } from '../terminal.ts'
 import type { RunningEdge } from './edges.ts'
 import type { DevnetPlan } from './plan.ts'

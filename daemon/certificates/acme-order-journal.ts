@@ -23,7 +23,7 @@ import {
   orderCertificate,
 } from '../../edge/acme/order-certificate.ts'
 import { createCsr } from '../../edge/acme/x509.ts'
-import type { EncryptedFiles } from '../io/encrypted-files.ts'
+import type { EncryptedFiles } from '../../services/io/encrypted-files.ts'
 import { type Pause, parsePause, pauseFault } from './authority-pause.ts'
 import { type HostInDns, hasImproved, type PublicDns } from './public-dns.ts'
 

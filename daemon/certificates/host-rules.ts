@@ -5,8 +5,8 @@
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import type { Domains } from '../../services/domains/domains.ts'
 import { labelBelow } from '../dns/edge-authorization.ts'
-import type { Domains } from '../domains/domains.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 
 export interface HostRulesOptions {

@@ -10,12 +10,12 @@ import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { serveTcp } from '../../resolver/io/tcp.ts'
 import { type ServeTlsOptions, serveTls, type TlsListener } from '../../resolver/io/tls.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
+import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import {
   type CertificateFiles,
   followCertificate,
   readCertificate,
 } from '../certificates/certificate-files.ts'
-import type { DnsHandlers } from '../domains/zone-protocols.ts'
 import { type EdgeContext, listenAddresses } from '../edge-context.ts'
 import { listenOnAll } from '../io/wildcard-listeners.ts'
 import { serveDoh } from './doh-server.ts'

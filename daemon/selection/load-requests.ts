@@ -6,8 +6,8 @@ import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
 import { nonNegative } from '../../base/schema.ts'
+import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { EarlierEdgeFault, type PeerChannel } from '../../overlay/io/peer-channel.ts'
-import { openJsonRequests } from '../domains/json-requests.ts'
 import type { LoadExchange, RequestLoad } from './load-exchange.ts'
 
 const reportSchema = v.object({ traffic: nonNegative, penaltyMs: nonNegative })

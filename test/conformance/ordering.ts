@@ -9,12 +9,12 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { AcmeOrders } from '../../daemon/certificates/acme-order-journal.ts'
-import { openEncryptedFiles } from '../../daemon/io/encrypted-files.ts'
 import { createSession } from '../../edge/acme/acme-session.ts'
 import { openAcmeTransport } from '../../edge/acme/io/acme-http-client.ts'
 import { thumbprint } from '../../edge/acme/jws.ts'
 import type { ChallengeType } from '../../edge/acme/order-certificate.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
+import { openEncryptedFiles } from '../../services/io/encrypted-files.ts'
 
 const [folder, directoryUrl, trustFile, httpPort, host, types] = process.argv.slice(2) as [
   string,

@@ -35,7 +35,7 @@ export async function fileOnChain(
   return root === undefined ? undefined : readPublishedFile(edges, root)
 }
 
-/** The order is that of daemon/domains/domain-zones.ts. A file that cannot be read may be that of the domain. */
+/** The order is that of services/domains/domain-zones.ts. A file that cannot be read may be that of the domain. */
 export async function servedRecords(
   domain: string,
   log: ChangeLog | undefined,

@@ -7,7 +7,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { openHeaders } from '../../../daemon/chain/trusted-headers.ts'
-import type { ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
+import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { createRpcs } from '../../../registry-contract/io/json-rpc.ts'
 import { createQuorumHeaders, type HeaderSource } from '../../../registry-contract/sync/header-sources.ts'
 

@@ -1,8 +1,8 @@
 // The page of the resolver, whose files are built with those of the dashboard.
 
-import type { LocalResolver } from '../../../daemon/resolver/io/local-resolver.ts'
-import { createPageHandler } from '../../../daemon/resolver/page-handler.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
+import type { LocalResolver } from '../../../local-resolver/io/local-resolver.ts'
+import { createPageHandler } from '../../../local-resolver/page-handler.ts'
 import { fileResponse, type PageFiles, readPageFiles } from '../../dashboard/page-files.ts'
 
 /** The files are read when somebody first opens the page. */

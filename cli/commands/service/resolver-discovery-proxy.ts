@@ -3,7 +3,7 @@
 
 import { join } from 'node:path'
 import type { Log } from '../../../base/io/log.ts'
-import type { ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
+import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { proxyFileName, startProxy } from '../../../services/discovery/io/discovery-proxy.ts'
 import { serviceFolder } from './settings-folder.ts'
 

@@ -16,7 +16,6 @@ import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { runToEnd } from '../../../base/work-in-steps.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { ChangeLogs } from '../../../daemon/domains/change-logs.ts'
 import { beginZone } from '../../../resolver/changes/begin-zone.ts'
 import {
   type BuildOptions,
@@ -31,6 +30,7 @@ import { createOnlineSigner, defaultOnlineOptions } from '../../../resolver/dnss
 import { classes, types } from '../../../resolver/wire/codes.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../../resolver/zone/look-up-name.ts'
+import { ChangeLogs } from '../../../services/domains/change-logs.ts'
 
 const updates = 200
 const wallet = new Wallet(`0x${'11'.repeat(32)}`)

@@ -1,0 +1,48 @@
+// What `inxt doctor --resolver` shows: whether names resolve, and the services of others that this resolver uses.
+
+import {
+  beaconList,
+  checkServices,
+  endpointList,
+  ensLists,
+  ipfsLists,
+} from '../../client/checks/outside-services.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import type { NetworkRecursor } from '../../resolver/recursive/io/network-recursor.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { rootName } from '../../resolver/wire/name.ts'
+import type { ResolverNetwork } from './network-names.ts'
+
+/** Only a resolver with a gateway has `settings`, and uses ENS and IPFS. */
+export async function checkResolver(
+  recursor: NetworkRecursor,
+  network: ResolverNetwork | undefined,
+  settings: Settings | undefined,
+) {
+  const lists = settings === undefined ? [] : [...ensLists(settings), ...ipfsLists(settings)]
+  if (network !== undefined && network.addresses.builtIn === undefined) {
+    const { chainId, contracts } = network.addresses
+    const urls = network.endpoints.map(({ url }) => url).join()
+    lists.push(
+      endpointList('--rpc', urls, chainId, contracts.NameRegistry.address),
+      beaconList('--beacon', network.beacons ?? ''),
+    )
+  }
+  const [names, services] = await Promise.all([checkNames(recursor), checkServices(lists)])
+  return [names, ...services]
+}
+
+async function checkNames(recursor: NetworkRecursor) {
+  const found = await recursor.resolve(rootName, types.SOA, { isRefresh: true })
+  const { rcode, reason, isCached } = recursor.explain(rootName, found)
+  // If no server answers, the cache does.
+  if (rcode === rcodes.NOERROR && !isCached)
+    return { name: 'names', state: 'ok', what: recursor.status().route.text, hint: '' } as const
+  const what = reason?.text || 'no name server answers'
+  return {
+    name: 'names',
+    state: 'failed',
+    what,
+    hint: '`inxt resolver status` shows the servers that were asked.',
+  } as const
+}

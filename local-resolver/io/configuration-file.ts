@@ -1,0 +1,44 @@
+// The configuration file of the local resolver, in YAML. People edit it, and so does the page, which keeps their
+// comments.
+
+import { existsSync } from 'node:fs'
+import { realpath, stat } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { isUrl } from '../../base/io/download-lists.ts'
+import { readOptionalText, writeWhole } from '../../base/io/file.ts'
+import { checkSettings, type GivenSettings } from '../resolver-settings.ts'
+
+/** Returns undefined if there is no file. Faults: config/unreadable, config/invalid. */
+export async function readConfiguration(file: string): Promise<GivenSettings | undefined> {
+  // A service may not even enter the home folder in which the file would be.
+  const text = existsSync(file) ? await readOptionalText(file) : undefined
+  if (text === undefined) return undefined
+  // A resolver without a file need not load the parser.
+  const { parseYaml } = await import('../yaml-settings.ts')
+  return checkSettings(parseYaml(text, file), file)
+}
+
+/** Relative paths begin at the folder of the file. */
+export function withFullPaths(settings: GivenSettings, file: string): GivenSettings {
+  const full = (path: string): string => (isUrl(path) ? path : resolve(dirname(file), path))
+  const { hosts = [], block = [], unblock = [], records = [], clients = [], tlsCert, tlsKey } = settings
+  return {
+    ...settings,
+    hosts: hosts.map(full),
+    block: block.map(full),
+    unblock: unblock.map(full),
+    records: records.map(full),
+    clients: clients.map(client => ({ ...client, block: client.block.map(full) })),
+    ...(tlsCert && { tlsCert: full(tlsCert) }),
+    ...(tlsKey && { tlsKey: full(tlsKey) }),
+  }
+}
+
+/** Faults: as `readConfiguration`, and state/unwritten. */
+export async function writeConfiguration(file: string, changes: GivenSettings): Promise<void> {
+  const { changedYaml } = await import('../yaml-settings.ts')
+  const text = changedYaml((await readOptionalText(file)) ?? '', changes, file)
+  const target = await realpath(file).catch(() => file)
+  const mode = ((await stat(target).catch(() => undefined))?.mode ?? 0o600) & 0o777
+  await writeWhole(target, text, { file: changes.passwordHash ? mode & 0o660 : mode })
+}

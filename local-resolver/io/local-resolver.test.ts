@@ -1,0 +1,236 @@
+// The local resolver in this process, on loopback: its configuration file and the routes of its page.
+
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { describe, type TestContext, test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
+import { writeWhole } from '../../base/io/file.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { addressText } from '../../base/ip-address.ts'
+import type { Field, IngressRequest } from '../../edge/semantics/message.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { createPageHandler } from '../page-handler.ts'
+import { LocalResolver } from './local-resolver.ts'
+
+const other = '192.0.2.9'
+
+async function open(t: TestContext, text: string) {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-resolver-'))
+  const file = join(folder, 'resolver.yaml')
+  await writeFile(join(folder, 'list.txt'), '! a list\n||ads.example^\n')
+  await writeFile(file, text)
+  const pageOf = (resolver: LocalResolver) => createPageHandler(resolver, async () => undefined)
+  const start = () =>
+    LocalResolver.start({
+      given: { listen: ['127.0.0.1:0'], page: 'off', router: 'never' },
+      configurationFile: file,
+      roots: ['127.0.0.1'],
+      serverPort: 9,
+      anchors: [],
+      network: undefined,
+      gateway: undefined,
+      folder,
+      cacheFile: undefined,
+      pageOf,
+      system: {
+        signature: async () => '',
+        read: async () => ({ isConnected: true, servers: [], domains: [] }),
+      },
+      log: silentLog,
+    })
+  let resolver = await start()
+  let page = pageOf(resolver)
+  t.after(async () => {
+    await resolver[Symbol.asyncDispose]()
+    await rm(folder, { recursive: true })
+  })
+  return {
+    folder,
+    file,
+    status: () => resolver.status(),
+    async restart() {
+      await resolver[Symbol.asyncDispose]()
+      resolver = await start()
+      page = pageOf(resolver)
+    },
+    async lookUp(name: string): Promise<string> {
+      const port = Number(resolver.listeners.addresses[0]!.split(':')[1])
+      const { answers } = await queryDns({
+        server: '127.0.0.1',
+        port,
+        name,
+        type: types.A,
+        timeoutMs: 60_000,
+      })
+      return answers.map(({ data }) => addressText(dataOctets(data))).join()
+    },
+    /** A request with a body is a POST. */
+    async call(target: string, body?: object, client = '127.0.0.1', ...fields: Field[]) {
+      const request = {
+        method: body === undefined ? 'GET' : 'POST',
+        target,
+        fields: [['host', '127.0.0.1'], ...fields],
+        body: Readable.from([Buffer.from(JSON.stringify(body ?? ''))]),
+        client,
+        receivedAt: Date.now(),
+      }
+      const response = await page(request as unknown as IngressRequest)
+      return { ...JSON.parse(Buffer.from(response.body as Uint8Array).toString()), status: response.status }
+    },
+  }
+}
+
+describe('the local resolver', { concurrency: true }, () => {
+  test('applies a changed file, and keeps its settings if the file is invalid', async t => {
+    const { file, lookUp, status } = await open(t, 'localRecords:\n  - 192.168.1.9 nas.lan\n')
+    for (let i = 0; i < 4; i++) assert.equal(await lookUp('nas.lan'), '192.168.1.9')
+    await writeWhole(
+      file,
+      'block: list.txt\nforward: udp://127.0.0.1:9\nlisten: 0.0.0.0:0\nlocalRecords: [nas.lan A 10.0.0.9]\n',
+    )
+    await eventually('the record has changed', async () => (await lookUp('nas.lan')) === '10.0.0.9')
+    assert.equal(await lookUp('www.ads.example'), '0.0.0.0')
+    await lookUp('www.example')
+    assert.equal(status().upstreams[0]!.server, 'udp://127.0.0.1:9')
+    const rows: [text: string, problem: RegExp][] = [
+      ['blocks: list.txt', /no setting "blocks"/],
+      ['block: missing.txt', /no such file/],
+      ['rules:\n  - *.ads.example', /alias/],
+      ['rules: ["a b c"]', /rules:1: this is not a valid rule/],
+      ['rules:\n  - ||ads.example^', /in quotes/],
+      ['rules: ["||a.example^$client=10.0.0.1"]', /not supported.*"clients"/],
+      ['localRecords: [nas.lan 10.0.0.9]', /nas.lan A 192/],
+      ['fallback: 9.9.9.9', /encrypted/],
+      ['listen: 192.0.2.77:5353', /does not have this address/],
+      ['clients: [{ name: a, addresses: [nowhere] }]', /client "a": nowhere/],
+    ]
+    for (const [text, problem] of rows) {
+      await writeWhole(file, `${text}\n`)
+      await eventually(text, () => problem.test(status().configuration!.problem ?? ''))
+      assert.equal(await lookUp('ads.example'), '0.0.0.0')
+    }
+  })
+
+  test('without a gateway or a network, its check asks only name servers, and only for this machine', async t => {
+    const { call } = await open(t, `allow: ${other}\n`)
+    assert.equal((await call('/check', {}, other)).status, 401)
+    const { checks } = await call('/check', {})
+    assert.deepEqual([checks.length, checks[0].name, checks[0].state], [1, 'names', 'failed'])
+  })
+
+  test('blocks a name whose rule was switched off', async t => {
+    const { call, lookUp } = await open(t, 'rules: ["||a.example^$badfilter", "||B.example^$badfilter"]\n')
+    await call('/rule', { name: 'a.example', isBlocked: true })
+    assert.equal(await lookUp('a.example'), '0.0.0.0')
+    assert.match((await call('/rule', { name: 'b.example', isBlocked: true })).what, /badfilter overrides/)
+  })
+
+  test('names the rule, unblocks, pauses, and keeps the comments of the file', async t => {
+    const { file, folder, call, lookUp } = await open(
+      t,
+      '# mine\nblock: list.txt\nrules:\n  - one.example # why\n',
+    )
+    const { rule } = await call('/why?name=https://www.ads.example/page')
+    assert.deepEqual(rule, { list: join(folder, 'list.txt'), line: 2, text: '||ads.example^' })
+    await call('/rule', { name: 'www.ads.example', isBlocked: false })
+    assert.deepEqual([await lookUp('www.ads.example'), await lookUp('ads.example')], ['', '0.0.0.0'])
+    assert.match((await call('/rule', { name: 'a.www.ads.example', isBlocked: true })).what, /overrides/)
+    const text = await readFile(file, 'utf8')
+    assert.match(text, /^# mine\n.*# why\n {2}- "@@\|\|www.ads.example\^"/s)
+    for (const wrong of [
+      { block: ['/etc/passwd'] },
+      { forward: ['9.9.9.9'] },
+      { localRecords: ['a.lan A 1'] },
+    ])
+      assert.equal((await call('/settings', wrong)).status, 400)
+    assert.equal(await readFile(file, 'utf8'), text)
+    await call('/pause?minutes=5', {})
+    assert.equal(await lookUp('ads.example'), '')
+    await call('/pause?minutes=0', {})
+    assert.equal(await lookUp('ads.example'), '0.0.0.0')
+  })
+
+  test('applies the rules of each client', async t => {
+    const clients = [
+      { name: 'guests', addresses: ['192.0.2.0/24'], rules: ['||games.example^'] },
+      { name: 'work', addresses: [other], usesCommonLists: false },
+    ]
+    const { call } = await open(t, JSON.stringify({ block: ['list.txt'], clients }))
+    const blockedFor = async (client: string): Promise<boolean[]> => [
+      (await call(`/why?name=ads.example&client=${client}`)).security === 'blocked',
+      (await call(`/why?name=games.example&client=${client}`)).security === 'blocked',
+    ]
+    assert.deepEqual(await blockedFor('10.0.0.1'), [true, false])
+    assert.deepEqual(await blockedFor('192.0.2.1'), [true, true])
+    assert.deepEqual(await blockedFor(other), [false, false])
+    assert.deepEqual(await blockedFor('Guests'), [true, true])
+    assert.equal((await call('/why?name=ads.example&client=gusts')).status, 400)
+    for (const client of ['gusts', '10.0.0.1']) {
+      const { what } = await call('/rule', { name: 'ads.example', isBlocked: false, client })
+      assert.match(what, /No client has/)
+    }
+    const saved = await call('/rule', { name: 'ads.example', isBlocked: false, client: 'guests' })
+    assert.equal(saved.client, 'guests')
+    assert.deepEqual(await blockedFor('192.0.2.1'), [false, true])
+    assert.deepEqual(await blockedFor('10.0.0.1'), [true, false])
+    assert.deepEqual((await call('/rule', { name: 'games.example', isBlocked: false })).exceptFor, ['guests'])
+    assert.deepEqual((await call('/rule', { name: 'new.example', isBlocked: true })).exceptFor, ['work'])
+  })
+
+  test('answers wildcards of both formats, and says that a local record overrides a rule', async t => {
+    const localRecords = ['10.0.0.1 *.a.lan', '*.b.lan A 10.0.0.2', '10.0.0.3 x.b.lan', 'x.a.lan A 10.0.0.4']
+    const { call, lookUp } = await open(t, JSON.stringify({ localRecords }))
+    const found = await Promise.all(['y.z.a.lan', 'y.b.lan', 'x.b.lan', 'x.a.lan'].map(lookUp))
+    assert.deepEqual(found, ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4'])
+    assert.deepEqual((await call('/why?name=1.0.0.10.in-addr.arpa&type=PTR')).answers, [])
+    assert.match((await call('/rule', { name: 'x.b.lan', isBlocked: true })).what, /local record overrides/)
+  })
+
+  test('lets other machines read its state, and do more after a sign-in', async t => {
+    const { call, lookUp } = await open(t, `allow: ${other}\nqueryLog: clients\nblock: list.txt\n`)
+    await lookUp('ads.example')
+    assert.equal((await call('/status', undefined, '192.0.2.10')).status, 403)
+    assert.doesNotMatch(
+      JSON.stringify([await call('/status', undefined, other), await call('/history', undefined, other)]),
+      /ads/,
+    )
+    for (const target of ['/pause?minutes=1', '/flush', '/login', '/settings', '/rule', '/password'])
+      assert.equal((await call(target, {}, other)).status, 401, target)
+    assert.equal((await call('/queries', undefined, other)).status, 401)
+    assert.equal((await call('/flush', {}, '127.0.0.1', ['x-forwarded-for', other])).status, 401)
+    assert.equal((await call('/flush', {}, '127.0.0.1', ['origin', 'http://evil.example'])).status, 403)
+    assert.match((await call('/sign-in', { password: '' }, other)).what, /no password/)
+    await call('/password', { password: 'correct horse' })
+    const { token } = await call('/sign-in', { password: 'correct horse' }, other)
+    const pause = async () =>
+      (await call('/pause?minutes=0', {}, other, ['authorization', `Bearer ${token}`])).status
+    assert.equal(await pause(), 200)
+    await call('/password', { password: 'another horse' })
+    assert.equal(await pause(), 401)
+    const tries = await Promise.all(
+      Array.from({ length: 12 }, () => call('/sign-in', { password: 'x' }, other)),
+    )
+    assert.deepEqual(new Set(tries.map(({ status }) => status)), new Set([403, 429]))
+  })
+
+  test('keeps its log and its days over a restart, and deletes a log that is switched off', async t => {
+    const { call, lookUp, restart, folder } = await open(t, 'queryLog: clients\nblock: list.txt\n')
+    for (let i = 0; i < 120; i++) await lookUp(i % 4 === 0 ? 'ADS.example' : 'localhost')
+    await eventually('all are counted', async () => (await call('/status')).statistics.queries >= 120)
+    await restart()
+    const { days, blocked, clients } = await call('/history?days=2')
+    assert.ok(days.reduce((sum: number, day: { queries: number }) => sum + day.queries, 0) >= 120)
+    assert.deepEqual([blocked[0].name, clients[0].name], ['ads.example.', '127.0.0.1'])
+    assert.ok((await call('/queries?search=Ads&only=blocked')).queries.length >= 30)
+    const { queries, hasMore } = await call('/queries')
+    assert.ok(hasMore && (await call(`/queries?before=${queries.at(-1).id}`)).queries.length >= 20)
+    await call('/settings', { queryLog: 'off' })
+    assert.deepEqual([(await call('/queries')).queries, existsSync(join(folder, 'log'))], [[], false])
+  })
+})

@@ -1,0 +1,377 @@
+// The process behind `inxt resolver`: connects the recursor, the names of a network, the user's lists, and the servers.
+//
+// Changed settings replace only the parts that depend on them. If a part cannot be opened, all stay as they were.
+
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault, faultCodes, isFault } from '../../base/fault.ts'
+import { oncePerTurn, realClock } from '../../base/io/clock.ts'
+import { watchFiles } from '../../base/io/file-watcher.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import type { Log } from '../../base/io/log.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
+import { afterThisTurn } from '../../base/io/yield.ts'
+import { createMeter } from '../../base/meter.ts'
+import { dayCounts, type ResolverStatus } from '../../base/resolver-api.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { createRepeatedTable, type RepeatedTable } from '../../resolver/io/repeated-answers.ts'
+import { type Decision, decide, type Filter } from '../../resolver/recursive/blocked-names.ts'
+import { clientFilter } from '../../resolver/recursive/io/allowed-clients.ts'
+import type { NetworkRecursor } from '../../resolver/recursive/io/network-recursor.ts'
+import { followAliases } from '../../resolver/recursive/local-aliases.ts'
+import { createLocalAnswers } from '../../resolver/recursive/local-answers.ts'
+import type { NetworkSource } from '../../resolver/recursive/local-domains.ts'
+import type { Recursor, Resolution } from '../../resolver/recursive/recursor.ts'
+import { createLocalResponder, type LocalResponder } from '../../resolver/recursive/responder.ts'
+import { createStatistics, type DayCounts, type Statistics } from '../../resolver/recursive/statistics.ts'
+import { isWithin, type Name } from '../../resolver/wire/name.ts'
+import { type GivenSettings, mergeSettings, type ResolverSettings } from '../resolver-settings.ts'
+import { readConfiguration, withFullPaths, writeConfiguration } from './configuration-file.ts'
+import type { EnsNames } from './ens-names.ts'
+import { KeptRecursor, type RecursionBase, recursionKey } from './kept-recursor.ts'
+import type { LocalGateway } from './local-gateway.ts'
+import { NamePolicy } from './name-policy.ts'
+import {
+  type GatewayOptions,
+  type NetworkNames,
+  openNetworkNames,
+  type ResolverNetwork,
+} from './network-names.ts'
+import { ResolverListeners } from './resolver-listeners.ts'
+import type { SavedQueries } from './saved-queries.ts'
+import { systemNetwork } from './system-network.ts'
+
+/** `folder` also keeps the zones of owners, lists from the web, and the log. */
+export interface LocalResolverOptions extends RecursionBase {
+  /** These settings come from the command line. */
+  readonly given: GivenSettings
+  /** The file need not exist. */
+  readonly configurationFile: string
+  readonly network: ResolverNetwork | undefined
+  /**
+   * The gateway serves the sites of the network and of ENS on this machine. Without it, answers name edges. Its
+   * `settings` say where ENS and IPFS are reached.
+   */
+  readonly gateway: (GatewayOptions & { readonly settings: Settings }) | undefined
+  readonly pageOf: (resolver: LocalResolver) => Handler
+  /** The default is the network of this machine. */
+  readonly system?: NetworkSource
+  readonly log: Log
+}
+
+/** This many encoded answers are cached. Each takes about 500 bytes. */
+const encodedMax = 32_768
+/** The size must be a power of two. */
+const repeatedMax = 16_384
+const upstreamsShown = 12
+const checkedEveryMs = 5000
+const noFilter: Filter = { own: [], lists: [] }
+const savedDays = v.object({ version: v.literal(1), days: v.array(dayCounts) })
+
+export class LocalResolver implements AsyncDisposable {
+  /** These settings are in force. */
+  settings!: ResolverSettings
+  /** These are the settings of the configuration file, as they are written there. */
+  fileSettings: GivenSettings = {}
+  hasFile = false
+  policy!: NamePolicy
+  savedQueries: SavedQueries | undefined
+  isAllowed = clientFilter([])
+  names: NetworkNames | undefined
+  gateway: LocalGateway | undefined
+  readonly listeners: ResolverListeners
+  readonly #options: LocalResolverOptions
+  readonly #stack = new AsyncDisposableStack()
+  readonly #inTurn = createKeyedMutex()
+  readonly #meter = createMeter()
+  readonly #repeated: RepeatedTable | undefined
+  readonly #responder: LocalResponder
+  readonly #startedAt = Date.now()
+  #ens: EnsNames | undefined
+  #statistics!: Statistics
+  #kept!: KeptRecursor
+  #fileProblem: string | null = null
+  #pause: { readonly until: number; readonly cancel: () => void } | undefined
+
+  /** Faults: input/invalid, net/port-taken, config/*. */
+  static async start(options: LocalResolverOptions): Promise<LocalResolver> {
+    const resolver = new LocalResolver(options)
+    try {
+      await resolver.#start()
+      return resolver
+    } catch (error) {
+      await resolver[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  private constructor(options: LocalResolverOptions) {
+    const { log } = options
+    this.#options = options
+    const onEncoded = (count: number): void => this.#statistics.onEncoded(count)
+    const repeated = (this.#repeated = createRepeatedTable(log, repeatedMax, onEncoded))
+    const recursor: Pick<Recursor, 'resolve' | 'refusal'> = {
+      resolve: (name, type, wanted) => this.recursor.resolve(name, type, wanted),
+      refusal: (name, type) => this.recursor.refusal(name, type),
+    }
+    const local = createLocalAnswers({
+      filterOf: client => this.#filterOf(client),
+      hosts: () => this.policy.hosts,
+      records: () => this.policy.records,
+      isPrivate: (name, client) => this.policy.isPrivate(name) || this.recursor.isLocal(name, client),
+    })
+    const inspect: typeof local.inspect = (name, resolution, client) =>
+      local.inspect(name, this.recursor.explain(name, resolution), client)
+    const answer = (name: Name, type: number, client: string) =>
+      local.answer(name, type, client) ?? this.names?.answer(name, type) ?? this.#ensAnswer(name, type)
+    this.#responder = createLocalResponder({
+      // The add-on cannot tell the clients on this machine apart.
+      repeated: repeated && {
+        set: (packet, answer, aging) => this.policy.hasClients || repeated.set(packet, answer, aging),
+        clear: () => repeated.clear(),
+      },
+      recursor,
+      isAllowed: address => this.isAllowed(address),
+      identify: address => this.policy.neighbours?.discover(address),
+      sharesAnswers: client =>
+        this.settings.queryLog === 'off' &&
+        this.policy.clientAt(client) === undefined &&
+        !this.recursor.link.servers.includes(client),
+      now: oncePerTurn(realClock.now),
+      encodedMax,
+      local: followAliases(answer, inspect, recursor),
+      inspect,
+      onAnswer: event => this.#statistics.onAnswer(event),
+      onEncoded,
+      onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
+      later: afterThisTurn,
+    })
+    const serving = { respond: this.#responder.respond, repeated, meter: this.#meter, log }
+    this.listeners = new ResolverListeners(serving, options.pageOf(this))
+  }
+
+  get recursor(): NetworkRecursor {
+    return this.#kept.recursor
+  }
+
+  status(): Omit<ResolverStatus, 'access'> {
+    this.#repeated?.countSent()
+    const { configurationFile: file, given } = this.#options
+    return {
+      addresses: this.listeners.addresses,
+      startedAt: this.#startedAt,
+      statistics: this.#statistics.read(),
+      cache: this.recursor.store.usage(),
+      upstreams: this.recursor.link.times.read(upstreamsShown),
+      network: this.names?.status() ?? null,
+      lists: this.policy.lists.files(),
+      ...this.recursor.status(),
+      pausedUntil: this.#pause?.until ?? null,
+      configuration: {
+        file,
+        problem: this.#fileProblem,
+        queryLog: this.settings.queryLog,
+        isLogFixed: given.queryLog !== undefined,
+      },
+    }
+  }
+
+  /** Returns the checks of `inxt doctor`. */
+  async check() {
+    const { checkResolver } = await import('./check-resolver.ts')
+    return checkResolver(this.recursor, this.#options.network, this.#options.gateway?.settings)
+  }
+
+  days(): readonly DayCounts[] {
+    this.#repeated?.countSent()
+    return this.#statistics.days()
+  }
+
+  /** Returns what the client would get now. */
+  resolve(name: Name, type: number, client: string): Promise<Resolution> {
+    return this.#responder.resolve(name, type, client)
+  }
+
+  /** Returns the rule for the name, also during a pause. */
+  decide(name: Name, client: string): Decision | undefined {
+    return decide(this.policy.filterOf(client), name)
+  }
+
+  /** Returns the number of removed entries. */
+  flush(name: Name): number {
+    this.#responder.clear()
+    return this.recursor.flush(other => isWithin(other, name))
+  }
+
+  /** No list blocks a name for this time; 0 ends the pause. Returns its end. */
+  pause(minutes: number): number | null {
+    const pauseMs = minutes * 60_000
+    this.#pause?.cancel()
+    this.#pause =
+      minutes > 0
+        ? { until: Date.now() + pauseMs, cancel: realClock.after(pauseMs, () => this.pause(0)) }
+        : undefined
+    this.#responder.clear()
+    return this.#pause?.until ?? null
+  }
+
+  /** Applies changes to the settings of the file, and saves them. After a Fault, nothing has changed. */
+  change(changesOf: (before: GivenSettings) => GivenSettings): Promise<void> {
+    const { configurationFile: file } = this.#options
+    return this.#inTurn('', async () => {
+      const before = (await readConfiguration(file)) ?? {}
+      const changes = changesOf(before)
+      await this.#apply({ ...before, ...changes }, () => writeConfiguration(file, changes))
+      this.hasFile = true
+    })
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#inTurn('', () => this.#stack.disposeAsync())
+  }
+
+  /** The user may have named another server for .eth. */
+  #ensAnswer(name: Name, type: number): Promise<Resolution> | undefined {
+    return this.#ens === undefined || this.policy.isPrivate(name) ? undefined : this.#ens.answer(name, type)
+  }
+
+  #filterOf(client: string): Filter {
+    return this.#pause === undefined ? this.policy.filterOf(client) : noFilter
+  }
+
+  async #start(): Promise<void> {
+    const { network, gateway, folder, configurationFile: file, log } = this.#options
+    const stack = this.#stack
+    const parse = (json: unknown) => (v.is(savedDays, json) ? json.days : undefined)
+    const text = (): string => JSON.stringify({ version: 1, days: this.days() })
+    const days = await openStateFile(join(folder, 'days.json'), { parse, text }, log)
+    this.#statistics = createStatistics({
+      level: () => this.settings.queryLog,
+      now: oncePerTurn(Date.now),
+      days: days.restored,
+      onLogged: query => this.savedQueries?.add(query),
+    })
+    const context = { meter: this.#meter, log, stack }
+    const sitesAt = gateway && { ...gateway, httpsPort: () => this.gateway?.https?.port ?? 0 }
+    this.names = network && (await openNetworkNames(network, sitesAt, folder, context))
+    if (gateway !== undefined) {
+      const [{ EnsNames }, { openLocalGateway }] = await Promise.all([
+        import('./ens-names.ts'),
+        import('./local-gateway.ts'),
+      ])
+      const recursor = { resolve: (name: Name, type: number) => this.recursor.resolve(name, type) }
+      const { settings, folder, http } = gateway
+      this.#ens = new EnsNames({ ...context, settings, folder }, http.address, recursor)
+      this.gateway = await openLocalGateway(
+        gateway,
+        [this.names?.sites ?? [], this.#ens.sites].flat(),
+        context,
+      )
+    }
+    stack.defer(async () => {
+      await this.listeners[Symbol.asyncDispose]()
+      this.#pause?.cancel()
+      this.policy?.[Symbol.dispose]()
+      this.savedQueries?.[Symbol.dispose]()
+      await this.#kept?.[Symbol.asyncDispose]()
+    })
+    const logBug = (err: unknown): void => log.error({ err }, 'applying the settings failed because of a bug')
+    stack.use(await watchFiles([file], () => void this.#reload().catch(logBug), log))
+    await this.#inTurn('', async () => {
+      const read = await readConfiguration(file)
+      this.hasFile = read !== undefined
+      await this.#apply(read ?? {})
+    })
+    stack.defer(() => days.close())
+    const check = async (): Promise<void> => {
+      days.touch()
+      // The timer stands still while the machine sleeps.
+      if (this.#pause !== undefined && this.#pause.until <= Date.now()) this.pause(0)
+      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings))
+      await this.policy.neighbours?.refresh()
+    }
+    stack.defer(startInterval(checkedEveryMs, check, error => isFault(error) || logBug(error)))
+  }
+
+  #reload(): Promise<void> {
+    const { configurationFile: file, log } = this.#options
+    return this.#inTurn('', async () => {
+      if (this.#stack.disposed) return
+      try {
+        const read = await readConfiguration(file)
+        if (read === undefined && this.hasFile)
+          throw new Fault('config/unreadable', `${file}: the file is gone`)
+        this.hasFile = read !== undefined
+        if (JSON.stringify(read ?? {}) !== JSON.stringify(this.fileSettings)) await this.#apply(read ?? {})
+        this.#fileProblem = null
+      } catch (error) {
+        if (!isFault(error)) throw error
+        const { message: what, hint, code } = error
+        // The general hint of a code speaks of commands, and adds nothing here.
+        this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
+        log.warn(
+          { what: this.#fileProblem },
+          'the configuration file is not applied, and the last settings stay',
+        )
+      }
+    })
+  }
+
+  /** `save` is called when all parts are open. */
+  async #apply(fileSettings: GivenSettings, save?: () => Promise<void>): Promise<void> {
+    const { given, configurationFile, folder, log, system = systemNetwork() } = this.#options
+    const settings = mergeSettings(given, withFullPaths(fileSettings, configurationFile))
+    const before = {
+      settings: this.settings as ResolverSettings | undefined,
+      policy: this.policy,
+      kept: this.#kept,
+    }
+    const onChange = this.#responder.clear
+    const isAllowed = clientFilter(settings.allow)
+    await using opened = new AsyncDisposableStack()
+    let { kept } = before
+    if (before.settings === undefined || recursionKey(settings) !== recursionKey(before.settings))
+      kept = opened.use(new KeptRecursor(settings, this.#options, { system, log, onChange }))
+    const lists = { folder: join(folder, 'lists'), log, onChange }
+    const policy = opened.use(await NamePolicy.open(settings, lists, before.policy))
+    if (kept !== before.kept) {
+      await before.kept?.save()
+      await kept.start()
+    }
+    await save?.()
+    if (before.settings !== undefined) await this.listeners.update(settings)
+    opened.move()
+    this.settings = settings
+    this.fileSettings = fileSettings
+    this.policy = policy
+    this.isAllowed = isAllowed
+    this.#kept = kept
+    onChange()
+    before.policy?.[Symbol.dispose]()
+    if (kept !== before.kept) await before.kept?.[Symbol.asyncDispose]()
+    // At the start, all parts must be there before the first query. The log waits for the ports, which show that no
+    // other resolver uses this folder.
+    if (before.settings === undefined) await this.listeners.update(settings)
+    if (settings.queryLog !== before.settings?.queryLog || settings.logDays !== before.settings.logDays)
+      await this.#openLog(settings)
+  }
+
+  /** A log that is switched off is deleted. */
+  async #openLog({ queryLog, logDays }: ResolverSettings): Promise<void> {
+    const { folder, log } = this.#options
+    const file = join(folder, 'log', 'queries.sqlite')
+    this.savedQueries?.[Symbol.dispose]()
+    this.savedQueries = undefined
+    try {
+      if (queryLog === 'off' || logDays === 0) await rm(join(folder, 'log'), { recursive: true, force: true })
+      if (queryLog === 'off') return
+      const { SavedQueries } = await import('./saved-queries.ts')
+      this.savedQueries = await SavedQueries.open(file, logDays, log)
+    } catch (error) {
+      log.warn({ what: (error as Error).message }, 'the query log cannot be used')
+    }
+  }
+}

@@ -1,0 +1,92 @@
+// The hardware addresses of the devices in the local network, from the kernel's tables for ARP and neighbour discovery.
+
+import { execFile } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { promisify } from 'node:util'
+import { Fault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
+
+const strangersMax = 1000
+/** A device in a wireless network answers the kernel within this time, because it has just sent a query. */
+const discoveryMs = 100
+const discardPort = 9
+
+/** Returns the text as the kernel writes it, or undefined if it is no hardware address. */
+export function hardwareAddressIn(text: string): string | undefined {
+  return /^[\da-f]{2}([:-][\da-f]{2}){5}$/i.test(text) ? text.toLowerCase().replaceAll('-', ':') : undefined
+}
+
+export class Neighbours {
+  #table = new Map<string, string>()
+  /** These addresses are being looked for, or were not found, as happens for every machine behind a router. */
+  readonly #strangers = new Map<string, Promise<void> | undefined>()
+  #reading: Promise<void> | undefined
+
+  hardwareOf(address: string): string | undefined {
+    return this.#table.get(withoutInterface(address))
+  }
+
+  /** Returns the IP addresses that the kernel knows for a device now. */
+  addressesOf(hardware: string): string[] {
+    return [...this.#table].flatMap(([address, other]) => (other === hardware ? address : []))
+  }
+
+  /** A device that was too slow for `discover` is found here. Fault tool/missing. */
+  async refresh(): Promise<void> {
+    this.#table = await readTable()
+    const isFull = this.#strangers.size >= strangersMax
+    for (const [address, search] of this.#strangers)
+      if (search === undefined && (isFull || this.hardwareOf(address))) this.#strangers.delete(address)
+  }
+
+  /** Returns a promise while the kernel is asked for a new address, so that its first query gets the device's rules. */
+  discover(address: string): Promise<void> | undefined {
+    if (this.#strangers.has(address)) return this.#strangers.get(address)
+    if (this.hardwareOf(address) !== undefined || this.#strangers.size >= strangersMax) return undefined
+    if (address.startsWith('127.') || address === '::1') return undefined
+    const found = this.#lookFor(address).finally(() => {
+      if (this.hardwareOf(address) === undefined) this.#strangers.set(address, undefined)
+      else this.#strangers.delete(address)
+    })
+    this.#strangers.set(address, found)
+    return found
+  }
+
+  async #lookFor(address: string): Promise<void> {
+    await this.#readAgain()
+    if (this.hardwareOf(address) !== undefined) return
+    // The kernel looks a neighbour up only when it has something to send.
+    const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4').on('error', () => {})
+    socket.send('', discardPort, address, () => {})
+    await delay(discoveryMs)
+    socket.close()
+    await this.#readAgain()
+  }
+
+  /** One program runs at a time. After a failure the last table stays. */
+  #readAgain(): Promise<void> {
+    this.#reading ??= readTable()
+      .catch(() => this.#table)
+      .then(table => {
+        this.#table = table
+        this.#reading = undefined
+      })
+    return this.#reading
+  }
+}
+
+async function readTable(): Promise<Map<string, string>> {
+  const limits = { timeout: 2000, maxBuffer: 16 * 1024 * 1024 }
+  const { stdout } = await promisify(execFile)('ip', ['neigh', 'show'], limits).catch((cause: Error) => {
+    throw new Fault(
+      'tool/missing',
+      `hardware addresses of clients need Linux and \`ip neigh\`: ${cause.message}`,
+      {
+        hint: 'Install iproute2, or name the clients by their IP addresses.',
+        cause,
+      },
+    )
+  })
+  return new Map(Array.from(stdout.matchAll(/^(\S+) .*\blladdr (\S+)/gm), ([, ip, mac]) => [ip!, mac!]))
+}

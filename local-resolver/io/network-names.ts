@@ -1,0 +1,209 @@
+// The names of one network at the local resolver, with real endpoints and edges.
+
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { edgeApi } from '../../base/api/edge.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { dateOf, realClock } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { Log } from '../../base/io/log.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import type { Meter } from '../../base/meter.ts'
+import type { ResolverStatus } from '../../base/resolver-api.ts'
+import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
+import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
+import type { ProofTarget } from '../../registry-contract/proofs/name-proof.ts'
+import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
+import { discoveryApi } from '../../services/discovery/api.ts'
+import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
+import { RegistryNames } from '../registry-names.ts'
+import type { SiteServices } from '../site-services.ts'
+import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
+import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
+import type { PublishedZones } from './published-zones.ts'
+import { openSavedNames } from './saved-names.ts'
+import type { SiteGatewayOptions } from './site-gateway.ts'
+
+/** The resolver must know this much of a network to answer for its names. */
+export interface ResolverNetwork {
+  readonly addresses: Addresses
+  readonly endpoints: readonly Rpc[]
+  readonly headers: HeaderSource
+  /** The URLs of the beacon nodes are separated by commas. */
+  readonly beacons?: string | undefined
+  /** This is true if `headers` have the latest block, not the last final one. */
+  readonly hasLatest: boolean
+  readonly edges: () => readonly MeasuredEdge[]
+}
+
+/** The gateway serves sites at these addresses, within these limits. */
+export type GatewayOptions = GatewayAddresses & Pick<SiteGatewayOptions, 'share' | 'folder' | 'bytesMax'>
+
+export interface NetworkNames extends RegistryAnswers {
+  readonly sites: GatewaySites | undefined
+  status(): ResolverStatus['network']
+}
+
+const namesShown = 20
+const edgesShown = 12
+const recordsMs = 2000
+/** This many edges are asked for the services of a site, one after the other. */
+const edgesAsked = 3
+const zonesBytesMax = 64 * 1024 * 1024
+
+/** Most people ask for no services, and the check of signatures needs memory. */
+function loadedWhenAsked(request: (site: string) => Promise<readonly Uint8Array[]>): SiteServices {
+  let loaded: SiteServices | undefined
+  return {
+    async load(site, publishers) {
+      const { createSiteServices } = await import('../site-services.ts')
+      loaded ??= createSiteServices({ request, now: realClock.now, wallNow: Date.now })
+      await loaded.load(site, publishers)
+    },
+    service: (...name) => loaded?.service(...name),
+  }
+}
+
+/** Reads from the nearest edge that answers. Throws Fault `net/unreachable`. */
+async function readRegistrations(edges: readonly EdgeTime[], site: string): Promise<readonly Uint8Array[]> {
+  let failure: unknown = new Fault('net/unreachable', 'no edge answers')
+  for (const { edge } of edges.slice(0, edgesAsked)) {
+    try {
+      const call = { params: { domain: site }, query: { records: 'all' }, timeoutMs: recordsMs }
+      const { records = [] } = await callEdge(edge, discoveryApi.services, call)
+      return records.map(text => Buffer.from(text, 'base64url'))
+    } catch (error) {
+      if (!isFault(error)) throw error
+      failure = error
+    }
+  }
+  throw failure
+}
+
+/** If there is a gateway, answers have its address in place of those of edges. Faults: net/port-taken, config/*. */
+export async function openNetworkNames(
+  network: ResolverNetwork,
+  gatewayOptions: (GatewayOptions & { readonly httpsPort: () => number }) | undefined,
+  /** The zones of owners and the proved names are stored here. */
+  folder: string,
+  { meter, log, stack }: { readonly meter: Meter; readonly log: Log; readonly stack: AsyncDisposableStack },
+): Promise<NetworkNames> {
+  const { addresses, endpoints, headers } = network
+  const { suffix, suffixNode } = addresses
+  const times = createEdgeTimes(network.edges, realRandom)
+  void times.refresh()
+  const prove = async (header: Promise<TrustedHeader>, target: ProofTarget) =>
+    network.hasLatest
+      ? proveNewest(endpoints, header, target)
+      : proveByAny(endpoints, (await header).bytes, target)
+  const registry = addresses.contracts.NameRegistry
+  // The first proof loads much code and opens the connections, so nobody should wait for it.
+  void prove(headers.newest(Date.now()), { registry: registry.address, node: suffixNode }).catch(withoutFault)
+  const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
+  const saved = await openSavedNames(join(folder, 'names.json'), place, () => names, log)
+  const names: RegistryNames = new RegistryNames({
+    restored: saved.restored,
+    onChange: saved.onChange,
+    suffix,
+    suffixNode,
+    registry,
+    headers,
+    clock: realClock,
+    wallNow: Date.now,
+    async prove(header, target) {
+      const { record } = await prove(header, target)
+      return { record, source: `endpoint ${endpoints[0]!.host}` }
+    },
+    edges: () =>
+      times.near().map(({ edge }) => ({
+        label: edge.address,
+        async records(key) {
+          const { records } = await callEdge(edge, edgeApi.records, { query: { key }, timeoutMs: recordsMs })
+          return records.map(({ value }) => Buffer.from(value, 'base64url'))
+        },
+      })),
+    async followedRoot(label, source) {
+      if (times.near().length === 0) await times.refresh()
+      return agreedVersion(
+        times.near().map(({ edge }) => edge),
+        label,
+        source,
+      )
+    },
+    onLie: (edge, label, what) => log.warn({ edge, label, what }, 'an edge gave an invalid proof'),
+  })
+  stack.defer(saved.close)
+  const near = () => {
+    void times.refresh()
+    return times.near()
+  }
+  const onMismatch = (edge: string, cid: string): void => {
+    names.liars.add(edge)
+    log.warn({ edge, cid }, 'an edge sent wrong bytes')
+  }
+  // The gateway takes as long to load as everything else, and few people use it.
+  const load = () => import('./site-gateway.ts')
+  const isPrivate = addresses.builtIn !== undefined
+  const sites =
+    gatewayOptions &&
+    (await (
+      await load()
+    ).openSiteGateway({ ...gatewayOptions, isPrivate, suffix, names, near, onMismatch, meter, log }, stack))
+  const addressed = (address: string, httpsPort: number) =>
+    isIP(address) === 6 ? { ipv6: address, httpsPort } : { ipv4: address, httpsPort }
+  // Read when the first name with a zone is asked for.
+  let zones: Promise<PublishedZones> | undefined
+  let opened: PublishedZones | undefined
+  const content = { folder: join(folder, 'zones'), bytesMax: zonesBytesMax, near, onMismatch, meter }
+  const loadZone = async (label: string): Promise<void> => {
+    zones ??= import('./published-zones.ts').then(({ openPublishedZones }) =>
+      openPublishedZones({ ...content, suffix, names, log }, stack),
+    )
+    opened = await zones
+    await opened.load(label)
+  }
+  const { answer } = createRegistryAnswers({
+    services: loadedWhenAsked(site => readRegistrations(near(), site)),
+    zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
+    suffix,
+    names,
+    meter,
+    awaitEdges: times.refresh,
+    isGateway: sites !== undefined,
+    near: () =>
+      gatewayOptions === undefined
+        ? near().map(({ edge: { address, httpsPort } }) => addressed(address, httpsPort))
+        : [addressed(gatewayOptions.http.address, gatewayOptions.httpsPort())],
+  })
+  return {
+    answer,
+    sites,
+    status: () => statusOf(suffix, names, times),
+  }
+}
+
+function statusOf(
+  suffix: string,
+  names: RegistryNames,
+  times: ReturnType<typeof createEdgeTimes>,
+): ResolverStatus['network'] {
+  const [nearest] = times.near()
+  const edge = nearest ? { address: nearest.edge.address, rttMs: nearest.rttMs! } : null
+  const measured = times.all().toSorted((a, b) => (a.rttMs ?? 1e9) - (b.rttMs ?? 1e9))
+  return {
+    suffix,
+    names: names.recent(namesShown).map(([label, { site, record, source, provedAt }]) => ({
+      name: `${label}.${suffix}`,
+      isRegistered: site !== undefined,
+      block: record.block.number,
+      source,
+      provedAt: dateOf(provedAt),
+      edge: site?.contentCid === undefined ? null : edge,
+    })),
+    edges: measured.slice(0, edgesShown).map(({ edge: { address }, rttMs = null }) => {
+      return { address, rttMs, isLiar: names.liars.has(address) }
+    }),
+  }
+}

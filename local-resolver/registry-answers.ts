@@ -1,0 +1,148 @@
+// Answers for the names of a network at the local resolver.
+//
+// A name is proven first (`registry-names.ts`). Then the same responder that edges run answers from the proven record,
+// so that both say the same, with the live edges that are nearest to this machine.
+
+import { isFault } from '../base/fault.ts'
+import { memoize } from '../base/memoize.ts'
+import type { Meter } from '../base/meter.ts'
+import { followedSource } from '../content/ipfs/content-path.ts'
+import { siteAlpn } from '../daemon/live-edges.ts'
+import { createResponder, type Respond, type ResponderOptions } from '../resolver/authoritative/responder.ts'
+import { reasons } from '../resolver/recursive/extended-dns-error.ts'
+import type { Resolution } from '../resolver/recursive/recursor.ts'
+import { localResolution } from '../resolver/recursive/responder.ts'
+import { classes, rcodes, types } from '../resolver/wire/codes.ts'
+import { decodeMessage, encodeMessage, rcodeOf } from '../resolver/wire/message.ts'
+import { foldCase, isWithin, labelsOf, type Name, parentOf, parseName } from '../resolver/wire/name.ts'
+import { withUnsignedServices } from '../resolver/zone/dns-sd-zones.ts'
+import type { EdgeAddress } from '../resolver/zone/edge-name-servers.ts'
+import { rrsetsOf } from '../resolver/zone/rrset.ts'
+import { reservedLabels } from '../resolver/zone/suffix-zone.ts'
+import type { Zone } from '../resolver/zone/zone.ts'
+import type { RegistryNames } from './registry-names.ts'
+import type { SiteServices } from './site-services.ts'
+
+export interface RegistryAnswersOptions {
+  readonly suffix: string
+  readonly names: RegistryNames
+  /** Owners published these zones for their names. */
+  readonly zones?: { load(label: string): Promise<void>; zones(): readonly Zone[] }
+  readonly services?: SiteServices
+  /** `near` is a gateway on this machine, for the addresses of all sites. */
+  readonly isGateway?: boolean
+  /** Returns the live edges, the nearest first. It never waits. */
+  readonly near: () => readonly EdgeAddress[]
+  /** Resolves when edges were measured; called when `near` returns none. */
+  readonly awaitEdges: () => Promise<void>
+  readonly meter: Meter
+}
+
+export interface RegistryAnswers {
+  /** Returns undefined for a name outside the suffix. */
+  answer(name: Name, type: number): Promise<Resolution> | undefined
+}
+
+/** Edges put as many into an answer. */
+const addressesMax = 4
+const ttlS = 5
+const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
+const noZones: readonly Zone[] = []
+
+export function createRegistryAnswers(options: RegistryAnswersOptions): RegistryAnswers {
+  const { names, near, awaitEdges } = options
+  const suffix = parseName(options.suffix)
+  const common: ResponderOptions = {
+    suffixes: [options.suffix],
+    names: {
+      site: label => names.latest(label)?.site,
+      isRoot: () => true,
+      serial: () => names.height,
+      ...(options.services && { service: options.services.service }),
+    },
+    edges: {
+      near: (_site, _client, countMax, hasIpv6) =>
+        near()
+          .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
+          .slice(0, countMax),
+      servers: () =>
+        near().map(address => ({
+          name: `edge-${(address.ipv4 ?? address.ipv6)!.replace(/[.:]+/g, '-')}`,
+          address,
+        })),
+    },
+    addressesMax,
+    cacheMax: 0,
+    alpn: siteAlpn,
+    usesSubnets: false,
+    meter: options.meter,
+  }
+  const respond = createResponder({ ...common, zones: zonesWithServices(options, suffix) })
+  // Signed zones can only name edges, not the gateway.
+  const respondSites = options.isGateway ? createResponder(common) : respond
+  const find = async (name: Name, type: number): Promise<Resolution> => {
+    const labels = labelsOf(foldCase(name.slice(0, name.length - suffix.length) as Name))
+    const label = labels.at(-1)
+    let source = 'the network'
+    let isProved = false
+    if (label !== undefined && !reservedLabels.has(label)) {
+      try {
+        const proven = await names.find(label)
+        if (proven.record.zonehash !== '0x') await options.zones?.load(label)
+        const { owner, delegate } = proven.record
+        const isService = proven.site !== undefined && labels.length > 1 && labels[0] !== '_dnslink'
+        if (isService) await options.services?.load(label, [owner, delegate])
+        const followed = followedSource(proven.record.contenthash)
+        isProved = followed === undefined
+        source = `storage proof at block ${proven.record.block.number}, ${proven.source}`
+        if (followed !== undefined)
+          source += `; the site follows ${followed}, and most edges name its version`
+      } catch (error) {
+        if (!isFault(error)) throw error
+        if (error.code !== 'name/invalid') {
+          const reason = { code: reasons.noReachableAuthority, text: error.message }
+          return localResolution(rcodes.SERVFAIL, [], { ttlS: 0, source: 'the network', reason })
+        }
+      }
+    }
+    if (near().length === 0) await awaitEdges()
+    const answer = ask(siteTypes.has(type) ? respondSites : respond, name, type, source)
+    return { ...answer, isProved }
+  }
+  return {
+    answer: (name, type) => (isWithin(name, suffix) ? find(name, type) : undefined),
+  }
+}
+
+/**
+ * Returns the zones of owners with the services of their sites, also the signed ones: this resolver has checked both,
+ * and asks for no proofs.
+ */
+function zonesWithServices({ zones, services }: RegistryAnswersOptions, suffix: Name): () => readonly Zone[] {
+  if (zones === undefined || services === undefined) return () => zones?.zones() ?? noZones
+  const withServices = (zone: Zone): Zone =>
+    parentOf(zone.apex) === suffix ? withUnsignedServices(zone, labelsOf(zone.apex)[0]!, services) : zone
+  return memoize(zones.zones, all => all.map(withServices))
+}
+
+function ask(respond: Respond, name: Name, type: number, source: string): Resolution {
+  const packet = encodeMessage({
+    id: 0,
+    flags: 0,
+    questions: [{ name, type, class: classes.IN }],
+    answers: [],
+    authorities: [],
+    additionals: [],
+  })
+  const message = decodeMessage(respond(packet, { address: '127.0.0.1', port: 1 }, 'tcp')!)
+  const rcode = rcodeOf(message)
+  const authorities = rrsetsOf(message.authorities)
+  return localResolution(rcode, rrsetsOf(message.answers), {
+    ttlS: rcode === rcodes.SERVFAIL ? 0 : ttlS,
+    source,
+    authorities,
+    ...(rcode === rcodes.SERVFAIL && {
+      reason: { code: reasons.noReachableAuthority, text: 'no edge of the network can be reached' },
+    }),
+  })
+}

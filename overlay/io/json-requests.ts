@@ -1,0 +1,44 @@
+// Requests between edges whose both sides are JSON with a schema.
+
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import type { Log } from '../../base/io/log.ts'
+import { type Infer, parseJson, type Schema } from '../../base/schema.ts'
+import type { PeerId } from '../peer-id.ts'
+import type { PeerChannel } from './peer-channel.ts'
+import { PeerRequests } from './peer-requests.ts'
+
+export interface JsonService<Request extends Schema, Response extends Schema> {
+  readonly name: string
+  readonly request: Request
+  readonly response: Response
+  readonly bytesMax: number
+  readonly timeoutMs: number
+  answer(request: Infer<Request>, from: PeerId): Infer<Response> | Promise<Infer<Response>>
+}
+
+/** Faults: net/unreachable, bytes/malformed, and those of the other edge. */
+export type Ask<Request extends Schema, Response extends Schema> = (
+  peer: PeerId,
+  request: Infer<Request>,
+) => Promise<Infer<Response>>
+
+/** Answers the requests of other edges, and returns the function that asks them. */
+export function openJsonRequests<Request extends Schema, Response extends Schema>(
+  channel: Pick<PeerChannel, 'connect' | 'listen'>,
+  log: Pick<Log, 'error'>,
+  service: JsonService<Request, Response>,
+): Ask<Request, Response> {
+  const { name, bytesMax, timeoutMs } = service
+  const read = <S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> =>
+    parseJson(schema, fromUtf8(bytes) ?? '', 'bytes/malformed', `a message of ${name}`)
+  const requests = new PeerRequests(channel, {
+    name,
+    bytesMax,
+    timeoutMs,
+    answer: async (bytes, from) =>
+      utf8(JSON.stringify(await service.answer(read(service.request, bytes), from))),
+    onBug: err => log.error({ err, service: name }, 'a request of another edge failed because of a bug'),
+  })
+  return async (peer, request) =>
+    read(service.response, await requests.ask(peer, utf8(JSON.stringify(request))))
+}

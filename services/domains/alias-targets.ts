@@ -1,0 +1,107 @@
+// The addresses of ALIAS targets, looked up again when their TTL ends. The last known addresses stay while the servers
+// of a target fail, also over a restart.
+
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { realClock } from '../../base/io/clock.ts'
+import { openStateFile, type StateFile } from '../../base/io/state-file.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+
+const stored = v.object({
+  version: v.literal(1),
+  targets: v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),
+})
+
+interface Target {
+  readonly host: string
+  /** They are undefined until a look-up succeeds. */
+  addresses: readonly string[] | undefined
+  dueAt: number
+  isTried: boolean
+}
+
+const intervalS = { min: 10, max: 3600 }
+const runningMax = 32
+const addressesMax = 32
+
+export class AliasTargets {
+  readonly #resolver: Pick<RecordResolver, 'addresses'>
+  readonly #onChange: (host: string) => void
+  readonly #onBug: (error: unknown) => void
+  readonly #targets = new Map<string, Target>()
+  #file: StateFile<unknown> | undefined
+  #running = 0
+
+  private constructor(
+    { log }: EdgeContext,
+    resolver: Pick<RecordResolver, 'addresses'>,
+    onChange: (host: string) => void,
+  ) {
+    this.#resolver = resolver
+    this.#onChange = onChange
+    this.#onBug = err => log.error({ err }, 'looking up the target of an ALIAS failed')
+  }
+
+  static async open(
+    context: EdgeContext,
+    resolver: Pick<RecordResolver, 'addresses'>,
+    onChange: (host: string) => void,
+  ): Promise<AliasTargets> {
+    const aliases = new AliasTargets(context, resolver, onChange)
+    const codec = {
+      parse: (json: unknown) => (v.is(stored, json) ? json.targets : undefined),
+      text() {
+        const known = [...aliases.#targets.values()].filter(({ addresses }) => addresses !== undefined)
+        return JSON.stringify({
+          version: 1,
+          targets: known.map(({ host, addresses }) => ({ host, addresses })),
+        })
+      },
+    }
+    const file = await openStateFile(join(context.folder, 'aliases.json'), codec, context.log)
+    for (const target of file.restored)
+      aliases.#targets.set(target.host, { ...target, dueAt: 0, isTried: true })
+    aliases.#file = file
+    return aliases
+  }
+
+  /** Begins to look the host up if it is new. `isTried` is false until the first look-up has ended. */
+  get(host: string): Pick<Target, 'addresses' | 'isTried'> {
+    const known = this.#targets.get(host)
+    if (known !== undefined) return known
+    const target: Target = { host, addresses: undefined, dueAt: 0, isTried: false }
+    this.#targets.set(host, target)
+    this.#lookUp(target)
+    return target
+  }
+
+  /** Looks up the targets that are due, and forgets those that no zone uses. */
+  round(used: ReadonlySet<string>): void {
+    for (const target of [...this.#targets.values()].sort((a, b) => a.dueAt - b.dueAt)) {
+      if (!used.has(target.host)) this.#targets.delete(target.host)
+      else if (target.dueAt <= realClock.now()) this.#lookUp(target)
+    }
+  }
+
+  #lookUp(target: Target): void {
+    if (this.#running >= runningMax) return
+    this.#running++
+    target.dueAt = Number.POSITIVE_INFINITY
+    void this.#resolve(target)
+      .catch(this.#onBug)
+      .finally(() => this.#running--)
+  }
+
+  async #resolve(target: Target): Promise<void> {
+    const found = await this.#resolver.addresses(parseName(target.host))
+    const addresses = found?.addresses.slice(0, addressesMax) ?? target.addresses
+    const isChanged = !target.isTried || addresses?.join() !== target.addresses?.join()
+    const restS = Math.min(intervalS.max, Math.max(intervalS.min, found?.ttlS ?? 0))
+    Object.assign(target, { addresses, isTried: true, dueAt: realClock.now() + 1000 * restS })
+    if (!isChanged) return
+    this.#file?.write()
+    this.#onChange(target.host)
+  }
+}

@@ -1,0 +1,238 @@
+// Keeps the zones that this edge builds from change logs up to date. A zone is built again when its log or its
+// surroundings differ from those of the last build.
+
+import { memoize } from '../../base/memoize.ts'
+import { hasDnslink } from '../../daemon/dns/dnslink.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { End } from '../../daemon/health/warnings.ts'
+import { type LiveEdge, siteAlpn, tlsPortOf } from '../../daemon/live-edges.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
+import { holdersOf } from '../../registry-contract/names/team.ts'
+import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/changes/build-served-zone.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
+import { checkedMax } from '../../resolver/changes/draft.ts'
+import { aliasTargets, isPresigned, type Surroundings } from '../../resolver/changes/zone-records.ts'
+import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
+import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import { createOnlineSigner, type OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
+import type { Validity } from '../../resolver/dnssec/rrsig.ts'
+import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import { classes, types } from '../../resolver/wire/codes.ts'
+import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import { createUnavailableZone } from '../../resolver/zone/zone.ts'
+import type { AliasTargets } from './alias-targets.ts'
+import type { ZoneSecrets } from './zone-secrets.ts'
+
+export interface BuiltZonesOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly names: Names
+  readonly secrets: ZoneSecrets
+  readonly aliases: AliasTargets
+  readonly knowledge: ServerKnowledge
+}
+
+export interface Built extends BuiltZone {
+  readonly log: ChangeLog
+  readonly targets: readonly string[]
+  /** The first look-up of a target has not ended. */
+  readonly isLookingUp: boolean
+  /** The edge lacks the key of a signed zone. */
+  readonly lacksKey: boolean
+}
+
+interface Kept extends Built {
+  /** This text stands for all that the zone depends on beside its log. */
+  readonly fingerprint: string
+  readonly spans: readonly Validity[]
+  readonly signing: { keys: string; signer: OnlineSigner; cacheMax: number } | undefined
+}
+
+/** Secondaries keep working for this long without their primaries. */
+const signatureLifetimeS = 21 * 86_400
+const fixedEdgesMax = 4
+/** The serial of a zone with secondaries counts the hours since 2026, so that they fetch new signatures and edges. */
+const hoursFrom = Date.UTC(2026, 0)
+
+/** What a log needs of its surroundings does not change with them. */
+const needs = new WeakMap<ChangeLog, { sites: string[]; targets: string[] }>()
+
+export class BuiltZones {
+  readonly #options: BuiltZonesOptions
+  readonly #zones = new Map<string, Kept>()
+  readonly #allEdges: () => readonly EdgeAddress[]
+
+  constructor(options: BuiltZonesOptions) {
+    this.#options = options
+    this.#allEdges = memoize(options.network.liveEdges, live => fixedEdges(live, tlsPortOf(live)))
+  }
+
+  get(domain: string): Built | undefined {
+    return this.#zones.get(domain)
+  }
+
+  all(): Built[] {
+    return [...this.#zones.values()]
+  }
+
+  /** Returns the targets of ALIAS records. */
+  wantedTargets(): Set<string> {
+    return new Set(this.all().flatMap(({ targets }) => targets))
+  }
+
+  delete(domain: string): boolean {
+    return this.#zones.delete(domain)
+  }
+
+  /** Returns whether the zone was replaced. */
+  update(log: ChangeLog, confirmed: ConfirmedClaim<ClaimEntry>): boolean {
+    const { domain } = log.id
+    const found = this.#zones.get(domain)
+    const before = found?.log.id.owner === log.id.owner ? found : undefined
+    const around = this.#surroundings(log, confirmed, before)
+    const keys =
+      log.settings.signing && !isPresigned(log) ? (this.#options.secrets.zoneKeys(log) ?? []) : undefined
+    // Without a DS record, nobody misses the signatures.
+    const isRefused = keys?.length === 0 && confirmed.delegation.ds?.length !== 0
+    const fingerprint = JSON.stringify([around, keys?.length, isRefused])
+    const same = before?.fingerprint === fingerprint ? before : undefined
+    if (same?.log === log) return false
+    const built = this.#build(log, around, keys, isRefused, {
+      signing: before?.signing,
+      content: same?.content,
+    })
+    this.#zones.set(domain, { ...built, fingerprint })
+    return true
+  }
+
+  problemsOf(domain: string): string[] {
+    const kept = this.#zones.get(domain)
+    if (kept === undefined) return []
+    const problems = [...kept.problems]
+    if (kept.lacksKey)
+      problems.push('is signed, but this edge has not been given the key: see `inxt domain check`')
+    const { freshness, endsAtS } = lifetimeOf(kept.spans, Math.floor(Date.now() / 1000))
+    if (freshness !== 'fresh') {
+      const what = isPresigned(kept.log) ? 'check its primary' : `run \`inxt dns sign ${domain}\``
+      problems.push(`has signatures that expire at ${new Date(endsAtS * 1000).toISOString()}: ${what}`)
+    }
+    const failed = kept.targets.filter(host => !this.#options.aliases.get(host).addresses?.length)
+    return [...problems, ...failed.map(host => `has an ALIAS to ${host}, for which no address is found`)]
+  }
+
+  /** Edges renew their own signatures. These are the ones that the owner or a primary has made. */
+  signatureEnds(): End[] {
+    const nowS = Math.floor(Date.now() / 1000)
+    return [...this.#zones].flatMap(([name, { spans, log }]) => {
+      if (spans.length === 0) return []
+      const { freshness, endsAtS } = lifetimeOf(spans, nowS)
+      const hint = isPresigned(log) ? `Check the primary of ${name}.` : `Run \`inxt dns sign ${name}\`.`
+      return { name, endsAt: 1000 * endsAtS, isNear: freshness !== 'fresh', hint }
+    })
+  }
+
+  #build(
+    log: ChangeLog,
+    around: Surroundings,
+    keys: readonly SigningKey[] | undefined,
+    isRefused: boolean,
+    before: Pick<Kept, 'signing' | 'content'>,
+  ): Omit<Kept, 'fingerprint'> {
+    const { names, knowledge } = this.#options
+    let { signing } = before
+    const signerFor = (records: number): OnlineSigner => {
+      const ids = log.settings.signing!.secrets.map(({ id }) => id).join()
+      if (signing?.keys === ids && signing.cacheMax >= 3 * records) return signing.signer
+      const options = { keys: keys!, lifetimeS: signatureLifetimeS, leadS: 3600, cacheMax: 256 + 4 * records }
+      signing = { keys: ids, signer: createOnlineSigner(options), cacheMax: options.cacheMax }
+      return signing.signer
+    }
+    const nowS = (): number => Math.floor(Date.now() / 1000)
+    const built = buildServedZone(
+      log,
+      around,
+      {
+        names,
+        knowledge,
+        nowS,
+        signerFor: keys?.length ? signerFor : undefined,
+      },
+      before.content,
+    )
+    const isSigned = !built.zone.isUnavailable && built.zone.denial !== undefined
+    const soa = isSigned && isPresigned(log) ? built.zone.soa(log.apex).signatures : []
+    const signatures = isSigned && !isPresigned(log) ? keyRecords(log) : []
+    return {
+      ...built,
+      zone: isRefused ? createUnavailableZone(log.apex) : built.zone,
+      log,
+      targets: needs.get(log)!.targets,
+      checked: built.checked.slice(0, 4 * checkedMax),
+      isLookingUp: around.interim !== undefined,
+      lacksKey: keys?.length === 0,
+      spans: spansOf([
+        ...signatures,
+        ...soa.map(data => ({ name: log.apex, type: types.RRSIG, class: classes.IN, ttlS: 0, data })),
+      ]),
+      signing,
+    }
+  }
+
+  #surroundings(
+    log: ChangeLog,
+    { claim, delegation }: ConfirmedClaim<ClaimEntry>,
+    before: Built | undefined,
+  ): Surroundings {
+    const { context, network, aliases } = this.#options
+    if (!needs.has(log)) {
+      const sites = log.names.marked('SITE').map(name => log.entriesOf(name, 'SITE')[0]!.data)
+      needs.set(log, { sites: [...new Set(sites)], targets: aliasTargets(log) })
+    }
+    const needed = needs.get(log)!
+    const site = network.follower.registry.labelOf(claim.site)
+    const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
+      const name = network.name(label)
+      const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
+      const mayShow =
+        name !== undefined && (label === site || isOwn || isOfSameTeam(network.team(), name.owner, claim))
+      return mayShow ? { label, name } : []
+    })
+    const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
+    const live = network.liveEdges()
+    const { edges, secondaries = [] } = log.settings
+    const isLookingUp = targets.some(({ found }) => !found.isTried)
+    return {
+      site,
+      sites: Object.fromEntries(sites.map(({ label, name }) => [label, network.rootOf(name) ?? ''])),
+      unlinked: sites.flatMap(({ label, name }) => (hasDnslink(context.settings, name) ? [] : label)),
+      hosts: delegation.hosts,
+      hostsTtlS: delegation.ttlS,
+      edges: Array.isArray(edges)
+        ? fixedEdges(
+            live.filter(({ address }) => log.admits(address)),
+            tlsPortOf(live),
+          )
+        : this.#allEdges(),
+      addressTtlS: context.settings['dns.addressTtlS'],
+      alpn: siteAlpn,
+      aliases: Object.fromEntries(
+        targets.flatMap(({ host, found }) => (found.addresses ? [[host, found.addresses]] : [])),
+      ),
+      ...(isLookingUp && { interim: before?.content?.addressesOf(log.names.marked('ALIAS')) ?? [] }),
+      serialOffset:
+        secondaries.length === 0 ? 0 : Math.max(0, Math.floor((Date.now() - hoursFrom) / 3_600_000)),
+    }
+  }
+}
+
+/** Edges with IPv6 come first, so that the zone has AAAA records if any edge has such an address. */
+function fixedEdges(edges: readonly LiveEdge[], httpsPort: number): EdgeAddress[] {
+  return edges
+    .toSorted((a, b) => Number(a.ipv6 === '') - Number(b.ipv6 === ''))
+    .slice(0, fixedEdgesMax)
+    .map(({ address, ipv6 }) => ({ ipv4: address, ipv6: ipv6 || undefined, httpsPort }))
+}

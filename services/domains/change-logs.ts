@@ -1,0 +1,304 @@
+// The change logs of all claimed domains on this edge, each in a file of its own.
+//
+// A log is the only copy of a zone beside those on other edges, so none is evicted while its claim lasts. Anybody can
+// claim a domain, so logs of unconfirmed claims may use only half of the space.
+
+import { hash } from 'node:crypto'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { SignedChange } from '../../base/api/domains.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { unreadable } from '../../base/io/file.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import type { SiteAccess } from '../../daemon/chain/site-access.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import { Team } from '../../registry-contract/names/team.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { type Change, idOf, readChangeInSteps } from '../../resolver/changes/change.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keyShares } from '../../resolver/changes/compaction.ts'
+import { keyRefused } from '../../resolver/changes/draft.ts'
+import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
+import { ChangeRights, type Claimant } from './change-rights.ts'
+import { LogFile } from './io/log-file.ts'
+
+export type { Claimant }
+
+export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'meter'> {
+  readonly network: string
+  /** Returns how far the claim has come, or undefined if there is none. */
+  readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
+  readonly rights?: ChangeRights
+  readonly access?: Pick<SiteAccess, 'confirmRights' | 'noteUse'> | undefined
+}
+
+const noTeam = new Team()
+
+/** A served domain always gets this much, whatever others have stored. The log of a key gets no more. */
+const assuredBytes = 64 * 1024
+
+export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
+
+export class ChangeLogs {
+  readonly rights: ChangeRights
+  readonly #options: ChangeLogsOptions
+  readonly #logs = new Map<string, ChangeLog>()
+  /** The key is the path. */
+  readonly #files = new Map<string, LogFile>()
+  /** These keys of `#logs` are those of keys for programs. */
+  readonly #ofKeys = new Set<string>()
+  /** Other edges have changes for these files, but this edge has no room for them or cannot read them. */
+  readonly #unstored = new Set<string>()
+  readonly #subscribers: ((claimant: Claimant) => void)[] = []
+  readonly #mutex = createKeyedMutex()
+
+  private constructor(options: ChangeLogsOptions) {
+    this.#options = options
+    this.rights =
+      options.rights ??
+      new ChangeRights(
+        () => noTeam,
+        () => undefined,
+      )
+  }
+
+  /** Fault config/unreadable. */
+  static async open(options: ChangeLogsOptions): Promise<ChangeLogs> {
+    const logs = new ChangeLogs(options)
+    const folder = join(options.folder, 'domains')
+    const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === 'ENOENT') return []
+      throw unreadable(folder, cause)
+    })
+    for (const name of names) if (name.endsWith('.json')) await logs.#restore(join(folder, name))
+    return logs
+  }
+
+  /** The owner's changes may fill a log up to this size. */
+  get bytesMax(): number {
+    return this.#options.settings['zones.bytesMax']
+  }
+
+  /** A claim without changes has an empty log. */
+  get(claimant: Claimant): ChangeLog {
+    const { domain, owner } = claimant
+    return (
+      this.#logs.get(logKey(claimant)) ?? new ChangeLog({ network: this.#options.network, domain, owner })
+    )
+  }
+
+  find(claimant: Claimant): ChangeLog | undefined {
+    return this.#logs.get(logKey(claimant))
+  }
+
+  all(): ChangeLog[] {
+    return [...this.#logs.values()]
+  }
+
+  /** Returns the logs of the keys for programs that may change a domain now. */
+  keyLogsFor(claimant: Claimant): ChangeLog[] {
+    const logs = [...this.#ofKeys].flatMap(key => this.#logs.get(key) ?? [])
+    return logs.filter(({ id }) => {
+      const account = accountOfKeyLog(id)
+      const isOfTeam = id.owner === account || id.owner === claimant.owner
+      return isOfTeam && this.rights.refusalOfAccount(claimant, account) === undefined
+    })
+  }
+
+  isClaimed(claimant: Claimant): boolean {
+    return this.#standingOf(claimant) !== undefined
+  }
+
+  isUnstored(claimant: Claimant): boolean {
+    return this.#unstored.size > 0 && this.#unstored.has(this.#fileOf(logKey(claimant)))
+  }
+
+  onChange(subscriber: (claimant: Claimant) => void): void {
+    this.#subscribers.push(subscriber)
+  }
+
+  /** Fault name/invalid. */
+  requireClaim(claimant: Claimant): void {
+    if (this.isClaimed(claimant)) return
+    const key = accountOfKeyLog(claimant)
+    if (key !== undefined)
+      throw new Fault('name/invalid', `the edge knows no valid key ${key} with the scope dns`)
+    throw new Fault('name/invalid', `${claimant.domain} is not claimed by ${claimant.owner}`, {
+      meaning: 'The edge knows no such claim.',
+      hint: 'Claim the domain with `inxt domain claim`. An edge sees a new claim with the next block.',
+    })
+  }
+
+  /**
+   * Resolves when the changes are on disk. `proposed` is refused unless its author knew the present state. Faults:
+   * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, net/unreachable, bytes/*.
+   */
+  async add(
+    claimant: Claimant,
+    changes: readonly SignedChange[],
+    proposed?: SignedChange,
+  ): Promise<ChangeLog> {
+    const { access } = this.#options
+    const own = this.find(claimant)
+    // Other edges take a change from this one on trust.
+    if (proposed !== undefined || changes.some(({ body }) => !own?.has(idOf(body))))
+      await access?.confirmRights()
+    const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
+    const id = proposed && !accountOfKeyLog(claimant) && idOf(proposed.body)
+    const change = id ? log.changes.findLast(one => one.id === id) : undefined
+    const account = change && log.accountOf(change, signerOfText)
+    if (account !== undefined) access?.noteUse(claimant.owner, account)
+    return log
+  }
+
+  /**
+   * Works like `add` for changes that another edge of the network has stored. That edge checked their authors when it
+   * got them, so those of former members and their keys count.
+   */
+  addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    return this.#add(claimant, before => this.#with(before, changes))
+  }
+
+  #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> {
+    return this.rights.isKeyLog(claimant) ? 'served' : this.#options.standingOf(claimant)
+  }
+
+  #keep(log: ChangeLog): void {
+    this.#logs.set(logKey(log.id), log)
+    if (accountOfKeyLog(log.id) !== undefined) this.#ofKeys.add(logKey(log.id))
+  }
+
+  #with(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    return runInSlices(log.add(changes, signerOfText, Date.now(), this.rights.ownersOf(log.id)))
+  }
+
+  /** Leaves out what may no longer be signed. A client also passes on old changes, which other edges will send. */
+  async #withPermitted(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    const all = await this.#with(log, changes)
+    const refused = new Set(
+      all.since(log).added.flatMap(one => (this.rights.refusalOf(all, one) === undefined ? [] : one.id)),
+    )
+    return refused.size === 0
+      ? all
+      : this.#withPermitted(
+          log,
+          changes.filter(({ body }) => !refused.has(idOf(body))),
+        )
+  }
+
+  #add(
+    claimant: Claimant,
+    extend: (log: ChangeLog) => Promise<ChangeLog>,
+    proposed?: SignedChange,
+  ): Promise<ChangeLog> {
+    return this.#mutex(logKey(claimant), async () => {
+      this.requireClaim(claimant)
+      const before = this.get(claimant)
+      let after = await extend(before)
+      const isHeldElsewhere = after !== before
+      const change = proposed && (await runInSlices(readChangeInSteps(proposed)))
+      if (change !== undefined && !after.has(change.id)) {
+        requireAcceptable(after, change)
+        const refusal = this.rights.refusalOf(after, change)
+        if (refusal !== undefined) throw denied(claimant.domain, refusal)
+        after = await runInSlices(
+          after.addRead([change], signerOfText, Date.now(), this.rights.ownersOf(after.id)),
+        )
+      }
+      if (after !== before) await this.#store(before, after, isHeldElsewhere)
+      return after
+    })
+  }
+
+  /** A refused proposal is held nowhere, so the domain keeps the zone that it has. */
+  async #store(before: ChangeLog, after: ChangeLog, isHeldElsewhere: boolean): Promise<void> {
+    const file = this.#fileOf(logKey(after.id))
+    try {
+      await this.#makeRoom(before, after)
+      await this.#open(file).write(before, after)
+      this.#keep(after)
+      this.#unstored.delete(file)
+      this.#options.meter.count('domains.changes')
+    } catch (error) {
+      if (isFault(error) && isHeldElsewhere) this.#unstored.add(file)
+      throw error
+    } finally {
+      for (const subscriber of this.#subscribers) subscriber(after.id)
+    }
+  }
+
+  async #makeRoom(before: ChangeLog, after: ChangeLog): Promise<void> {
+    const { settings } = this.#options
+    const standingOf = (id: Claimant) => this.#standingOf(id)
+    const { domain } = after.id
+    if (after.bytes <= before.bytes) return
+    const { added } = after.since(before)
+    const isByOwner = added.some(({ by }) => by === 'owner')
+    const keyShare = added.some(({ compaction }) => compaction) ? keyShares.compaction : keyShares.change
+    const bytesMax = accountOfKeyLog(after.id)
+      ? assuredBytes
+      : settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
+    if (after.bytes > bytesMax) {
+      throw new Fault('bytes/too-large', `the changes of ${domain} would have more than ${bytesMax} bytes`, {
+        hint: 'Remove records, delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.',
+      })
+    }
+    const isServed = standingOf(after.id) === 'served'
+    if (isServed && after.bytes <= assuredBytes) return
+    const totalMax = settings['zones.totalBytesMax']
+    const bytesOf = (logs: ChangeLog[]): number => logs.reduce((sum, { bytes }) => sum + bytes, 0)
+    const fits = (): boolean => {
+      const others = this.all().filter(log => log !== before)
+      const unserved = isServed ? [] : [after, ...others.filter(({ id }) => standingOf(id) !== 'served')]
+      return bytesOf(others) + after.bytes <= totalMax && bytesOf(unserved) <= totalMax / 2
+    }
+    if (fits()) return
+    for (const { id } of this.all().filter(({ id }) => standingOf(id) === undefined)) {
+      this.#logs.delete(logKey(id))
+      this.#ofKeys.delete(logKey(id))
+      this.#files.delete(this.#fileOf(logKey(id)))
+      await rm(this.#fileOf(logKey(id)), { force: true }).catch(() => {})
+    }
+    if (fits()) return
+    throw new Fault('store/full', `this edge has no room for the records of ${domain}`, {
+      hint: 'Its operator can raise zones.totalBytesMax. A confirmed domain gets room first.',
+    })
+  }
+
+  /** A domain may be too long for the name of a file. */
+  #fileOf(key: string): string {
+    return join(this.#options.folder, 'domains', `${hash('sha256', key).slice(0, 32)}.json`)
+  }
+
+  #open(file: string): LogFile {
+    if (!this.#files.has(file)) this.#files.set(file, new LogFile(file))
+    return this.#files.get(file)!
+  }
+
+  /** Other edges replace a damaged file. */
+  async #restore(file: string): Promise<void> {
+    try {
+      this.#keep(await this.#open(file).read(this.#options.network))
+    } catch (error) {
+      if (!isFault(error)) throw error
+      this.#unstored.add(file)
+      this.#options.log.warn({ file, what: error.message }, 'the saved changes of a domain cannot be used')
+    }
+  }
+}
+
+function denied(domain: string, refusal: string): Fault {
+  return new Fault('access/denied', refusal, {
+    meaning: 'Nothing was changed.',
+    hint: `\`inxt domain show ${domain}\` says whose it is, and \`inxt dns key list\` which keys are valid.`,
+  })
+}
+
+function requireAcceptable(log: ChangeLog, change: Change): void {
+  const refusal = log.refusalOf(change)
+  if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
+  const conflict = log.conflictOf(change)
+  if (conflict !== undefined)
+    throw new Fault('dns/conflict', `${conflict} of ${log.id.domain} was changed at the same time`)
+}

@@ -1,0 +1,284 @@
+// Decides which zone answers for each domain, and connects the parts that keep it current.
+//
+//   1. the zone file that the domain's log names      3. the zone file that the chain names for its site
+//   2. the record sets of its log                     4. the generated zone (served-domains.ts)
+//
+// The first that the owner has set up counts. While an edge cannot serve that one, or cannot know yet whether it
+// exists, the domain gets SERVFAIL: an answer from a later one would deny the owner's records.
+
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { createGuard } from '../../base/io/public-address.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { End } from '../../daemon/health/warnings.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
+import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
+import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
+import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver/zone/zone.ts'
+import { AliasTargets } from './alias-targets.ts'
+import { BuiltZones } from './built-zones.ts'
+import { type Claimant, logKey } from './change-logs.ts'
+import type { Domains } from './domains.ts'
+import { LogExchange } from './log-exchange.ts'
+import { ServerHealth } from './server-health.ts'
+import { ZoneProtocols } from './zone-protocols.ts'
+import { ZoneSecrets } from './zone-secrets.ts'
+
+export interface DomainZonesOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly names: Names
+  readonly domains: Domains
+  readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
+  readonly rttMs: (peer: string, client: ClientPrefix) => number | undefined
+}
+
+const roundIntervalMs = 1000
+/** Missing secrets are asked for this often. */
+const repairIntervalMs = 5000
+
+export class DomainZones {
+  readonly exchange: LogExchange
+  readonly protocols: ZoneProtocols
+  readonly secrets: ZoneSecrets
+  readonly #options: DomainZonesOptions
+  readonly #built: BuiltZones
+  readonly #aliases: AliasTargets
+  readonly #health: ServerHealth
+  readonly #permits: (address: string) => boolean
+  #unavailable = new Map<Name, Zone>()
+  #zones: readonly Zone[] = []
+  #isStale = true
+  #updateAt = 0
+
+  private constructor(options: DomainZonesOptions, secrets: ZoneSecrets, aliases: AliasTargets) {
+    const { context, network, names, domains, rttMs } = options
+    const { logs } = domains
+    const guard = memoize(
+      () => context.settings['origin.privateNetworks'],
+      allowed => createGuard({ allowed: allowed === '' ? [] : allowed.split(','), isOurs: () => false }),
+    )
+    const permits = (address: string): boolean => guard().permits(address)
+    const peers = memoize(
+      network.members,
+      edges => new Map(edges.map(({ address, peer }) => [address, peer])),
+    )
+    this.#options = options
+    this.#permits = permits
+    this.secrets = secrets
+    this.#aliases = aliases
+    this.#health = new ServerHealth(
+      context,
+      network,
+      () => this.#built.all().flatMap(({ checked }) => checked),
+      permits,
+    )
+    this.#built = new BuiltZones({
+      context,
+      network,
+      names,
+      secrets,
+      aliases,
+      knowledge: {
+        healthy: this.#health.healthy,
+        rttMs: (edge, client) => (peers().has(edge) ? rttMs(peers().get(edge)!, client) : undefined),
+      },
+    })
+    this.exchange = new LogExchange(context, network, logs, () => this.#invalidate())
+    const { exchange } = this
+    this.protocols = new ZoneProtocols({
+      context,
+      network,
+      logs,
+      exchange,
+      secrets,
+      permits,
+      built: this.#built,
+      blankOf: domain => this.#blankOf(domain),
+    })
+  }
+
+  /** Fault config/unreadable. */
+  static async open(options: DomainZonesOptions): Promise<DomainZones> {
+    const { context, network, domains, published } = options
+    const aliases = await AliasTargets.open(context, domains.resolver, () => zones.#postpone())
+    const zones: DomainZones = new DomainZones(
+      options,
+      await ZoneSecrets.open(context, network, domains.logs),
+      aliases,
+    )
+    zones.#updateAll()
+    domains.logs.onChange(({ domain }) => {
+      zones.#invalidate()
+      zones.#update(domain)
+    })
+    domains.onChange(() => zones.#updateAll())
+    network.onChange(() => zones.#postpone())
+    published.onChange(() => zones.#postpone())
+    const onBug = (err: unknown): void => context.log.error({ err }, 'updating the zones of domains failed')
+    context.stack.defer(startInterval(roundIntervalMs, async () => zones.#round(), onBug))
+    context.stack.defer(startInterval(repairIntervalMs, () => zones.#repair(), onBug))
+    return zones
+  }
+
+  /** Returns the zones of owners, as the same array until one changes. */
+  zones(): readonly Zone[] {
+    if (!this.#isStale) return this.#zones
+    this.#isStale = false
+    const next = this.#choose()
+    const isSame = next.length === this.#zones.length && next.every((zone, i) => zone === this.#zones[i])
+    return isSame ? this.#zones : (this.#zones = next)
+  }
+
+  problems(): EdgeStatus['domains']['problems'] {
+    const { domains } = this.#options
+    return domains.confirmed().flatMap(({ claim: { name: domain, owner } }) => {
+      const unchecked = (this.#built.get(domain)?.checked ?? [])
+        .filter(({ address }) => !this.#permits(address))
+        .map(({ address }) => `has the server ${address}, which is not checked: see origin.privateNetworks`)
+      const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
+      if (domains.logs.isUnstored({ domain, owner }))
+        problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
+      return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
+    })
+  }
+
+  signatureEnds(): End[] {
+    return this.#built.signatureEnds()
+  }
+
+  #invalidate(): void {
+    this.#isStale = true
+  }
+
+  /** The next round updates all domains. */
+  #postpone(): void {
+    this.#invalidate()
+    this.#updateAt = 0
+  }
+
+  #choose(): Zone[] {
+    const { context, domains, published } = this.#options
+    const zones = new Map(published.zones().map(zone => [zone.apex, zone]))
+    const unavailable = new Map<Name, Zone>()
+    const refuse = (apex: Name): void => {
+      unavailable.set(apex, this.#unavailable.get(apex) ?? createUnavailableZone(apex))
+      zones.set(apex, unavailable.get(apex)!)
+    }
+    for (const { claim } of domains.confirmed()) {
+      const apex = parseName(claim.name)
+      const zone = this.#zoneOf(claim.name, zones.get(apex))
+      if (zone === 'unavailable') refuse(apex)
+      else if (zone !== undefined) zones.set(apex, zone)
+    }
+    for (const label of published.awaited()) {
+      const apex = /^[a-z0-9-]+$/.test(label)
+        ? parseName(`${label}.${context.settings['edge.suffix']}`)
+        : undefined
+      if (apex !== undefined && !reservedLabels.has(label) && published.awaits(label, apex)) refuse(apex)
+    }
+    this.#unavailable = unavailable
+    return [...zones.values()]
+  }
+
+  /** `file` is a zone file that is loaded for the domain. Returns undefined if the zone may be generated. */
+  #zoneOf(domain: string, file: Zone | undefined): Zone | 'unavailable' | undefined {
+    const { network, domains, published } = this.#options
+    const { claim, delegation } = domains.confirmedOf(domain)!
+    const claimant = { domain, owner: claim.owner }
+    const log = domains.logs.find(claimant)
+    const built = this.#built.get(domain)?.zone
+    if (log?.settings.published) return published.zoneOf(logKey(claimant)) ?? built ?? file ?? 'unavailable'
+    if (log?.hasZone) return built ?? 'unavailable'
+    if (domains.logs.isUnstored(claimant)) return 'unavailable'
+    if (file !== undefined) return file
+    const { registry } = network.follower
+    const label = registry.labelOf(claim.site)
+    // No term has ended at time 0.
+    const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
+    const isAwaited =
+      hasFile && (network.name(label) === undefined || published.awaits(label, parseName(domain)))
+    if (isAwaited) return 'unavailable'
+    if (this.exchange.hasCaughtUp) return undefined
+    // The site stays online over a restart. A log may have begun since, so nothing is denied or left unsigned.
+    const isAsBefore = domains.isRestored(claimant) && delegation.ds?.length === 0
+    const generated = isAsBefore ? domains.generatedZoneOf(domain) : undefined
+    return generated === undefined ? 'unavailable' : withoutDenials(generated)
+  }
+
+  #blankOf(domain: string): Claimant | undefined {
+    const { domains, published } = this.#options
+    const confirmed = domains.confirmedOf(domain)
+    if (confirmed === undefined) return undefined
+    const file = published.zones().find(({ apex }) => apex === parseName(domain))
+    return this.#zoneOf(domain, file) === undefined ? { domain, owner: confirmed.claim.owner } : undefined
+  }
+
+  #updateAll(): void {
+    const { domains } = this.#options
+    this.#invalidate()
+    // Names expire, and serials count hours.
+    this.#updateAt = realClock.now() + 60_000
+    for (const { log } of this.#built.all())
+      if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
+    for (const { claim } of domains.confirmed()) this.#update(claim.name)
+  }
+
+  /** Owners write what zones are built from, so one zone must stop neither the others nor the start of the edge. */
+  #update(domain: string): void {
+    try {
+      this.#rebuild(domain)
+    } catch (err) {
+      this.#options.context.log.error(
+        { err, domain },
+        'building the zone of a domain failed because of a bug',
+      )
+    }
+  }
+
+  #rebuild(domain: string): void {
+    const { domains, published } = this.#options
+    const confirmed = domains.confirmedOf(domain)
+    const log = confirmed && domains.logs.find({ domain, owner: confirmed.claim.owner })
+    const label = confirmed && this.#options.network.follower.registry.labelOf(confirmed.claim.site)
+    const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
+    if (log?.hasZone) {
+      if (this.#built.update(log, confirmed!)) {
+        this.#invalidate()
+        this.protocols.zoneChanged(domain)
+      }
+    } else {
+      // The last records stay until the zone file that replaces them is loaded.
+      const isAwaited = Boolean(log?.settings.published) && ownFile === undefined
+      const isOwn = this.#built.get(domain)?.log.id.owner === confirmed?.claim.owner
+      if (!(isAwaited && isOwn) && this.#built.delete(domain)) {
+        this.#invalidate()
+        this.protocols.forget(domain)
+      }
+    }
+    const file = ownFile ?? (label === undefined ? undefined : published.zoneOf(label))
+    const isOfDomain = file !== undefined && nameText(file.apex) === `${domain}.`
+    domains.setSites(domain, this.#built.get(domain)?.sites ?? (isOfDomain ? siteHostsOf(file) : undefined))
+  }
+
+  #round(): void {
+    if (realClock.now() >= this.#updateAt) this.#updateAll()
+    this.#aliases.round(this.#built.wantedTargets())
+    this.#health.round()
+    this.protocols.round()
+  }
+
+  async #repair(): Promise<void> {
+    const { domains } = this.#options
+    for (const log of domains.logs.all()) {
+      if (domains.logs.isClaimed(log.id) && (await this.secrets.fetchMissing(log)))
+        this.#update(log.id.domain)
+    }
+  }
+}

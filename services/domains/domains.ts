@@ -1,0 +1,245 @@
+// The custom domains of an edge: looks up whether parent zones confirm the claims in the registry, and serves the
+// confirmed ones.
+//
+//   claims on chain ─► claim monitor ─► look-ups from the roots ─► results ─► zones for DNS, labels for HTTP, status
+//
+// The served domains are saved, so that an edge answers for them at once after a start. A claimed domain for which a
+// query was refused is looked up soon: resolvers send queries as soon as the parent names this edge, which is when the
+// owner waits for it.
+
+import { join } from 'node:path'
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
+import {
+  type Change,
+  ClaimMonitor,
+  type ClaimStatus,
+  type SavedDelegation,
+} from '../../resolver/delegation/claim-monitor.ts'
+import { delegationFault, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import { withRefusedQueryHook } from '../../resolver/delegation/report-refused-names.ts'
+import { confirmedText, parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
+import { ChangeLogs, type ChangeLogsOptions, type Claimant, logKey } from './change-logs.ts'
+import { ChangeRights } from './change-rights.ts'
+import { leadsToEdges, serversOfClaim } from './claimed-domains.ts'
+import { withTextConfirmation } from './confirm-by-text.ts'
+import { createServedDomains, type ServedDomains } from './served-domains.ts'
+
+export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf'> {
+  readonly logs: ChangeLogs
+  readonly resolver: RecordResolver
+  /** Whether the previous run served the domain for this owner. */
+  isRestored(claimant: Claimant): boolean
+  /** Asks the parent zone now. The owner is at work, so the claim is looked up again soon too. */
+  lookUp(domain: string): Promise<LookupResult>
+  /** Wraps `respond` to observe refused queries. */
+  withRefusalHook(respond: Respond): Respond
+  /** Whether a look-up has found that the parent sends no resolver to the edges for a claimed domain. */
+  isElsewhere(domain: string): boolean
+  statusOf(domain: string): ClaimStatus<ClaimEntry> | undefined
+  /** A domain that is claimed but not served counts if it was served in this run, or is among the `watched`. */
+  wrongDelegations(watched: ReadonlySet<string>): Generator<void, { domain: string; what: string }[]>
+  /** `more` are the problems of zones. */
+  status(more?: readonly Problem[]): EdgeStatus['domains']
+}
+
+const questionTimeoutMs = 2000
+const lookUpTimeoutMs = 15_000
+const problemsMax = 50
+
+/** Loads the saved domains before it returns. */
+export async function openDomains(
+  context: EdgeContext,
+  network: Network,
+  names: Names,
+  networkId: string,
+  access?: ChangeLogsOptions['access'],
+): Promise<Domains> {
+  const { settings, folder, stack, meter, log } = context
+  const { registry } = network.follower
+  const suffix = settings['edge.suffix']
+  const lookup = createDelegationLookup({
+    roots: settings['domains.roots'].split(','),
+    timeoutMs: questionTimeoutMs,
+    totalMs: lookUpTimeoutMs,
+  })
+  const monitor = monitorFrom(settings)
+  const ttls = { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
+  const served = createServedDomains({ registry, names, ttls })
+  const codec = { parse: parseConfirmed, text: () => confirmedText(served.confirmed()) }
+  const state = await openStateFile(join(folder, 'domains.json'), codec, log)
+  const logs = await ChangeLogs.open({
+    ...context,
+    network: networkId,
+    access,
+    rights: new ChangeRights(network.team, ({ domain, owner }) => {
+      const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
+      return claim && registry.labelOf(claim.site)
+    }),
+    standingOf({ domain, owner }) {
+      if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
+      return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined
+    },
+  })
+  const resolver = new RecordResolver(lookup)
+  const isEdge = (address: string): boolean =>
+    registry.edges().some(edge => edge.address === address || edge.ipv6 === address)
+  /** The parents of these domains name the edges. An unclear look-up changes nothing. */
+  const atEdges = new Set<string>()
+  const find = async (domain: string): Promise<LookupResult> => {
+    const finding = await lookup.find(domain)
+    if (leadsToEdges(finding, isEdge)) atEdges.add(domain)
+    else if (finding.kind !== 'unclear') atEdges.delete(domain)
+    return withTextConfirmation(domain, finding, {
+      resolver,
+      claims: claimsTo(registry.claims(), domain),
+      isServed: served.confirmedOf(domain) !== undefined,
+      isEdge,
+      serversOf: claim => serversOfClaim(claim, registry.edges(), logs.find({ domain, owner: claim.owner })),
+    })
+  }
+  const liveNow = (): Set<string> =>
+    new Set(network.liveEdges().flatMap(({ address, ipv6 }) => [address, ipv6]))
+  const problemIn = (claimStatus: ClaimStatus<ClaimEntry>, live: Set<string>): Problem | undefined => {
+    const { domain } = claimStatus
+    const label = served.labelOf(domain)
+    const what = problemOf(claimStatus, { label, security: served.securityOf(claimStatus), live })
+    return what === undefined ? undefined : { domain, site: label ?? '', what }
+  }
+  const warn = createWarning(context)
+  let questions = 0
+  const lost = new Set<string>()
+  const running = runClaimMonitor({
+    monitor,
+    // The registry decides about names under our own suffix, whatever a parent zone says.
+    find: async domain =>
+      `.${domain}`.endsWith(`.${suffix}`) ? { kind: 'undelegated' } : await find(domain),
+    clock: realClock,
+    onChanges(changes) {
+      served.change(changes)
+      for (const { domain, after } of changes) after === undefined ? lost.add(domain) : lost.delete(domain)
+      for (const change of changes) logChange(context, change, served.labelOf(change.domain))
+      state.write()
+    },
+    onResult(domain) {
+      const claimStatus = monitor.status(domain)
+      meter.count(`domains.found.${claimStatus?.resultKind ?? 'released'}`)
+      meter.count('domains.queries', lookup.queryCount() - questions)
+      questions = lookup.queryCount()
+      warn(
+        domain,
+        claimStatus !== undefined && monitor.isNotable(claimStatus)
+          ? problemIn(claimStatus, liveNow())
+          : undefined,
+      )
+      state.touch()
+    },
+  })
+  const readClaims = (remembered: readonly SavedDelegation[] = []): void => {
+    if (settings['domains.countMax'] > 0) running.claims(registry.claims(), remembered)
+    for (const domain of atEdges) if (monitor.status(domain) === undefined) atEdges.delete(domain)
+    served.relabel()
+  }
+  const restored = new Set(state.restored.map(logKey))
+  readClaims(state.restored)
+  network.onChange(() => readClaims())
+  stack.defer(async () => {
+    running.stop()
+    lookup.close()
+    await state.close()
+  })
+  log.info({ claims: registry.claims().length, served: served.count() }, 'watching custom domains')
+  return {
+    ...served,
+    logs,
+    resolver,
+    isRestored: claimant => restored.has(logKey(claimant)),
+    lookUp(domain) {
+      running.queried(domain)
+      return lookup.find(domain)
+    },
+    isElsewhere: domain => monitor.status(domain)?.resultKind !== undefined && !atEdges.has(domain),
+    statusOf: domain => monitor.status(domain),
+    *wrongDelegations(watched) {
+      // An edge that is away is a problem of its own.
+      const live = new Set(registry.edges().flatMap(({ address, ipv6 }) => [address, ipv6]))
+      const wrong: { domain: string; what: string }[] = []
+      for (const domain of new Set([...monitor.statuses().map(one => one.domain), ...lost, ...watched])) {
+        const found = monitor.status(domain)
+        if (found === undefined) lost.delete(domain)
+        const what = found && delegationFault(found, { security: served.securityOf(found), live })
+        if (what !== undefined) wrong.push({ domain, what })
+        yield
+      }
+      return wrong
+    },
+    status(more = []) {
+      const live = liveNow()
+      const problems = monitor.statuses().flatMap(claimStatus => problemIn(claimStatus, live) ?? [])
+      return { served: served.count(), problems: [...problems, ...more].slice(0, problemsMax) }
+    },
+    withRefusalHook: respond => withRefusedQueryHook(respond, running.queried),
+  }
+}
+
+type Problem = EdgeStatus['domains']['problems'][number]
+
+function monitorFrom(settings: Settings): ClaimMonitor<ClaimEntry> {
+  return new ClaimMonitor<ClaimEntry>({
+    random: realRandom,
+    countMax: settings['domains.countMax'],
+    lookupsMax: settings['domains.lookupsMax'],
+    perMinMax: settings['domains.perMinMax'],
+    refreshMinMs: settings['domains.refreshMinMs'],
+    refreshMaxMs: settings['domains.refreshMaxMs'],
+    retryMs: settings['domains.retryMs'],
+    graceMs: settings['domains.graceMs'],
+  })
+}
+
+function logChange(
+  { log, meter }: EdgeContext,
+  { domain, before, after }: Change<ClaimEntry>,
+  site: string | undefined,
+): void {
+  const word = after === undefined ? 'lost' : before === undefined ? 'gained' : 'changed'
+  meter.count(`domains.${word}`)
+  const what = {
+    lost: 'a domain is no longer served',
+    gained: 'serving a new domain',
+    changed: 'a domain changed',
+  }
+  const hosts = after?.delegation.hosts.map(({ name }) => nameText(name))
+  log.info({ domain, owner: (after ?? before)!.claim.owner, site, hosts }, what[word])
+}
+
+/** Logs each problem once when it begins and once when it ends. */
+function createWarning({ log, meter }: EdgeContext): (domain: string, problem: Problem | undefined) => void {
+  const reported = new Map<string, string>()
+  return (domain, problem) => {
+    if (reported.get(domain) === problem?.what) return
+    if (problem === undefined) {
+      reported.delete(domain)
+      log.info({ domain }, 'a problem with a domain is solved')
+      return
+    }
+    reported.set(domain, problem.what)
+    meter.count('domains.problems')
+    log.warn(problem, 'a domain has a problem')
+  }
+}

@@ -1,0 +1,138 @@
+// The file of a change log. It is one JSON object, as in release 0.3.0, but each line can be read by itself:
+//
+//   {"version":1,"domain":…,"owner":…,"lines":2,"changes":[      this many lines were written at once
+//   {"body":…,"signature":…}
+//   ,{"body":…,"signature":…}
+//   ,{"body":…,"signature":…,"forgotten":[…]}                    a later line, with the ids that the log then forgot
+//   ]}
+//
+// A new line is written over the closing brackets. So a power failure can damage only a line that was never confirmed.
+
+import { open } from 'node:fs/promises'
+import * as v from 'valibot'
+import { changeBytesMax, type SignedChange, signedChange } from '../../../base/api/domains.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { fileLimits, isSystemError, readWholeFile, writeWhole } from '../../../base/io/file.ts'
+import { runInSlices } from '../../../base/io/yield.ts'
+import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
+import type { Work } from '../../../base/work-in-steps.ts'
+import { type Change, idOf, readChangeInSteps } from '../../../resolver/changes/change.ts'
+import { ChangeLog } from '../../../resolver/changes/change-log.ts'
+
+const head = v.object({
+  version: v.literal(1),
+  domain: v.string(),
+  owner: v.string(),
+  lines: v.optional(wholeNumber, 0),
+  changes: v.array(signedChange),
+})
+const line = v.array(v.object({ ...signedChange.entries, forgotten: v.optional(v.array(v.string())) }))
+
+const closing = ']}'
+/** A file is written anew when it has twice the size that it needs, and this much more. */
+const slackBytes = 64 * 1024
+const chunkBytes = 128 * 1024
+
+/** Calls must not overlap. */
+export class LogFile {
+  readonly #path: string
+  /** The closing brackets begin at this offset. It is undefined unless a line can be added. */
+  #end: number | undefined
+
+  constructor(path: string) {
+    this.#path = path
+  }
+
+  /** Signatures were verified before the file was written. Faults: config/unreadable, state/broken, bytes/*. */
+  async read(network: string): Promise<ChangeLog> {
+    return runInSlices(this.#parse(await readWholeFile(this.#path, fileLimits.large), network))
+  }
+
+  /** The file must have the log `before`. Resolves when `after` is on disk. Faults: store/full, state/unwritten. */
+  async write(before: ChangeLog, after: ChangeLog): Promise<void> {
+    const end = this.#end
+    this.#end = undefined
+    const { added, forgotten } = after.since(before)
+    const bytes = added.reduce((sum, { signed }) => sum + signed.body.length, 0)
+    // A change needs about 160 bytes for its signature and the names of its fields.
+    const isWorn = end === undefined || end > 2 * (after.bytes + 160 * after.changes.length) + slackBytes
+    const isLine = !isWorn && added.length > 0 && bytes <= changeBytesMax
+    this.#end = (isLine && (await this.#append(end, added, forgotten))) || (await this.#rewrite(after))
+  }
+
+  /** Returns the new end, or undefined after an error of the file system. */
+  async #append(
+    end: number,
+    added: readonly Change[],
+    forgotten: readonly Change[],
+  ): Promise<number | undefined> {
+    const ids = forgotten.length > 0 && { forgotten: forgotten.map(({ id }) => id) }
+    const items = added.map(({ signed }, i) => `,${JSON.stringify({ ...signed, ...(i === 0 && ids) })}`)
+    const bytes = Buffer.from(`${items.join('')}\n${closing}`)
+    try {
+      await using file = await open(this.#path, 'r+')
+      if ((await file.stat()).size !== end + closing.length) return undefined
+      const { bytesWritten } = await file.write(bytes, 0, bytes.length, end)
+      await file.datasync()
+      return bytesWritten === bytes.length ? end + bytes.length - closing.length : undefined
+    } catch (error) {
+      if (isSystemError(error)) return undefined
+      throw error
+    }
+  }
+
+  async #rewrite({ id: { domain, owner }, changes }: ChangeLog): Promise<number> {
+    let size = 0
+    function* chunks(): Generator<Uint8Array, void> {
+      const empty = JSON.stringify({ version: 1, domain, owner, lines: changes.length, changes: [] })
+      let text = `${empty.slice(0, -closing.length)}\n`
+      for (const [i, { signed }] of changes.entries()) {
+        text += `${i === 0 ? '' : ','}${JSON.stringify(signed)}\n`
+        if (text.length < chunkBytes) continue
+        size += Buffer.byteLength(text)
+        yield Buffer.from(text)
+        text = ''
+      }
+      size += Buffer.byteLength(text)
+      yield Buffer.from(text + closing)
+    }
+    await writeWhole(this.#path, chunks())
+    return size
+  }
+
+  *#parse(bytes: Buffer, network: string): Work<ChangeLog> {
+    let at = bytes.indexOf('\n') + 1
+    // Release 0.3.0 wrote a single line.
+    const first = at === 0 ? bytes.toString() : bytes.toString('utf8', 0, at) + closing
+    const { domain, owner, lines, changes } = parseJson(head, first, 'state/broken', this.#path)
+    const kept = new Map<string, SignedChange>(changes.map(signed => [idOf(signed.body), signed]))
+    let count = 0
+    for (let end = bytes.indexOf('\n', at); end >= 0; end = bytes.indexOf('\n', at)) {
+      const isLast = bytes.indexOf('\n', end + 1) < 0
+      const items = this.#itemsOf(bytes.toString('utf8', at + Math.min(count, 1), end), isLast)
+      if (items === undefined) break
+      for (const { forgotten = [], ...signed } of items) {
+        for (const id of forgotten) kept.delete(id)
+        kept.set(idOf(signed.body), signed)
+        yield
+      }
+      at = end + 1
+      count++
+    }
+    if (count < lines) throw new Fault('state/broken', `${this.#path} has ${count} of its ${lines} lines`)
+    const read: Change[] = []
+    for (const signed of kept.values()) read.push(yield* readChangeInSteps(signed))
+    const log = yield* new ChangeLog({ network, domain, owner }).withVerified(read)
+    if (count > 0 && bytes.toString('latin1', at) === closing) this.#end = at
+    return log
+  }
+
+  #itemsOf(text: string, mayBeTorn: boolean): Infer<typeof line> | undefined {
+    try {
+      return parseJson(line, `[${text}]`, 'state/broken', this.#path)
+    } catch (error) {
+      if (mayBeTorn && isFault(error)) return undefined
+      throw error
+    }
+  }
+}

@@ -1,0 +1,257 @@
+// Spreads the changes of domains between edges.
+//
+// The edge that accepts a change sends it to all others at once. Each edge also compares its logs with one other edge
+// at intervals, and with every edge that appears, so it catches up after a restart or a partition. Every receiver
+// verifies the signatures itself.
+
+import { hash } from 'node:crypto'
+import * as v from 'valibot'
+import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { shuffle } from '../../base/random.ts'
+import { wholeNumber } from '../../base/schema.ts'
+import type { Work } from '../../base/work-in-steps.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
+import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import { idOf } from '../../resolver/changes/change.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { readPages } from '../../resolver/changes/read-pages.ts'
+import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
+
+const claimant = { domain: v.string(), owner: v.string() }
+const request = v.variant('kind', [
+  v.object({ kind: v.literal('take'), ...claimant, changes: v.array(signedChange) }),
+  v.object({ kind: v.literal('compare'), digest: v.string() }),
+  v.object({
+    kind: v.literal('give'),
+    ...claimant,
+    known: v.array(v.string()),
+    from: v.optional(wholeNumber),
+  }),
+])
+const response = v.object({
+  logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
+  changes: v.optional(v.array(signedChange)),
+  next: v.optional(wholeNumber),
+  /** Release 0.3.0 lacks it. */
+  canCompact: v.optional(v.boolean()),
+})
+
+const roundIntervalMs = 5000
+const firstRoundsMs = 500
+/** One round compares with at most this many edges that have just appeared. */
+const partnersMax = 4
+/** A registered edge that reaches nobody for this long relies on its own files. */
+const aloneMs = 15_000
+/** The sender of a change waits this long for the other edges. */
+const spreadMs = 2000
+const unheardMax = 32
+/**
+ * Edges of 0.3.0 ask for no pages, and get the rest in later rounds. By default, a message of more than 13 MiB would
+ * end their comparison, also for all other domains.
+ */
+const unpagedBytes = 8 * 1024 * 1024
+const logBytesMax = settingDefinitions['zones.bytesMax'].max
+
+interface Summary {
+  readonly digest: string
+  readonly logs: (Claimant & { digest: string })[]
+}
+
+export class LogExchange {
+  readonly #network: Network
+  readonly #logs: ChangeLogs
+  readonly #context: EdgeContext
+  readonly #onCaughtUp: () => void
+  readonly #ask: Ask<typeof request, typeof response>
+  /** These members were alive at the last round. */
+  #known: ReadonlySet<PeerId> = new Set()
+  /** This edge has caught up with these since its start. */
+  readonly #heard = new Set<PeerId>()
+  readonly #compacting = new Set<PeerId>()
+  #summary: Promise<Summary> | undefined
+  #aloneSince: number | undefined
+  #hasCaughtUp: boolean
+
+  constructor(context: EdgeContext, network: Network, logs: ChangeLogs, onCaughtUp: () => void) {
+    this.#context = context
+    this.#network = network
+    this.#logs = logs
+    this.#onCaughtUp = onCaughtUp
+    const address = context.settings['edge.address']
+    this.#hasCaughtUp = network.follower.registry.edges().every(edge => edge.address === address)
+    this.#ask = openJsonRequests(network.overlay.channel, context.log, {
+      name: 'domain-changes',
+      request,
+      response,
+      bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
+      timeoutMs: 20_000,
+      answer: async (asked, from) => {
+        if (asked.kind === 'give') {
+          const size = asked.from === undefined ? unpagedBytes : undefined
+          return logs.find(asked)?.page(asked.known, asked.from ?? 0, size) ?? { changes: [] }
+        }
+        if (asked.kind === 'compare') {
+          const { digest, logs } = await this.#summarize()
+          return { canCompact: true, ...(digest !== asked.digest && { logs }) }
+        }
+        // A compaction ends changes that earlier ones replace, and this edge may have missed those.
+        const needsAll = asked.changes.some(({ body }) => body.includes('"compaction":'))
+        await this.#take(from, asked, needsAll ? await this.#fetch(from, asked) : asked.changes)
+        return {}
+      },
+    })
+    logs.onChange(() => {
+      this.#summary = undefined
+    })
+    const pauseMs = (): number => (this.#hasCaughtUp ? roundIntervalMs : firstRoundsMs)
+    const onBug = (err: unknown): void =>
+      context.log.error({ err }, 'comparing the changes of domains failed')
+    context.stack.defer(startInterval(pauseMs, () => this.round(), onBug))
+  }
+
+  /** It is false after a start, until this edge knows which domains have changes. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp
+  }
+
+  /** Whether all registered edges are alive, and have said that they can compact. */
+  isInStep(): boolean {
+    const { overlay, registered } = this.#network
+    const alive = new Set(this.#others())
+    return registered().every(
+      ({ peer }) => peer === overlay.peer || (alive.has(peer) && this.#compacting.has(peer)),
+    )
+  }
+
+  /** This edge may have been restored from a backup, and then lacks changes that only these edges have. */
+  unheard(): string[] {
+    const { overlay, registered } = this.#network
+    const isHeard = (peer: PeerId): boolean => peer === overlay.peer || this.#heard.has(peer)
+    return registered()
+      .flatMap(({ peer, address }) => (isHeard(peer) ? [] : address))
+      .slice(0, unheardMax)
+  }
+
+  /** Stores a new change and sends it to the other edges. Throws the Faults of `ChangeLogs.add`. */
+  async propose(
+    claimant: Claimant,
+    changes: readonly SignedChange[],
+    proposed: SignedChange,
+  ): Promise<ChangeLog> {
+    const log = await this.#logs.add(claimant, changes, proposed)
+    // Other edges rely on the check of this one, so they get only what it has stored.
+    await this.spread(
+      claimant,
+      [...changes, proposed].filter(({ body }) => log.has(idOf(body))),
+    )
+    return log
+  }
+
+  /** Sends changes that this edge has stored to the others, and waits briefly for them. */
+  async spread({ domain, owner }: Claimant, changes: readonly SignedChange[]): Promise<void> {
+    const take = { kind: 'take', domain, owner, changes } as const
+    const sent = Promise.all(this.#others().map(peer => this.#ask(peer, take).catch(withoutFault)))
+    const over = new AbortController()
+    await Promise.race([sent, delay(spreadMs, over.signal)]).finally(() => over.abort())
+  }
+
+  async round(): Promise<void> {
+    // A network without claims has no logs, and the changes of a later claim are sent to this edge.
+    if (this.#network.follower.registry.claims().length === 0 && !this.#logs.rights.expectsKeyLogs()) {
+      this.#hasCaughtUp = true
+      for (const peer of this.#others()) this.#heard.add(peer)
+      return
+    }
+    const others = shuffle(realRandom, this.#others())
+    const appeared = others.filter(peer => !this.#known.has(peer) || !this.#hasCaughtUp)
+    this.#known = new Set(others)
+    const partners = appeared.length > 0 ? appeared.slice(0, partnersMax) : others.slice(0, 1)
+    const results = await Promise.all(partners.map(peer => this.#catchUpWith(peer)))
+    if (this.#hasCaughtUp) return
+    if (this.#network.self() !== undefined) this.#aloneSince ??= realClock.now()
+    const isAlone = realClock.now() - (this.#aloneSince ?? Number.POSITIVE_INFINITY) > aloneMs
+    this.#hasCaughtUp = isAlone || (results.length > 0 && results.every(Boolean))
+    if (this.#hasCaughtUp) this.#onCaughtUp()
+  }
+
+  /** Returns whether this edge now has what the other one has. */
+  async #catchUpWith(peer: PeerId): Promise<boolean> {
+    try {
+      const { logs = [], canCompact } = await this.#ask(peer, {
+        kind: 'compare',
+        digest: (await this.#summarize()).digest,
+      })
+      if (canCompact) this.#compacting.add(peer)
+      else this.#compacting.delete(peer)
+      let isWhole = true
+      for (const { domain, owner, digest } of logs) {
+        const own = this.#logs.find({ domain, owner })
+        if (!this.#logs.isClaimed({ domain, owner })) continue
+        if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
+        const changes = await this.#fetch(peer, { domain, owner })
+        await this.#take(peer, { domain, owner }, changes).catch(error => {
+          // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
+          if (!isFault(error)) throw error
+          if (error.code === 'access/denied') isWhole = false
+          else this.#context.meter.count('domains.unstored')
+        })
+      }
+      if (isWhole) this.#heard.add(peer)
+      return isWhole
+    } catch (error) {
+      if (!isFault(error)) throw error
+      this.#context.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
+      return error instanceof EarlierEdgeFault
+    }
+  }
+
+  /** Returns the changes that this edge lacks. */
+  async #fetch(peer: PeerId, { domain, owner }: Claimant): Promise<SignedChange[]> {
+    this.#logs.requireClaim({ domain, owner })
+    const known = this.#logs.find({ domain, owner })?.ids() ?? []
+    const ask = (from: number) => this.#ask(peer, { kind: 'give', domain, owner, known, from })
+    return (await readPages(logBytesMax, ask)).changes
+  }
+
+  /**
+   * On an open network, a removed member can run an edge. So the changes of former members come only from edges that
+   * the domain lists, or while this edge has no state of its own to judge by.
+   */
+  #take(from: PeerId, claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    const logs = this.#logs
+    const sender = this.#network.members().find(({ peer }) => peer === from)
+    const own = logs.find(claimant)
+    const isListed = Array.isArray(own?.settings.edges) && own.admits(sender?.address ?? '')
+    const isTrusted =
+      isListed || own === undefined || !this.#hasCaughtUp || !logs.rights.isOfOpenTeam(claimant)
+    return sender !== undefined && isTrusted
+      ? logs.addFromEdge(claimant, changes)
+      : logs.add(claimant, changes)
+  }
+
+  #summarize(): Promise<Summary> {
+    return (this.#summary ??= runInSlices(summaryOf(this.#logs.all())))
+  }
+
+  #others(): PeerId[] {
+    const self = this.#network.overlay.peer
+    return this.#network.members().flatMap(({ peer }) => (peer === self ? [] : peer))
+  }
+}
+
+function* summaryOf(all: readonly ChangeLog[]): Work<Summary> {
+  const logs: Summary['logs'] = []
+  for (const log of all)
+    logs.push({ domain: log.id.domain, owner: log.id.owner, digest: yield* log.digestInSteps() })
+  const lines = logs.map(log => `${logKey(log)} ${log.digest}`).sort()
+  return { digest: hash('sha256', lines.join()), logs }
+}

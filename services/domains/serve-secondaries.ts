@@ -1,0 +1,143 @@
+// What the secondaries of a domain get from this edge: fixed versions of the zone, their differences, and NOTIFY.
+//
+// A version is made in slices when a secondary first asks for its serial. So a domain without secondaries costs
+// nothing, and the records of a serial stay the same although signatures and edges change.
+
+import { isIPv6 } from 'node:net'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import type { Work } from '../../base/work-in-steps.ts'
+import { type EdgeContext, listenAddresses } from '../../daemon/edge-context.ts'
+import { serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
+import { notify } from '../../resolver/transfer/io/notify.ts'
+import { createJournal, type Journal } from '../../resolver/transfer/ixfr-journal.ts'
+import type { Name } from '../../resolver/wire/name.ts'
+import type { Rrset } from '../../resolver/zone/rrset.ts'
+import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
+import type { Built } from './built-zones.ts'
+import type { ZoneSecrets } from './zone-secrets.ts'
+
+export interface SecondariesOptions {
+  readonly context: EdgeContext
+  readonly secrets: ZoneSecrets
+  readonly permits: (address: string) => boolean
+}
+
+interface Version {
+  /** The next owner of the domain gets neither these records nor their differences. */
+  readonly owner: string
+  readonly zone: Zone
+  readonly journal: Journal
+  readonly madeAt: number
+}
+
+/** A zone without listed secondaries keeps its serial, but its signatures must not expire in a transfer. */
+const versionMsMax = 86_400_000
+/** A transfer waits this long for the addresses of a new ALIAS, because they do not change the serial. */
+const lookUpMs = 3000
+
+export class Secondaries {
+  readonly #options: SecondariesOptions
+  readonly #versions = new Map<string, Version>()
+  readonly #notified = new Map<string, { serial: number; stop: AbortController; problems: string[] }>()
+  readonly #mutex = createKeyedMutex()
+
+  constructor(options: SecondariesOptions) {
+    this.#options = options
+    options.context.stack.defer(() => {
+      for (const { stop } of this.#notified.values()) stop.abort()
+    })
+  }
+
+  /** Returns the version that `prepare` made last, or the present zone for its SOA alone. */
+  zoneOf(built: Built, isWhole: boolean): Zone {
+    const zone = isWhole ? this.#versionOf(built)?.zone : built.zone
+    return zone !== undefined && !built.zone.isUnavailable ? zone : createUnavailableZone(built.log.apex)
+  }
+
+  journalOf(domain: string): Journal | undefined {
+    return this.#versions.get(domain)?.journal
+  }
+
+  /** Makes a version of the present zone, unless its serial has one. Throws a Fault for invalid records. */
+  prepare(domain: string, present: () => Built | undefined): Promise<void> {
+    return this.#mutex(domain, async () => {
+      const endsAt = realClock.now() + lookUpMs
+      while (present()?.isLookingUp && realClock.now() < endsAt) await delay(100)
+      const built = present()
+      if (built === undefined || built.zone.isUnavailable) return
+      const last = this.#versionOf(built)
+      const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
+      if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return
+      const zone = await runInSlices(fixedCopy(built.zone))
+      const journal = last?.journal ?? createJournal()
+      if (last !== undefined) await runInSlices(journal.record(last.zone, zone))
+      const { owner } = built.log.id
+      if (present()?.log.id.owner === owner)
+        this.#versions.set(domain, { owner, zone, journal, madeAt: Date.now() })
+    })
+  }
+
+  /** Announces the zone if its serial is new. */
+  notify({ log, zone }: Built): void {
+    const { context, secrets, permits } = this.#options
+    const { secondaries = [] } = log.settings
+    const last = this.#notified.get(log.id.domain)
+    if (secondaries.length === 0 || zone.isUnavailable) return void this.#stopNotifying(log.id.domain)
+    const soa = soaOf(zone)
+    if (last?.serial === serialOf(soa)) return
+    last?.stop.abort()
+    const now = { serial: serialOf(soa), stop: new AbortController(), problems: [] as string[] }
+    this.#notified.set(log.id.domain, now)
+    const keys = secrets.tsigKeys(log)
+    for (const to of secondaries) {
+      const key = keys.get(to.key)
+      const from = listenAddresses(context.settings).find(address => isIPv6(address) === isIPv6(to.address))
+      if (key === undefined || from === undefined) continue
+      if (permits(to.address)) void notify({ to, from, soa, key }, now.stop.signal, context.log)
+      else
+        now.problems.push(`has the secondary ${to.address}, which gets no NOTIFY: see origin.privateNetworks`)
+    }
+  }
+
+  forget(domain: string): void {
+    this.#stopNotifying(domain)
+    this.#versions.delete(domain)
+  }
+
+  problemsOf(domain: string): readonly string[] {
+    return this.#notified.get(domain)?.problems ?? []
+  }
+
+  #versionOf({ log: { id } }: Built): Version | undefined {
+    const version = this.#versions.get(id.domain)
+    return version?.owner === id.owner ? version : undefined
+  }
+
+  #stopNotifying(domain: string): void {
+    this.#notified.get(domain)?.stop.abort()
+    this.#notified.delete(domain)
+  }
+}
+
+/** The copy is for transfers only: it has no empty non-terminals and no proofs. */
+function* fixedCopy(zone: Zone): Work<Zone> {
+  const all: Rrset[] = []
+  const byName = new Map<Name, readonly Rrset[]>()
+  for (const set of zone.sets!()) {
+    all.push(set)
+    byName.set(set.name, (byName.get(set.name) ?? []).concat(set))
+    yield
+  }
+  const soa = zone.soa(zone.apex)
+  return {
+    apex: zone.apex,
+    soa: () => soa,
+    sets: () => all,
+    node(name) {
+      const sets = byName.get(name)
+      return sets && { empty: false, sets, rrset: type => sets.find(set => set.type === type) }
+    },
+  }
+}

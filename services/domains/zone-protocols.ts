@@ -1,0 +1,244 @@
+// The DNS messages with a TSIG for the zones of domains: dynamic updates, NOTIFY from a primary, and transfers to
+// secondaries. All other messages go to the responder.
+
+import { setImmediate } from 'node:timers/promises'
+import { isFault } from '../../base/fault.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import { bareReply } from '../../resolver/authoritative/check-header.ts'
+import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
+import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { beginZone } from '../../resolver/changes/begin-zone.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { RespondLater } from '../../resolver/io/serve-options.ts'
+import type { Transfer } from '../../resolver/io/stream.ts'
+import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
+import { createTransferHandler, type TransferHandler } from '../../resolver/transfer/answer-transfers.ts'
+import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
+import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
+import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
+import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
+import { foldCase, nameText, parentOf, readName, rootName } from '../../resolver/wire/name.ts'
+import { Reader } from '../../resolver/wire/reader.ts'
+import type { BuiltZones } from './built-zones.ts'
+import type { ChangeLogs, Claimant } from './change-logs.ts'
+import { type ChangeWithKey, createChangeWithKey } from './change-with-key.ts'
+import { PrimaryFollower } from './follow-primary.ts'
+import type { LogExchange } from './log-exchange.ts'
+import { Secondaries } from './serve-secondaries.ts'
+import type { UpdateKey, ZoneSecrets } from './zone-secrets.ts'
+
+export interface ZoneProtocolsOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly logs: ChangeLogs
+  readonly exchange: LogExchange
+  readonly secrets: ZoneSecrets
+  readonly built: BuiltZones
+  /** Returns the claim of a served domain that has neither records nor a zone file. */
+  readonly blankOf: (domain: string) => Claimant | undefined
+  /** Whether this edge may connect to an address. */
+  readonly permits: (address: string) => boolean
+}
+
+export interface DnsHandlers {
+  readonly respond: RespondLater
+  readonly transfer: Transfer
+}
+
+/** Further updates get SERVFAIL, and their senders try again. */
+const waitingMax = 256
+
+export class ZoneProtocols {
+  readonly #options: ZoneProtocolsOptions
+  readonly #secondaries: Secondaries
+  readonly #follower: PrimaryFollower
+  /** A handler knows the running transfers of its domain, so it outlasts the versions of the zone. */
+  readonly #handlers = new Map<string, TransferHandler>()
+  readonly #change: ChangeWithKey
+  #waiting = 0
+
+  constructor(options: ZoneProtocolsOptions) {
+    this.#options = options
+    this.#secondaries = new Secondaries(options)
+    this.#change = createChangeWithKey({ ...options, peer: options.network.overlay.peer })
+    this.#follower = new PrimaryFollower({ ...options, change: this.#change })
+  }
+
+  wrap(respond: Respond): DnsHandlers {
+    const transfersOf = ({ id: { domain } }: ChangeLog): TransferHandler => {
+      if (!this.#handlers.has(domain)) this.#handlers.set(domain, this.#createHandler(domain, respond))
+      return this.#handlers.get(domain)!
+    }
+    return {
+      respond: (packet, client, transport) => {
+        const log = isForPrimary(packet) ? this.#logOf(packet) : undefined
+        if (log === undefined) return respond(packet, client, transport)
+        const opcode = opcodeOf(packet[2]! << 8)
+        if (opcode === opcodes.QUERY) return transfersOf(log).respond(packet, client, transport)
+        if (opcode !== opcodes.UPDATE && opcode !== opcodes.NOTIFY) return respond(packet, client, transport)
+        return this.#answerLater(Uint8Array.from(packet), log, opcode)
+      },
+      transfer: (packet, client) => {
+        const log = isForPrimary(packet) ? this.#logOf(packet) : undefined
+        if (log === undefined) return undefined
+        const handler = transfersOf(log)
+        if (!handler.isSignedTransfer(packet)) return handler.transfer(packet, client)
+        return this.#transfer(log.id.domain, handler, Uint8Array.from(packet), client)
+      },
+    }
+  }
+
+  /** Other queries are answered while the version is made, and between its messages. */
+  *#transfer(
+    domain: string,
+    handler: TransferHandler,
+    packet: Uint8Array,
+    client: ClientAddress,
+  ): Generator<Uint8Array | Promise<void>, void> {
+    const { built, context } = this.#options
+    yield this.#secondaries
+      .prepare(domain, () => built.get(domain))
+      .catch(err => {
+        context.log.error({ err, domain }, 'preparing a transfer failed')
+        throw err
+      })
+    const messages = handler.transfer(packet, client)
+    try {
+      for (let next = messages?.next(); next?.done === false; next = messages!.next()) {
+        yield next.value
+        yield setImmediate()
+      }
+    } finally {
+      messages?.return?.()
+    }
+  }
+
+  zoneChanged(domain: string): void {
+    this.#secondaries.notify(this.#options.built.get(domain)!)
+  }
+
+  forget(domain: string): void {
+    this.#secondaries.forget(domain)
+    this.#handlers.delete(domain)
+  }
+
+  round(): void {
+    this.#follower.round()
+  }
+
+  problemsOf(domain: string): string[] {
+    return [
+      ...this.#follower.problemsOf(domain),
+      ...this.#secondaries.problemsOf(domain),
+      ...this.#endedKeysOf(domain),
+    ]
+  }
+
+  /** A secondary expires its copy, and the signatures of a primary expire too. */
+  #endedKeysOf(domain: string): string[] {
+    const { built, logs } = this.#options
+    const log = built.get(domain)?.log
+    const { primary, secondaries = [] } = log?.settings ?? {}
+    return [primary, ...secondaries].flatMap(server => {
+      const name = server && log?.keys.find(({ id }) => id === server.key)?.name
+      if (!name || !logs.rights.isOrphaned(log!, server.key)) return []
+      const hint = `replace it, or run \`inxt dns key adopt ${domain} ${name}\``
+      return `has no transfers with ${server.address}, because the maker of the key has lost its rights: ${hint}`
+    })
+  }
+
+  #createHandler(domain: string, respond: Respond): TransferHandler {
+    const { built, context } = this.#options
+    const keys = (): UpdateKey[] => {
+      const log = this.#logOfDomain(domain)
+      return log === undefined ? [] : [...this.#keysOf(log).values()]
+    }
+    return createTransferHandler({
+      zones: transport => {
+        const found = built.get(domain)
+        return found === undefined ? [] : [this.#secondaries.zoneOf(found, transport === 'tcp')]
+      },
+      journal: { since: (zone, serial) => this.#secondaries.journalOf(domain)?.since(zone, serial) },
+      get keys() {
+        return keys()
+      },
+      respond,
+      now: Date.now,
+      meter: context.meter,
+    })
+  }
+
+  /** The log may be newer than its zone, and a revoked key must fail at once. */
+  #keysOf({ id }: ChangeLog): Map<string, UpdateKey> {
+    const { logs, secrets } = this.#options
+    const present = logs.get(id)
+    const keys = new Map<string, UpdateKey>(
+      [...secrets.tsigKeys(present)].filter(([keyId]) => !logs.rights.isOrphaned(present, keyId)),
+    )
+    for (const log of logs.keyLogsFor(id)) {
+      const key = secrets.tsigKeyOfProgram(log)
+      if (key !== undefined) keys.set(log.id.domain, key)
+    }
+    return keys
+  }
+
+  /** A key for programs can give a domain its first record. */
+  #logOfDomain(domain: string): ChangeLog | undefined {
+    const { built, blankOf, logs } = this.#options
+    const found = built.get(domain)
+    if (found !== undefined) return found.log
+    const blank = blankOf(domain)
+    return blank && logs.keyLogsFor(blank).length > 0 ? logs.get(blank) : undefined
+  }
+
+  #logOf(packet: Uint8Array): ChangeLog | undefined {
+    try {
+      const reader = new Reader(packet)
+      reader.at = headerBytes
+      for (let name = foldCase(readName(reader)); name !== rootName; name = parentOf(name)) {
+        const log = this.#logOfDomain(nameText(name).slice(0, -1))
+        if (log !== undefined) return log
+      }
+    } catch (error) {
+      if (!isFault(error)) throw error
+    }
+    return undefined
+  }
+
+  async #answerLater(packet: Uint8Array, zone: ChangeLog, opcode: number): Promise<Uint8Array> {
+    const { log, meter } = this.#options.context
+    const { domain } = zone.id
+    if (this.#waiting >= waitingMax) return bareReply(packet, rcodes.SERVFAIL)
+    this.#waiting++
+    try {
+      const keys = this.#keysOf(zone)
+      const known = { keys: [...keys.values()], date: Date.now }
+      if (opcode === opcodes.NOTIFY) {
+        const { primary } = zone.settings
+        return await answerSigned(packet, known, async (_, key) => {
+          if (!primary || keys.get(primary.key) !== key) return rcodes.REFUSED
+          this.#follower.notified(domain)
+          return rcodes.NOERROR
+        })
+      }
+      meter.count('dns.updates')
+      return await answerUpdate(packet, {
+        ...known,
+        apex: zone.apex,
+        change: (key, edit) =>
+          this.#change(zone, key, 'dynamic update', draft => {
+            edit(draft)
+            if (!zone.hasZone && draft.writes().length > 0) beginZone(draft)
+          }),
+        onRefused: what => log.info({ domain, what }, 'a dynamic update was refused'),
+      })
+    } catch (error) {
+      if (isFault(error, 'bytes/malformed')) return bareReply(packet, rcodes.FORMERR)
+      log.error({ err: error, domain }, 'a dynamic update or NOTIFY failed because of a bug')
+      return bareReply(packet, rcodes.SERVFAIL)
+    } finally {
+      this.#waiting--
+    }
+  }
+}

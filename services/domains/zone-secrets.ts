@@ -1,0 +1,159 @@
+// The secrets that owners gave to this edge: zone-signing keys and TSIG secrets.
+//
+// A change contains a box for each edge that was admitted then. An edge that joins or is admitted later asks the
+// others, which answer only if the log admits its address. The channel has proved that address.
+
+import { hash } from 'node:crypto'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { shuffle } from '../../base/random.ts'
+import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
+import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
+import { keyAuthor, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
+import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import { type EncryptedFiles, openEncryptedFiles } from '../io/encrypted-files.ts'
+import type { ChangeLogs } from './change-logs.ts'
+
+const request = v.object({ domain: v.string(), owner: v.string(), id: v.string() })
+const response = v.object({ secret: v.string() })
+/** This many admitted edges are asked in one attempt. */
+const askedMax = 3
+
+export interface UpdateKey extends TsigKey {
+  readonly certificate?: string | undefined
+}
+
+export class ZoneSecrets {
+  readonly #context: EdgeContext
+  readonly #network: Network
+  readonly #files: EncryptedFiles
+  readonly #ask: Ask<typeof request, typeof response>
+  /** The key is the name of the file. A box that holds no valid secret gives null. */
+  readonly #secrets = new Map<string, Uint8Array | null>()
+
+  private constructor(context: EdgeContext, network: Network, logs: ChangeLogs) {
+    const { overlay } = network
+    this.#context = context
+    this.#network = network
+    const seal = {
+      seal: (text: Uint8Array, purpose: string) => overlay.seal(overlay.peer, text, purpose),
+      open: overlay.openSealed,
+    }
+    this.#files = openEncryptedFiles(join(context.folder, 'domains', 'secrets'), seal, context.log)
+    this.#ask = openJsonRequests(overlay.channel, context.log, {
+      name: 'domain-secrets',
+      request,
+      response,
+      bytesMax: 8192,
+      timeoutMs: 3000,
+      answer: (asked, from) => {
+        const log = logs.find(asked)
+        const caller = network.members().find(({ peer }) => peer === from)
+        const wanted = log && secretsOf(log).find(({ id }) => id === asked.id)
+        const secret = wanted && caller && log.admits(caller.address) ? this.#get(log, wanted) : undefined
+        if (secret === undefined)
+          throw new Fault('access/denied', `no secret of ${asked.domain} is for this edge`)
+        return { secret: Buffer.from(secret).toString('base64') }
+      },
+    })
+  }
+
+  /** Fault config/unreadable. */
+  static async open(context: EdgeContext, network: Network, logs: ChangeLogs): Promise<ZoneSecrets> {
+    const secrets = new ZoneSecrets(context, network, logs)
+    for (const [name, text] of await secrets.#files.read())
+      secrets.#secrets.set(name, Buffer.from(String(text), 'base64'))
+    return secrets
+  }
+
+  /** Returns the zone-signing keys, or undefined unless this edge has all of them. */
+  zoneKeys(log: ChangeLog): SigningKey[] | undefined {
+    const keys = (log.settings.signing?.secrets ?? []).map(wanted => {
+      const secret = this.#get(log, wanted)
+      return secret && zoneKeyOf(wanted.id, log.apex, secret)
+    })
+    return keys.length > 0 && keys.every(key => key !== undefined) ? keys : undefined
+  }
+
+  /** Returns the keys that are not revoked, by their id. */
+  tsigKeys(log: ChangeLog): Map<string, TsigKey> {
+    const keys = new Map<string, TsigKey>()
+    for (const grant of log.keys) {
+      const secret = this.#get(log, grant)
+      const fits = grant.name.length + log.id.domain.length < 253
+      if (secret !== undefined && fits) keys.set(grant.id, tsigKeyOf(grant, log.id.domain, secret))
+    }
+    return keys
+  }
+
+  /** Returns the TSIG key of the log of a key for programs, with the certificate for its changes. */
+  tsigKeyOfProgram(log: ChangeLog): UpdateKey | undefined {
+    const [grant] = log.keys
+    const secret = grant && this.#get(log, grant)
+    return secret && { ...tsigKeyOfAccount(accountOfKeyLog(log.id)!, secret), certificate: grant.certificate }
+  }
+
+  /** Asks other edges for the secrets that this one may have and lacks. Returns whether it got one. */
+  async fetchMissing(log: ChangeLog): Promise<boolean> {
+    if (!this.#isAdmitted(log)) return false
+    const missing = secretsOf(log).filter(wanted => this.#get(log, wanted) === undefined)
+    const results = await Promise.all(missing.map(({ id }) => this.#fetch(log, id)))
+    return results.includes(true)
+  }
+
+  async #fetch(log: ChangeLog, id: string): Promise<boolean> {
+    const { domain, owner } = log.id
+    const self = this.#network.overlay.peer
+    const admitted = this.#network
+      .members()
+      .filter(({ peer, address }) => peer !== self && log.admits(address))
+    for (const { peer } of shuffle(realRandom, admitted).slice(0, askedMax)) {
+      const answer = await this.#ask(peer, { domain, owner, id }).catch(withoutFault)
+      const secret = answer && Buffer.from(answer.secret, 'base64')
+      if (secret === undefined || !isSecretOf(log, id, secret)) continue
+      this.#secrets.set(nameOf(log, id), secret)
+      await this.#files.write(nameOf(log, id), secret.toString('base64')).catch(withoutFault)
+      return true
+    }
+    return false
+  }
+
+  #isAdmitted(log: ChangeLog): boolean {
+    return log.admits(this.#context.settings['edge.address'])
+  }
+
+  #get(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {
+    const name = nameOf(log, id)
+    const own = boxes.find(({ peer }) => peer === this.#network.overlay.peer)
+    if (own !== undefined && !this.#secrets.has(name)) this.#secrets.set(name, this.#open(log, id, own.box))
+    return (this.#isAdmitted(log) && this.#secrets.get(name)) || undefined
+  }
+
+  #open(log: ChangeLog, id: string, box: string): Uint8Array | null {
+    try {
+      const secret = this.#network.overlay.openSealed(Buffer.from(box, 'base64'), secretPurpose(log.id, id))
+      return isSecretOf(log, id, secret) ? secret : null
+    } catch (error) {
+      if (isFault(error)) return null
+      throw error
+    }
+  }
+}
+
+const nameOf = (log: ChangeLog, id: string): string => hash('sha256', secretPurpose(log.id, id))
+
+function secretsOf({ settings, keys }: ChangeLog): Secret[] {
+  return [...(settings.signing?.secrets ?? []), ...keys.filter(({ boxes }) => boxes.length > 0)]
+}
+
+/** The id of a secret is its public key, so no edge can pass on a wrong one. */
+function isSecretOf({ apex }: ChangeLog, id: string, secret: Uint8Array): boolean {
+  return keyAuthor(secret).by === id || zoneKeyOf(id, apex, secret) !== undefined
+}
