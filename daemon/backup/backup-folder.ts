@@ -20,7 +20,7 @@ export interface AddedBackup extends Backup {
   readonly deleted: readonly string[]
 }
 
-const incompleteEnd = '.incomplete.tar.gz'
+export const incompleteEnd = '.incomplete.tar.gz'
 const isIncomplete = (file: string): boolean => file.endsWith(incompleteEnd)
 
 /**

@@ -29,7 +29,8 @@ export function judgeCommand<T>(
 ): Outcome<T> {
   if (ran === undefined) return { result: 'unknown', json: {} as T, error: 'its machine lost power' }
   const json = parsed(ran.stdout) as T & Printed
-  if (ran.code === 0) return { result: 'confirmed', json, error: '' }
+  // A server that is still fetching files makes an incomplete backup, which can be restored all the same.
+  if (ran.code === 0 || 'lost' in json) return { result: 'confirmed', json, error: '' }
   const { code = '', message, meaning, hint } = json.error ?? {}
   const error = json.error ? `${code}: ${message} | ${meaning} | ${hint}` : ran.stdout + ran.stderr
   const said = json.error ? `${message} ${meaning}` : error

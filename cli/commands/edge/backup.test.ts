@@ -1,7 +1,7 @@
 // Backups of a made-up data folder. test/e2e/operating.test.ts restores a running edge.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
@@ -222,6 +222,31 @@ test('a backup names the objects that it lacks, and restores the others', async 
   await restoreBackup(file, { data: at('new') })
   assert.deepEqual([...(await readObjectLists(at('new/objects')))], [['shop_1 objects', [root]]])
   assert.deepEqual(await fs.readFile(blockPathOf(at('new/blocks'), root)), bytes)
+})
+
+test('an incomplete backup into one file exits with 1, and keeps the earlier archive', async t => {
+  const { at } = await makeEdge(t)
+  const program = join(import.meta.dirname, '..', '..', 'inxt.mjs')
+  const run = (): [number | null, string] => {
+    const words = [
+      'edge',
+      'backup',
+      at('a.tar.gz'),
+      '--data',
+      at('old'),
+      '--config',
+      at('edge.json'),
+      '--json',
+    ]
+    const { status, stdout } = spawnSync(process.execPath, [program, ...words], { encoding: 'utf8' })
+    return [status, JSON.parse(stdout).file]
+  }
+  assert.deepEqual(run(), [0, at('a.tar.gz')])
+  const complete = await fs.readFile(at('a.tar.gz'))
+  const roots = [formatCid(blockOf(rawCodec, randomBytes(1000)).cid)]
+  await writeWhole(at('old/objects/shop_1.objects.json'), JSON.stringify({ version: 1, roots }))
+  assert.deepEqual(run(), [1, at('a.incomplete.tar.gz')])
+  assert.deepEqual(await fs.readFile(at('a.tar.gz')), complete)
 })
 
 test('a backup with a damaged block is a problem, and replaces no complete one', async t => {

@@ -6,7 +6,12 @@ import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { type AddedBackup, addBackup, recordingResult } from '../../../daemon/backup/backup-folder.ts'
+import {
+  type AddedBackup,
+  addBackup,
+  incompleteEnd,
+  recordingResult,
+} from '../../../daemon/backup/backup-folder.ts'
 import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
 import { type BackupSource, writeBackup } from '../../../daemon/backup/write-backup.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
@@ -57,8 +62,7 @@ export async function edgeBackup(
     await installBackupTimer({ ...source, ...schedule }, resultOf(backup.lost, Date.now(), before))
   }
   const isComplete = backup.lost.length === 0
-  // With --keep, a timer or cron runs the command, and nobody reads its output.
-  if (!isComplete && keep !== undefined) process.exitCode = 1
+  if (!isComplete) process.exitCode = 1
   if (options.json) return printJson({ ...backup, schedule })
   const { file, bytes, volumes, without, deleted } = backup
   const verdict = isComplete ? 'and has passed its check' : `but it is ${paint('red', 'incomplete')}`
@@ -75,9 +79,12 @@ export async function edgeBackup(
 export async function backUp(typed: string, options: BackupOptions): Promise<AddedBackup> {
   const path = resolve(typed)
   const { keep } = options
-  const isFolder =
-    keep !== undefined || typed.endsWith('/') || (await stat(path).catch(() => {}))?.isDirectory()
-  if (!isFolder) return { ...(await writeBackup(path, await sourceOf(options))), deleted: [] }
+  const present = await stat(path).catch(() => undefined)
+  if (keep === undefined && !typed.endsWith('/') && !present?.isDirectory()) {
+    // The earlier archive may have the only copy of what this one lacks.
+    const ifIncomplete = present === undefined ? path : path.replace(/\.tar\.gz$/, '') + incompleteEnd
+    return { ...(await writeBackup(path, await sourceOf(options), ifIncomplete)), deleted: [] }
+  }
   // Settings that cannot be read are a failed backup too.
   return recordingResult(options.data ?? (await sourceOf(options)).data, path, async () => {
     const source = await sourceOf(options)
