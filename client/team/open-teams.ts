@@ -1,4 +1,4 @@
-// Finds and reads the teams of an open network (docs/publishing/teams.md).
+// Finds and reads the teams of an open network (docs/open-networks/teams.md).
 
 import { Fault } from '../../base/fault.ts'
 import { logsSince } from '../../registry-contract/io/name-history.ts'

@@ -1,5 +1,5 @@
-// docs/operating.md and docs/publishing.md, command by command, on four hosts: three operators and a publisher, each
-// with a wallet of their own, an Ethereum endpoint with the limits of a free plan, and certificates by ACME.
+// The guides to operating and to open networks, command by command, on four hosts: three operators and a publisher,
+// each with a wallet, an Ethereum endpoint with the limits of a free plan, and certificates by ACME.
 //
 // The hosts are network namespaces that share a file system, so /opt, /etc and /var are folders of each host. Without
 // systemd, the test starts what the unit would start.
@@ -239,9 +239,10 @@ describe('from the documentation alone', { skip: missing }, () => {
   })
 
   test('a publisher publishes a site, and reads it over HTTPS', async () => {
-    await runAll(publisher, 'publishing.md', 'Publishing to a network')
-    await runAll(publisher, 'publishing.md', 'Get a wallet')
-    const [publish, read, show] = await commandsIn('publishing.md', 'Publish')
+    const guide = 'open-networks/publishing.md'
+    await runAll(publisher, guide, 'Publishing to an open network')
+    await runAll(publisher, guide, 'Get a wallet')
+    const [publish, read, show] = await commandsIn(guide, 'Publish')
     await run(publisher, publish!)
     const host = `mysite.${suffix}`
     const addresses = await until('DNS names every edge', 60_000, async () => {
@@ -263,7 +264,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     )
     assert.equal(body, 'published from the documentation')
     assert.match((await run(publisher, show!)).stdout, /mysite/)
-    const [preview] = await commandsIn('publishing.md', 'Preview')
+    const [preview] = await commandsIn('publishing/versions.md', 'Preview')
     const { url } = JSON.parse((await run(publisher, `${preview} --json`)).stdout) as { url: string }
     assert.match(url, /^https:\/\/bafy\w+\.ipfs\.inxt\.test\/$/)
     const shown = `curl --resolve ${new URL(url).host}:443:${addresses.join()} ${url}`
@@ -276,7 +277,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     assert.equal(await namesOf(read!), `DNS:${host}`, 'an open network has no wildcard for sites')
     const [start] = await digShort(machines.address(2), 53, suffix)
     assert.equal(await namesOf(`curl --resolve ${suffix}:443:${start} https://${suffix}/`), `DNS:${suffix}`)
-    assert.match(await runAll(publisher, 'publishing.md', 'Use your own domain'), /ns1\.\w+\.example\.com/)
+    assert.match(await runAll(publisher, guide, 'Use your own domain'), /ns1\.\w+\.example\.com/)
   })
 
   test('an edge is restored on an empty disk and upgraded, another one leaves', async () => {

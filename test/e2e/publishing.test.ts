@@ -1,4 +1,4 @@
-// docs/publishing.md, as far as a devnet can show it: previews, earlier versions, build servers, projects, receipts,
+// The guides to publishing, on a devnet: previews, earlier versions, build servers, projects, receipts,
 // and two publishers at once.
 
 import assert from 'node:assert/strict'
@@ -60,13 +60,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     assert.deepEqual(new Set(await Promise.all(served)), new Set([text]))
   }
 
-  /** The commands of a section of the manual. */
-  async function manual(section: string): Promise<string[]> {
-    const text = await readFile(join(projectRoot, 'docs', 'publishing.md'), 'utf8')
-    const part = text.split(/^## /m).find(one => one.startsWith(`${section}\n`)) ?? ''
-    const lines = [...part.matchAll(/^```sh\n(.*?)^```/gms)].map(([, lines]) => lines!)
-    return lines.join('').trim().split('\n')
-  }
+  const manual = (section: string): Promise<string[]> => commandsIn('publishing/versions.md', section)
 
   test('a preview has an address of its own until it is promoted', async () => {
     await succeed('inxt publish mysite mysite')
@@ -121,7 +115,8 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
 
   test('a deploy key publishes from a build server, until it is revoked', async () => {
     await write('four')
-    for (const command of await commandsIn('publishing/keys.md', 'Deploy keys')) await succeed(command)
+    for (const command of await commandsIn('open-networks/publishing.md', 'Deploy keys'))
+      await succeed(command)
     await serves('four')
 
     await write('five')

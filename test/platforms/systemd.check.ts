@@ -107,7 +107,7 @@ describe('under systemd', () => {
   })
 
   test('the timer renews a name only near its end', async () => {
-    await follow('publishing/names.md', 'Renew automatically')
+    await follow('open-networks/names.md', 'Renew automatically')
     const expiry = async (): Promise<number> =>
       JSON.parse(await machine.run('inxt name show mysite --json')).expiresAt
     const first = await expiry()
