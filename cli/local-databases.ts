@@ -1,7 +1,7 @@
 // The databases that commands keep on this machine.
 
 import { settingDefinitions } from '../config/all-settings.ts'
-import { localFileOf, openLocalDatabases } from '../services/cache/io/local-databases.ts'
+import { localFileOf, openLocalDatabases } from '../services/key-value/io/local-databases.ts'
 
 /** By default, these are the databases of `inxt dev` in the working folder. */
 export const openLocal = (file = localFileOf('.')) =>

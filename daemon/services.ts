@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
-import { openCache } from '../services/cache/cache.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
@@ -12,16 +11,17 @@ import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
 import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
 import { openIpfs } from '../services/ipfs/ipfs.ts'
+import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 
 /** Opens all services, and combines what they add to the edge. */
 export async function openServices(host: Host): Promise<Service> {
-  const cache = await openCache(host, secretsInStore(host))
+  const keyValue = await openKeyValueService(host, secretsInStore(host))
   const services: Service[] = [
-    cache,
-    await openFunctions(host, cache),
+    keyValue,
+    await openFunctions(host, keyValue),
     await openDiscovery(host),
-    await openHosting(host, cache.acceptClient),
+    await openHosting(host, keyValue.acceptClient),
     await openHandover(host),
     openProxyService(host),
     await openIpfs(host, ensResolver(host)),

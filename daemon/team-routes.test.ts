@@ -28,7 +28,6 @@ import {
   logsRoot,
   valuesRoot,
 } from '../registry-contract/signed/upload-grant.ts'
-import { authenticate } from '../services/cache/io/open-redis-server.ts'
 import { secretRoutes } from '../services/functions/secret-routes.ts'
 import { type SiteSecret, secretText } from '../services/functions/site-secret.ts'
 import { createSecretCheck, type SiteSecrets } from '../services/functions/site-secrets.ts'
@@ -37,6 +36,7 @@ import { sessionRoutes } from '../services/hosting/io/sessions.ts'
 import { ipfsApi } from '../services/ipfs/api.ts'
 import { checkPinners } from '../services/ipfs/check-pinner.ts'
 import type { FollowedSite } from '../services/ipfs/followed-site.ts'
+import { authenticate } from '../services/key-value/io/open-redis-server.ts'
 import { checkPurgeKey } from '../services/proxy/check-purge-key.ts'
 import { TestClock } from '../services/testing-clock.ts'
 import { KeyUses } from './chain/key-uses.ts'

@@ -93,7 +93,7 @@ describe('rules of the source', () => {
       [...(folder === 'services' ? text.matchAll(relativeImports) : [])].flatMap(([, target]) => {
         const other = normalize(join(dirname(path), target!))
         const [from, to] = [serviceOf(path), serviceOf(other)]
-        const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'cache')
+        const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'key-value')
         return isAllowed ? [] : [`${path} imports ${other}`]
       }),
     )

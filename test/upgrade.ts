@@ -39,7 +39,7 @@ console.log(`${edges.length} edges of ${values.from} serve`)
 const counts = { requests: 0, failures: [] as string[] }
 const programs = [earlier, projectRoot].map(root => join(root, 'cli', 'inxt.mjs')) as [string, string]
 /** The first release has no key-value store. */
-const hasValues = existsSync(join(earlier, 'services', 'cache'))
+const hasValues = ['cache', 'key-value'].some(folder => existsSync(join(earlier, 'services', folder)))
 const earlierUrls = hasValues ? await redisUrls(programs[0]) : []
 if (hasValues) await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
 const over = new AbortController()

@@ -8,7 +8,7 @@ import { requireRight } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { recoveryText, storeApi } from '../../services/cache/api.ts'
+import { recoveryText, storeApi } from '../../services/key-value/api.ts'
 import { type AccountOptions, findEdges } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 

@@ -7,10 +7,10 @@
 import { silentLog } from '../../base/io/log.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
-import type { ExchangeHost } from '../../services/cache/io/earlier-value-exchange.ts'
-import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
-import { createValueExchange } from '../../services/cache/io/value-exchange.ts'
-import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
+import type { ExchangeHost } from '../../services/key-value/io/earlier-value-exchange.ts'
+import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
+import { createValueExchange } from '../../services/key-value/io/value-exchange.ts'
+import { ReplicatedValues } from '../../services/key-value/replicated-values.ts'
 
 const count = 2000
 const limits = { path: ':memory:', bytesMax: 2 ** 26, siteBytesMax: 2 ** 26, now: Date.now, onBroken() {} }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import type { KeyOptions, KeyValues } from '../cache/site-keys.ts'
+import type { KeyOptions, KeyValues } from '../key-value/site-keys.ts'
 import { cacheBinding, createResponseCache } from './cache-api.ts'
 
 const now = (): number => 1000

@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
-import type { KeyValues } from '../cache/site-keys.ts'
+import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, textResponse } from './binding-messages.ts'
 import { valueBytesMax } from './key-value-binding.ts'
 

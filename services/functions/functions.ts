@@ -2,12 +2,12 @@
 
 import { LRUCache } from 'lru-cache'
 import type { Handler } from '../../edge/semantics/message.ts'
-import type { Cache } from '../cache/cache.ts'
-import { answerMs } from '../cache/io/value-exchange.ts'
-import { databaseRoutes } from '../cache/sql/database-routes.ts'
-import { createSiteDatabases } from '../cache/sql/site-databases.ts'
-import { tenureOfSpace } from '../cache/value-spaces.ts'
 import type { Host, Peer, Service } from '../host.ts'
+import { answerMs } from '../key-value/io/value-exchange.ts'
+import type { KeyValueService } from '../key-value/key-value.ts'
+import { databaseRoutes } from '../key-value/sql/database-routes.ts'
+import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
+import { tenureOfSpace } from '../key-value/value-spaces.ts'
 import { siteFiles } from '../site-files.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
@@ -29,7 +29,7 @@ const sitesMax = 10_000
 
 export async function openFunctions(
   host: Host,
-  { store, values, keysOf: ownKeysOf, internalKeysOf }: Cache,
+  { store, values, keysOf: ownKeysOf, internalKeysOf }: KeyValueService,
 ): Promise<Service> {
   const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
-import type { KeyValues } from '../cache/site-keys.ts'
+import type { KeyValues } from '../key-value/site-keys.ts'
 import { keyValueBinding, valueBytesMax } from './key-value-binding.ts'
 
 test('errors of a function are statuses, and no bugs of the edge', async t => {

@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
-import type { KeyValues } from '../cache/site-keys.ts'
+import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
 
 /** Returns a view of the keys that begin with `start`, without that prefix. */

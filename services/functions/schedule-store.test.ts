@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestStores } from '../cache/testing-edges.ts'
+import { TestStores } from '../key-value/testing-edges.ts'
 import { ann, bob } from '../testing-host.ts'
 import { runSchedules } from './cron-schedule.ts'
 import { scheduleStore } from './schedule-store.ts'

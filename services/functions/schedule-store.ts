@@ -1,9 +1,9 @@
 // Where edges find the schedules of sites and claim their runs: among the values of a site, but apart from its keys.
 
 import { utf8 } from '../../base/bytes.ts'
-import type { ReplicatedValues } from '../cache/replicated-values.ts'
-import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
-import type { ValueStore } from '../cache/value-store.ts'
+import type { ReplicatedValues } from '../key-value/replicated-values.ts'
+import { isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
+import type { ValueStore } from '../key-value/value-store.ts'
 
 export interface ScheduleStore {
   /** Records that a site has schedules. */

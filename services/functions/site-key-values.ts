@@ -1,7 +1,7 @@
 // Values without a leader, such as cached responses, in the form that functions use.
 
-import type { ReplicatedValues } from '../cache/replicated-values.ts'
-import type { KeyValues } from '../cache/site-keys.ts'
+import type { ReplicatedValues } from '../key-value/replicated-values.ts'
+import type { KeyValues } from '../key-value/site-keys.ts'
 
 export function keysOf(values: ReplicatedValues, site: string): KeyValues {
   return {

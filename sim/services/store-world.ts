@@ -1,4 +1,4 @@
-// Edges with the real stores of sites (services/cache/leader/), on a virtual clock and network. Their logs are SQLite
+// Edges with the real stores of sites (services/key-value/leader/), on a virtual clock and network. Their logs are SQLite
 // databases in memory, and their engine is the embedded one.
 
 import { setImmediate } from 'node:timers/promises'
@@ -6,17 +6,17 @@ import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { type Random, seededRandom } from '../../base/random.ts'
-import { EmbeddedEngine } from '../../services/cache/embedded/embedded-engine.ts'
-import { openSqliteLogs, type SqliteLogs } from '../../services/cache/io/sqlite-logs.ts'
-import { SiteStores } from '../../services/cache/leader/site-stores.ts'
-import type { StoreContext } from '../../services/cache/leader/store-context.ts'
+import { EmbeddedEngine } from '../../services/key-value/embedded/embedded-engine.ts'
+import { openSqliteLogs, type SqliteLogs } from '../../services/key-value/io/sqlite-logs.ts'
+import { SiteStores } from '../../services/key-value/leader/site-stores.ts'
+import type { StoreContext } from '../../services/key-value/leader/store-context.ts'
 import {
   type CopyState,
   type Entry,
   embeddedFormat,
   type Pointer,
-} from '../../services/cache/leader/store-log.ts'
-import type { KeyRequest, KeyResult } from '../../services/cache/leader/store-messages.ts'
+} from '../../services/key-value/leader/store-log.ts'
+import type { KeyRequest, KeyResult } from '../../services/key-value/leader/store-messages.ts'
 import { VirtualClock } from '../content/virtual.ts'
 import { Network } from '../network.ts'
 

@@ -10,9 +10,9 @@ import { promisify } from 'node:util'
 import { withoutFault } from '../../../base/fault.ts'
 import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { findEngine } from '../../../services/cache/io/engine-process.ts'
-import { tryEngine } from '../../../services/cache/io/try-engine.ts'
 import { restrictsNamespaces, tryNamespaces } from '../../../services/io/bubblewrap.ts'
+import { findEngine } from '../../../services/key-value/io/engine-process.ts'
+import { tryEngine } from '../../../services/key-value/io/try-engine.ts'
 import { printWarning } from '../../terminal.ts'
 
 /**

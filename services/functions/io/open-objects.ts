@@ -7,12 +7,12 @@ import { inSlice } from '../../../base/io/yield.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { blockBytesMax } from '../../../content/dag/block.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
-import type { Cache } from '../../cache/cache.ts'
-import { aboutOf, spaceIn } from '../../cache/io/store-exchange.ts'
-import { decode, encode } from '../../cache/leader/store-messages.ts'
-import { createSiteEdges } from '../../cache/site-edges.ts'
-import { isFormerSpace, isSpaceOf, labelOfSpace } from '../../cache/value-spaces.ts'
 import type { Host } from '../../host.ts'
+import { aboutOf, spaceIn } from '../../key-value/io/store-exchange.ts'
+import type { KeyValueService } from '../../key-value/key-value.ts'
+import { decode, encode } from '../../key-value/leader/store-messages.ts'
+import { createSiteEdges } from '../../key-value/site-edges.ts'
+import { isFormerSpace, isSpaceOf, labelOfSpace } from '../../key-value/value-spaces.ts'
 import type { ObjectSpace } from '../objects/bucket.ts'
 import { answerMs, copyReply, copyRequest, ObjectCopies, type SiteEdges } from '../objects/object-copies.ts'
 
@@ -29,7 +29,7 @@ const keptMs = { sold: 30 * dayMs, expired: 120 * dayMs }
 /** Returns the objects of a space. */
 export async function openObjects(
   host: Host,
-  keysOf: Cache['internalKeysOf'],
+  keysOf: KeyValueService['internalKeysOf'],
 ): Promise<(space: string) => ObjectSpace> {
   const { settings, peers, log } = host
   const { objects } = host.content

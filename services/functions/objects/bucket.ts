@@ -5,7 +5,7 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
 import type { ByteRange } from '../../../edge/semantics/parse-range.ts'
-import type { InternalKeys } from '../../cache/internal-stores.ts'
+import type { InternalKeys } from '../../key-value/internal-stores.ts'
 import { type Conditions, holds } from './conditions.ts'
 import {
   BucketFault,

@@ -1,4 +1,4 @@
-// What the index of a site's objects contains. It is an internal store (services/cache/internal-stores.ts).
+// What the index of a site's objects contains. It is an internal store (services/key-value/internal-stores.ts).
 //
 //   o/<bucket>/<key>   an object
 //   u/<id>             a multipart upload
@@ -6,7 +6,7 @@
 
 import { utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import type { InternalKeys } from '../../cache/internal-stores.ts'
+import type { InternalKeys } from '../../key-value/internal-stores.ts'
 
 /** A part is a UnixFS file, encrypted with a key of its own (content/private-files.ts). */
 export interface Part {

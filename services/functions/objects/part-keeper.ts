@@ -7,7 +7,7 @@ import { batchRuns } from '../../../base/concurrency/batched-runs.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
 import type { PinnedObjects } from '../../../content/replication/pinned-objects.ts'
-import type { InternalKeys } from '../../cache/internal-stores.ts'
+import type { InternalKeys } from '../../key-value/internal-stores.ts'
 import { namingMsMax } from './bucket.ts'
 import { entryOf, partPrefix, replaceEntries, type Upload, uploadPrefix } from './object-records.ts'
 

@@ -39,7 +39,7 @@ export interface SharedValues extends Service {
   readonly values: ReplicatedValues
 }
 
-export interface Cache extends SharedValues {
+export interface KeyValueService extends SharedValues {
   /** Returns a site's own keys, which are in its store with a leader. */
   readonly keysOf: (tenure: string) => KeyValues
   /** Takes a space of one of the `internalKinds`. */
@@ -48,7 +48,10 @@ export interface Cache extends SharedValues {
 }
 
 /** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
-export async function openCache(host: Host, protect: (store: ValueStore) => ValueStore): Promise<Cache> {
+export async function openKeyValueService(
+  host: Host,
+  protect: (store: ValueStore) => ValueStore,
+): Promise<KeyValueService> {
   const { store, logs } = await openValueFiles(host)
   const moved = (): string[] => logs.spaces().filter(space => hasMoved(space))
   const hasMoved = (space: string): boolean =>

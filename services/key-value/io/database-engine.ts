@@ -1,5 +1,5 @@
 // The engine of a store with databases: the embedded store for their pages, and SQLite for requests with SQL. Its
-// answers wait for the log and the lease like all others (cache/leader/running-engine.ts).
+// answers wait for the log and the lease like all others (leader/running-engine.ts).
 
 import { realClock } from '../../../base/io/clock.ts'
 import type { EmbeddedEngine } from '../embedded/embedded-engine.ts'

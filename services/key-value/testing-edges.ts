@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { Fault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
 import { type TestEdgeOptions, TestNetwork } from '../testing-host.ts'
-import { replicateValues, type SharedValues } from './cache.ts'
 import { type Answer, decodeQuestion, encodeMessage, type Question } from './edge-messages.ts'
 import { openSqliteStore } from './io/sqlite-store.ts'
+import { replicateValues, type SharedValues } from './key-value.ts'
 import type { ValueStore } from './value-store.ts'
 
 export class TestStores extends TestNetwork {
@@ -24,12 +24,12 @@ export class TestStores extends TestNetwork {
 
   async open(number: number, options?: TestEdgeOptions): Promise<SharedValues & { readonly host: Host }> {
     const host = this.start(number, options)
-    const cache = await replicateValues(host, await this.disk(number), (_host, _serves, answer) => {
+    const values = await replicateValues(host, await this.disk(number), (_host, _serves, answer) => {
       this.#answers.set(host.peers.self, answer)
       return { routes: {}, ask: (peer, question) => this.ask(peer, question) }
     })
     await host.tenures.endMigration()
-    return { ...cache, host }
+    return { ...values, host }
   }
 
   async ask(peer: string, question: Question): Promise<Answer> {
