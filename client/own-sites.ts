@@ -1,12 +1,11 @@
 // The sites that an account has a right to, with their domains.
 
-import { readName } from '../registry-contract/io/read-name.ts'
+import { readNames } from '../registry-contract/io/read-names.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
 import { type Action, actions, may } from '../registry-contract/names/rights.ts'
 import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import type { TeamRole } from '../registry-contract/names/team-change.ts'
-import { inBatches } from './payments/paid-edges.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import { teamsOf } from './team/open-teams.ts'
@@ -47,7 +46,7 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
 async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
   const { rpc, addresses } = chain
   const [names, claimed] = await Promise.all([
-    namesHeldBy(chain, owner),
+    namesHeldBy(chain, owner, addresses.builtIn && Number.POSITIVE_INFINITY),
     domainsClaimedBy(rpc, addresses, owner),
   ])
   const domains = await Promise.all(
@@ -65,7 +64,7 @@ async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
   }))
 }
 
-async function teamSites({ reader, addresses }: OpenChain, team: Team, account: string): Promise<OwnSite[]> {
+async function teamSites(chain: OpenChain, team: Team, account: string): Promise<OwnSite[]> {
   const now = Date.now()
   const hasRight = (label: string, delegate: string): boolean => {
     const target = { label, owner: team.ownersOf(label).at(-1)!, delegate }
@@ -73,8 +72,9 @@ async function teamSites({ reader, addresses }: OpenChain, team: Team, account: 
   }
   // Only the contract knows whether a site still has a deploy key, so the first choice assumes that.
   const labels = team.labels().filter(label => hasRight(label, account))
-  const sites = await inBatches(labels.sort(), async label => {
-    const { node, owner, delegate, expiresAt, contenthash } = await readName(reader, addresses, label)
+  const claims = Map.groupBy(team.claims(), ({ site }) => site)
+  const names = await readNames(chain, labels.sort())
+  return names.flatMap(({ label, node, owner, delegate, expiresAt, contenthash }) => {
     if (!hasRight(label, delegate)) return []
     const site: OwnSite = {
       name: label,
@@ -82,11 +82,10 @@ async function teamSites({ reader, addresses }: OpenChain, team: Team, account: 
       role: team.rosterOf(owner)?.member(account)?.role ?? 'key',
       expiresAt,
       ...contentOf(contenthash),
-      domains: team.claims().flatMap(({ site, name }) => (site === node ? name : [])),
+      domains: claims.get(node)?.map(({ name }) => name) ?? [],
     }
     return site
   })
-  return sites.flat()
 }
 
 function contentOf(contenthash: string): Pick<OwnSite, 'cid' | 'follows'> {

@@ -4,7 +4,8 @@ import { withoutFault } from '../base/fault.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
 import { labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { domainsClaimedBy, type HeldName } from '../registry-contract/io/wallet/held-names.ts'
+import type { LabelledName } from '../registry-contract/io/read-names.ts'
+import { domainsClaimedBy } from '../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../registry-contract/names/team.ts'
 import { signerOfText } from '../registry-contract/signed/signed-text.ts'
@@ -25,7 +26,7 @@ import type { OpenChain } from './wallet/chain-access.ts'
 export interface Leaver {
   readonly account: string
   /** The account loses these names, of which it is the owner or the deploy key. */
-  readonly names: readonly HeldName[]
+  readonly names: readonly LabelledName[]
   /** Without a removal, the account keeps its claims for other sites, and the keys of domains that it made. */
   readonly isRemoved: boolean
   /** The edge of a removed member does not count. */

@@ -10,14 +10,14 @@ import {
   networkOverview,
   type SiteOverview,
 } from '../../client/dashboard/network-overview.ts'
-import { AccountSites, type SitePage } from '../../client/dashboard/site-pages.ts'
+import { AccountSites, publicationTimes, type SitePage } from '../../client/dashboard/site-pages.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type OwnSite, ownSites } from '../../client/own-sites.ts'
 import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
-import { describeVersions, siteHistory } from '../../client/publish/version-history.ts'
+import { describeVersions } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
@@ -91,7 +91,7 @@ export class NetworkAnswers {
     }
   }
 
-  /** Release 42b76520 has this list, which ends at 200 names. The page uses `sitePage`. */
+  /** Release 0.2.0 has this list. On an open network it ends at 200 names. The page uses `sitePage`. */
   async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
@@ -123,15 +123,11 @@ export class NetworkAnswers {
     }))
   }
 
-  /** Returns the time of the last change of each site that has had a version. */
   async publications(typed: readonly string[]): Promise<Record<string, number>> {
     if (typed.length > namesMax) throw new Fault('input/invalid', `name at most ${namesMax} sites`)
     const names = await Promise.all(typed.map(siteLabel))
     await using chain = await openChainFor(this.#options)
-    const times = names.map(async name =>
-      (await siteHistory(chain, name, 1)).map(({ at }) => [name, at] as const),
-    )
-    return Object.fromEntries((await Promise.all(times)).flat())
+    return await publicationTimes(chain, names)
   }
 
   /** Says what is missing before a domain shows the site of this account. */

@@ -28,7 +28,7 @@ test('a page reads only its own sites, and leaves out those that the account no 
     return [page.sites.map(({ name }) => name).join(), page.count, page.next]
   }
   assert.deepEqual(await listed(own, '', 0, 2), ['aspen,birch', 3, 2])
-  assert.equal(read.mock.callCount(), 2)
+  assert.equal(read.mock.callCount(), 0)
   assert.deepEqual(await listed(own, '', 2, 2), ['cedar', 3, null])
   assert.deepEqual(await listed(own, 'example', 0, 2), ['cedar', 1, null])
   assert.deepEqual(await listed(ofGuest, '', 0, 5), ['birch,given', 2, null])

@@ -1,8 +1,7 @@
-// The sites of an account, one page at a time. Events give all its names cheaply, and only the shown ones are read from
-// the contract: each such call takes an edge of a private network about 10 ms.
+// The sites of an account, one page at a time. Events give all its names, and only the shown ones are read in full.
 
 import { LRUCache } from 'lru-cache'
-import { readName } from '../../registry-contract/io/read-name.ts'
+import { type LabelledName, namesFromEvents, readNames } from '../../registry-contract/io/read-names.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
@@ -12,6 +11,7 @@ import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { OwnSite } from '../own-sites.ts'
 import { inBatches } from '../payments/paid-edges.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
+import { siteHistory } from '../publish/version-history.ts'
 import { scopesOf } from '../rights.ts'
 import { teamsOf } from '../team/open-teams.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -59,7 +59,8 @@ export class AccountSites {
 
   /** Returns undefined unless the account has a right to the site or to one of its domains. */
   async site(label: string): Promise<AccountSite | undefined> {
-    return this.#read(label, await this.#holders())
+    const [[name], holders] = await Promise.all([readNames(this.#chain, [label]), this.#holders()])
+    return this.#describe(name!, holders)
   }
 
   /** The sites are ordered by name. `search` is a part of a name or of a domain. */
@@ -73,7 +74,8 @@ export class AccountSites {
     })
     const found = [...new Set(matches.flat())].sort((a, b) => a.localeCompare(b))
     const end = first + size
-    const read = await Promise.all(found.slice(first, end).map(label => this.#read(label, holders)))
+    const names = await readNames(this.#chain, found.slice(first, end))
+    const read = await Promise.all(names.map(name => this.#describe(name, holders)))
     const sites = read.filter(site => site !== undefined)
     return { sites, count: found.length - read.length + sites.length, next: end < found.length ? end : null }
   }
@@ -146,9 +148,9 @@ export class AccountSites {
     return bySite([...made, ...team.claims().filter(claim => holderOf(claim) === account)])
   }
 
-  async #read(label: string, holders: readonly Holder[]): Promise<AccountSite | undefined> {
-    const { rpc, reader, addresses } = this.#chain
-    const { node, owner, delegate, expiresAt, contenthash } = await readName(reader, addresses, label)
+  async #describe(name: LabelledName, holders: readonly Holder[]): Promise<AccountSite | undefined> {
+    const { rpc, addresses } = this.#chain
+    const { label, node, owner, delegate, expiresAt, contenthash } = name
     const { team, address, claimed } = holders.find(one => one.address === owner) ?? holders[0]!
     if (expiresAt === 0) return undefined
     const domains = await inBatches([...(claimed.get(node) ?? [])].sort(), async domain => {
@@ -177,6 +179,18 @@ export class AccountSites {
       ...(roster && publishers && { role: roster.member(this.#account)?.role ?? 'key', publishers }),
     }
   }
+}
+
+/** Returns the time of the last change of each site that has had a version. Faults of the chain. */
+export async function publicationTimes(
+  chain: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
+  sites: readonly string[],
+): Promise<Record<string, number>> {
+  const listed = await namesFromEvents(chain, sites)
+  const times =
+    listed?.map(({ contentAt }) => contentAt) ??
+    (await inBatches(sites, async site => (await siteHistory(chain, site, 1))[0]?.at))
+  return Object.fromEntries(times.flatMap((at, i) => (at === undefined ? [] : [[sites[i]!, at]])))
 }
 
 function bySite(claims: readonly { readonly site: string; readonly name: string }[]): Claimed {

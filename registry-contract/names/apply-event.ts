@@ -45,7 +45,7 @@ const nobody = `0x${'00'.repeat(20)}`
 const cleared = { delegate: nobody, zoneDelegate: nobody, contenthash: '0x', zonehash: '0x' }
 
 /** Returns what an event changes, and why its hash is invalid, if it is. */
-function changeOf(event: NameEvent): { change: RowChange; flaw?: string | undefined } {
+export function changeOf(event: NameEvent): { change: RowChange; flaw?: string | undefined } {
   const { sequence } = event
   switch (event.event) {
     case 'NameAssigned':

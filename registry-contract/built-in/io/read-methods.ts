@@ -4,6 +4,7 @@
 import { createAddressFromString } from '@ethereumjs/util'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
+import { latestLogsMethod, subjectsMax } from '../../io/read-names.ts'
 import { teamMethod } from '../../io/read-team.ts'
 import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
 import {
@@ -121,6 +122,10 @@ export class ReadMethods {
       case teamMethod: {
         const [at, known] = paramsOf(params, tag, v.nullish(hash))
         return team.eventsAfter(known ?? undefined, at === 'pending' ? this.#database.height() : height)
+      }
+      case latestLogsMethod: {
+        const [contract, subjects] = paramsOf(params, address, v.pipe(v.array(hash), v.maxLength(subjectsMax)))
+        return this.#database.latestLogs(contract, subjects, height)
       }
       case newestMethod:
         return this.#newest(paramsOf(params, newestFilterSchema)[0])

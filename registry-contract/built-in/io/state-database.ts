@@ -5,6 +5,7 @@ import { LRUCache } from 'lru-cache'
 import { Fault } from '../../../base/fault.ts'
 import { inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
 import type { ChainEdge, TermEnd } from '../blocks.ts'
+import type { LatestLog } from '../../io/read-names.ts'
 import type { ExecutedBlock, ExecutedTransaction, Header } from '../evm.ts'
 import type { NewestFilter } from '../newest-transactions.ts'
 import type { StoredBlock } from './block-file.ts'
@@ -24,6 +25,9 @@ const schema = `
   CREATE INDEX IF NOT EXISTS logs_by_subject ON logs (topic1, number);`
 /** In these tables, `number` is that of a block. */
 const blockTables = ['blocks', 'terms', 'edges', 'transactions', 'logs']
+
+const topicsOf = (row: Readonly<Record<string, unknown>>): string[] =>
+  [row['topic0'], row['topic1'], row['topic2'], row['topic3']].filter(topic => topic !== null).map(String)
 
 export interface LogFilter {
   readonly from: number
@@ -161,9 +165,7 @@ export class StateDatabase {
     const quantity = (value: unknown): string => `0x${Number(value).toString(16)}`
     return rows.map(row => ({
       address: `${row['address']}`,
-      topics: [row['topic0'], row['topic1'], row['topic2'], row['topic3']]
-        .filter(topic => topic !== null)
-        .map(String),
+      topics: topicsOf(row),
       data: `${row['data']}`,
       blockNumber: quantity(row['number']),
       blockHash: row['block_hash'],
@@ -172,6 +174,21 @@ export class StateDatabase {
       logIndex: quantity(row['position']),
       removed: false,
     }))
+  }
+
+  /** Returns the newest log of each kind about each subject, up to the block `to`. The oldest is first. */
+  latestLogs(address: string, subjects: readonly string[], to: number): LatestLog[] {
+    // SQLite takes the other columns from the row that has the maximum.
+    const rows = this.#all(
+      `SELECT latest.*, header ->> 'timestamp' AS time FROM (
+        SELECT *, max((number << 20) + position) AS place FROM logs INDEXED BY logs_by_subject
+          WHERE topic1 IN (SELECT value FROM json_each(?)) AND number <= ? AND address = ? GROUP BY topic1, topic0
+        ) latest JOIN blocks USING (number) ORDER BY place`,
+      JSON.stringify(subjects),
+      to,
+      address,
+    )
+    return rows.map(row => ({ topics: topicsOf(row), data: `${row['data']}`, at: 1000 * Number(row['time']) }))
   }
 
   /** Removes the blocks after this one. Their nodes stay, because other states may share them. */

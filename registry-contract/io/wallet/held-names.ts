@@ -3,20 +3,15 @@
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
 import { holderOf } from '../../names/team.ts'
-import type { NameRecord } from '../../proofs/storage-layout.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { readName } from '../read-name.ts'
+import { type LabelledName, readNames } from '../read-names.ts'
 import { readTeam } from '../read-team.ts'
 import type { Reader } from './contract-reader.ts'
 import { labelOn, logsFrom } from './domain-claim-transactions.ts'
 
-export interface HeldName extends NameRecord {
-  readonly label: string
-}
-
 /** An account with more names is a machine's, and needs no list. */
 const namesMax = 200
-/** This many names are read at a time. */
+/** This many labels are looked up at a time. */
 const together = 20
 
 const topicOf = (account: string): string => `0x${account.slice(2).toLowerCase().padStart(64, '0')}`
@@ -29,7 +24,7 @@ export async function namesHeldBy(
   { rpc, reader, addresses }: { readonly rpc: Rpc; readonly reader: Reader; readonly addresses: Addresses },
   account: string,
   countMax = namesMax,
-): Promise<HeldName[]> {
+): Promise<LabelledName[]> {
   const topic = topicOf(account)
   // Registrations and delegates have the account in the third topic, transfers have the receiver in the fourth.
   const logs = await Promise.all([
@@ -42,16 +37,15 @@ export async function namesHeldBy(
     if (event === undefined || !('node' in event)) continue
     labels.set(event.node, event.event === 'NameRegistered' ? event.label : labels.get(event.node))
   }
-  const read = async ([node, known]: [string, string | undefined]): Promise<HeldName[]> => {
-    const label = known ?? (await labelOn(rpc, addresses, node))
-    if (label === undefined) return []
-    const record = await readName(reader, addresses, label)
-    return [record.owner, record.delegate].includes(account.toLowerCase()) ? [{ label, ...record }] : []
-  }
   const waiting = [...labels].slice(-countMax)
-  const names: HeldName[][] = []
-  while (waiting.length > 0) names.push(...(await Promise.all(waiting.splice(0, together).map(read))))
-  return names.flat().sort((a, b) => a.label.localeCompare(b.label))
+  const found: (string | undefined)[] = []
+  while (waiting.length > 0) {
+    const next = waiting.splice(0, together).map(([node, known]) => known ?? labelOn(rpc, addresses, node))
+    found.push(...(await Promise.all(next)))
+  }
+  const known = found.filter(label => label !== undefined).sort((a, b) => a.localeCompare(b))
+  const names = await readNames({ rpc, reader, addresses }, known)
+  return names.filter(({ owner, delegate }) => [owner, delegate].includes(account.toLowerCase()))
 }
 
 /** Domains that the account has claimed at some time, or holds by inheritance. Faults as above. */
