@@ -84,7 +84,10 @@ test('the newest events give the records and times of the contract, as an edge o
   const labels = ['given', 'free', 'changed', 'empty']
   for (const { chain } of [countingChain(network), countingChain(network, latestLogsMethod)]) {
     for (const [i, found] of (await readNames(chain, labels)).entries())
-      assert.partialDeepStrictEqual(found, { label: labels[i], ...(await readName(wallet, addresses, labels[i]!)) })
+      assert.partialDeepStrictEqual(found, {
+        label: labels[i],
+        ...(await readName(wallet, addresses, labels[i]!)),
+      })
     const timeOf = async (label: string) => (await siteHistory(chain, label, 1))[0]!.at
     assert.deepEqual(await publicationTimes(chain, labels), {
       given: await timeOf('given'),

@@ -1,10 +1,10 @@
 // Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
 
 import { withoutFault } from '../base/fault.ts'
+import type { LabelledName } from '../registry-contract/io/read-names.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
 import { labelOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
-import type { LabelledName } from '../registry-contract/io/read-names.ts'
 import { domainsClaimedBy } from '../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../registry-contract/names/team.ts'

@@ -29,6 +29,8 @@ export interface EdgeFigures {
   readonly sites: number
   readonly certificates: number
   readonly deniedSites: number
+  /** These sites keep answering with server errors. Only the edges of a private network watch for that. */
+  readonly brokenSites: readonly string[]
   readonly closedPorts: readonly string[]
   /** Other edges received wrong data from it, so DNS does not name it. */
   readonly isExcluded: boolean
@@ -112,6 +114,7 @@ function figuresOf(status: EdgeStatus, isPrivate: boolean): EdgeFigures {
     sites: content.holds.length,
     certificates: status.certificates.held,
     deniedSites: content.deniedSites ?? 0,
+    brokenSites: status.problems?.find(({ kind }) => kind === 'errors')?.subjects ?? [],
     closedPorts,
     isExcluded,
     content: { blocks: content.blocks, bytes: content.bytes, bytesMax: content.bytesMax },

@@ -18,7 +18,7 @@ test('only the repository of the working folder runs the programs that its confi
   git('-c', 'user.name=Ann', '-c', 'user.email=ann@example.com', 'commit', '--no-gpg-sign', '-m', 'Begin')
   git('config', 'core.fsmonitor', `touch '${mark}'; false`)
   await writeFile(join(folder, 'index.html'), 'changed')
-  const source = { commit: git('rev-parse', 'HEAD'), branch: 'main' }
+  const source = { commit: git('rev-parse', 'HEAD'), branch: 'main', subject: 'Begin' }
   assert.deepEqual(await gitSource(folder, parent.path), source)
   assert.ok(!existsSync(mark))
   assert.deepEqual(await gitSource(join(folder, 'dist'), folder), { ...source, isModified: true })

@@ -2,7 +2,8 @@
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import type { VersionSource } from '../publish/version-notes.ts'
+import { messageLengthMax } from '../../base/api/publisher.ts'
+import type { GitSource } from '../publish/version-notes.ts'
 
 /** Build servers check out a commit without its branch, and name the branch in one of these. */
 const branchVariables = ['GITHUB_HEAD_REF', 'GITHUB_REF_NAME', 'CI_COMMIT_REF_NAME']
@@ -33,20 +34,37 @@ async function changesOf(folder: string, workingFolder: string): Promise<string 
   return git(folder, 'status', '--porcelain', '--untracked-files=no')
 }
 
-export async function gitSource(folder: string, workingFolder = '.'): Promise<VersionSource> {
+export async function gitSource(folder: string, workingFolder = '.'): Promise<GitSource> {
   const commit = await git(folder, 'rev-parse', '--verify', 'HEAD')
   if (commit === undefined) return {}
-  const [branch, changes] = await Promise.all([branchOf(folder), changesOf(folder, workingFolder)])
-  return { commit, ...(branch && { branch: branch.slice(0, 255) }), ...(changes && { isModified: true }) }
+  const [branch, changes, subjects] = await Promise.all([
+    branchOf(folder),
+    changesOf(folder, workingFolder),
+    commitSubjects(folder, [commit]),
+  ])
+  const subject = subjects
+    .get(commit)
+    ?.replace(/\p{Cc}+/gu, ' ')
+    .slice(0, messageLengthMax)
+    .toWellFormed()
+    .trim()
+  return {
+    commit,
+    ...(branch && { branch: branch.slice(0, 255) }),
+    ...(changes && { isModified: true }),
+    ...(subject && { subject }),
+  }
 }
 
-/** Returns the subjects of those commits that the repository has. They are never sent to edges. */
+/** Returns the subjects of those commits that the repository has. */
 export async function commitSubjects(
   folder: string,
   commits: readonly string[],
 ): Promise<Map<string, string>> {
   if (commits.length === 0) return new Map()
-  const text = await git(folder, 'log', '--no-walk', '--ignore-missing', '--format=%H %s', ...commits, '--')
+  // The configuration of a repository can name a program that checks signatures.
+  const options = ['--no-walk', '--ignore-missing', '--no-show-signature', '--format=%H %s']
+  const text = await git(folder, 'log', ...options, ...commits, '--')
   const lines = text ? text.split('\n') : []
-  return new Map(lines.map(line => [line.split(' ', 1)[0]!, line.slice(line.indexOf(' ') + 1)]))
+  return new Map(lines.map(line => [line.split(' ', 1)[0]!, line.split(' ').slice(1).join(' ')]))
 }

@@ -32,6 +32,18 @@ type NoteSession = Delivery & { readonly account: Account }
 /** Anybody can read these members, except in a team. */
 export type VersionSource = Omit<NotedVersion, 'root'>
 
+/** The subject of the commit stands in for a missing message, but only where strangers cannot read it. */
+export type GitSource = VersionSource & { readonly subject?: string }
+
+export function withSubjects(
+  versions: readonly (NotedVersion & GitSource)[],
+  isTeam: boolean,
+): NotedVersion[] {
+  return versions.map(({ subject, ...version }) =>
+    isTeam && subject && version.message === undefined ? { ...version, message: subject } : version,
+  )
+}
+
 export interface SentNote {
   /** These edges serve the note's versions from now on. */
   readonly edges: readonly NetworkEdge[]
@@ -154,8 +166,12 @@ async function addsGuard({ monitor, account }: NoteSession, live: string, next: 
 export async function sendNote(
   { account, monitor }: NoteSession,
   name: string,
-  note: Omit<VersionNote, 'signature'>,
+  given: Omit<VersionNote, 'signature'>,
 ): Promise<SentNote> {
+  const { rpc, addresses } = account.chain
+  const isTeam =
+    given.versions.some(one => 'subject' in one) && (await readTeam(rpc, addresses))?.rosterOf() !== undefined
+  const note = { ...given, versions: withSubjects(given.versions, isTeam) }
   const signature = await account.wallet.sign(noteText(networkIdOf(account.chain.addresses), name, note))
   let refusal: Fault | undefined
   const expiries = new Map<NetworkEdge, number | undefined>()

@@ -15,7 +15,10 @@ test('encrypted files are one line, and the own files of a folder _private keep 
   const own = [file('_private/notes.txt', 'removed'), file('old.html', 'removed')]
   const lines = ['- _private/notes.txt', '- old.html']
   assert.deepEqual(changeLines(own), lines)
-  const code = [file(privatePathOf(Uint8Array.of(1)), 'added'), file(privatePathOf(Uint8Array.of(2)), 'removed')]
+  const code = [
+    file(privatePathOf(Uint8Array.of(1)), 'added'),
+    file(privatePathOf(Uint8Array.of(2)), 'removed'),
+  ]
   assert.deepEqual(changeLines([...code, file(privateIndexFile, 'changed'), ...own]), [
     '~ functions or protected files (encrypted)',
     ...lines,

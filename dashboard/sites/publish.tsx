@@ -15,10 +15,10 @@ import { inxtText } from '../format-amounts.ts'
 import { bytesText, countText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { changeLines } from './change-lines.ts'
 import { edgeRules, noSettings, SettingsForm } from './publication-settings.tsx'
 import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from './site-files.tsx'
 import type { SiteProps } from './site-state.tsx'
-import { changeLine } from './versions.tsx'
 
 export function NewVersion({ site }: SiteProps) {
   return (
@@ -229,7 +229,7 @@ function Plan({ plan, fields }: PlanProps) {
       {plan.changed > 0 && (
         <details open={plan.changed <= 10}>
           <summary>Files that change</summary>
-          <Difference lines={plan.changes.map(changeLine)} />
+          <Difference lines={changeLines(plan.changes)} />
         </details>
       )}
       <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />

@@ -19,7 +19,7 @@ import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
 import { SiteList } from './site-list.tsx'
-import { isPublished, type SiteProps, SiteState } from './site-state.tsx'
+import { isPublished, type SiteProps, SiteState, useBrokenAt } from './site-state.tsx'
 import { Traffic } from './traffic.tsx'
 import { Values } from './values.tsx'
 import { Versions } from './versions.tsx'
@@ -133,10 +133,31 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
             ))}
         </nav>
         <div class="grid">
+          <BrokenNotice site={site} />
           <Part key={part} {...props} />
         </div>
       </div>
     </>
+  )
+}
+
+function BrokenNotice({ site }: Pick<SiteProps, 'site'>) {
+  const addresses = useBrokenAt(site)
+  if (addresses.length === 0) return null
+  return (
+    <div class="notice problem banner wide" role="status">
+      <p>Visitors get server errors at {addresses.join(', ')}.</p>
+      <div class="buttons">
+        {site.actions.includes('logs') && (
+          <a class="button" href={`#sites/${site.name}/logs`}>
+            Read the logs
+          </a>
+        )}
+        <a class="button" href={`#sites/${site.name}/versions`}>
+          Earlier versions
+        </a>
+      </div>
+    </div>
   )
 }
 

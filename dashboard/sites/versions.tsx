@@ -12,6 +12,7 @@ import { Badge, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
+import { changeLines } from './change-lines.ts'
 import { type Content, isPublished, type SiteProps, useVersions } from './site-state.tsx'
 
 type Version = SiteOverview['versions' | 'previews'][number] & Content
@@ -154,24 +155,22 @@ function Row({ version, before, isLive, children }: RowProps) {
   )
 }
 
-export function changeLine({ path, change, bytes, bytesBefore }: FileChange): string {
-  if (change === 'changed') return `~ ${path} (${bytesText(bytesBefore)} → ${bytesText(bytes)})`
-  return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
-}
-
 function Changes({ before, after }: { readonly before: string; readonly after: string }) {
   const changes = useCommand<FileChange[]>({ command: 'diff', arguments: [before, after] })
   return (
     <Read of={changes} what="changes">
-      {all => (
-        <>
-          <p class="soft">
-            Changes in {countText(all.length, 'file')}
-            {all.length > changesShown && `, of which the first ${changesShown} are listed`}:
-          </p>
-          <Difference lines={all.slice(0, changesShown).map(changeLine)} />
-        </>
-      )}
+      {all => {
+        const lines = changeLines(all)
+        return (
+          <>
+            <p class="soft">
+              {countText(lines.length, 'change')}
+              {lines.length > changesShown && `, of which the first ${changesShown} are listed`}:
+            </p>
+            <Difference lines={lines.slice(0, changesShown)} />
+          </>
+        )
+      }}
     </Read>
   )
 }

@@ -3,7 +3,7 @@
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { parse } from '../../base/schema.ts'
+import { type Infer, parse } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { changeOf } from '../names/apply-event.ts'
 import { decodeEvent } from '../names/decode-events.ts'
@@ -25,7 +25,7 @@ const latestLogs = v.array(
   }),
 )
 /** `at` is the time of the block, in ms since the epoch. */
-export type LatestLog = v.InferOutput<typeof latestLogs>[number]
+export type LatestLog = Infer<typeof latestLogs>[number]
 
 export interface LabelledName extends NameRecord {
   readonly label: string
@@ -59,7 +59,10 @@ const unregistered = {
 export async function readNames(source: Source, labels: readonly string[]): Promise<LabelledName[]> {
   const listed = await namesFromEvents(source, labels)
   if (listed !== undefined) return listed
-  const read = async (label: string) => ({ label, ...(await readName(source.reader, source.addresses, label)) })
+  const read = async (label: string) => ({
+    label,
+    ...(await readName(source.reader, source.addresses, label)),
+  })
   const names: LabelledName[] = []
   for (let i = 0; i < labels.length; i += callsMax)
     names.push(...(await Promise.all(labels.slice(i, i + callsMax).map(read))))

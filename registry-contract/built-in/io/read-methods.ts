@@ -124,7 +124,11 @@ export class ReadMethods {
         return team.eventsAfter(known ?? undefined, at === 'pending' ? this.#database.height() : height)
       }
       case latestLogsMethod: {
-        const [contract, subjects] = paramsOf(params, address, v.pipe(v.array(hash), v.maxLength(subjectsMax)))
+        const [contract, subjects] = paramsOf(
+          params,
+          address,
+          v.pipe(v.array(hash), v.maxLength(subjectsMax)),
+        )
         return this.#database.latestLogs(contract, subjects, height)
       }
       case newestMethod:

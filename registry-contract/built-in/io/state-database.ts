@@ -4,8 +4,8 @@ import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { LRUCache } from 'lru-cache'
 import { Fault } from '../../../base/fault.ts'
 import { inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
-import type { ChainEdge, TermEnd } from '../blocks.ts'
 import type { LatestLog } from '../../io/read-names.ts'
+import type { ChainEdge, TermEnd } from '../blocks.ts'
 import type { ExecutedBlock, ExecutedTransaction, Header } from '../evm.ts'
 import type { NewestFilter } from '../newest-transactions.ts'
 import type { StoredBlock } from './block-file.ts'
@@ -188,7 +188,11 @@ export class StateDatabase {
       to,
       address,
     )
-    return rows.map(row => ({ topics: topicsOf(row), data: `${row['data']}`, at: 1000 * Number(row['time']) }))
+    return rows.map(row => ({
+      topics: topicsOf(row),
+      data: `${row['data']}`,
+      at: 1000 * Number(row['time']),
+    }))
   }
 
   /** Removes the blocks after this one. Their nodes stay, because other states may share them. */
