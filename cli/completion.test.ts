@@ -9,7 +9,8 @@ const rows: [line: string, expected: readonly string[]][] = [
   ['inxt name re', ['register', 'renew']],
   ['inxt publish --dry', ['--dry-run']],
   ['inxt publish ./site mysite --pre', ['--preview']],
-  ['inxt deploy-key ', ['new', 'list', 'revoke', '--help']],
+  ['inxt key deploy ', ['new', 'list', 'revoke', '--help']],
+  ['inxt de', ['deny', 'dev', 'devnet']],
   ['inxt nothing-like-it pub', ['publish']],
 ]
 

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
 import { program } from './program.ts'
@@ -71,4 +73,37 @@ test('a mistyped publication is told what to type', async () => {
   ]
   for (const [words, expected] of rows)
     await assert.rejects(program.parseAsync(['publish', ...words.split(' ')], { from: 'user' }), expected)
+})
+
+test('`inxt --help` fits on a screen, and names only commands that exist', () => {
+  const lines = helpOf(program).trimEnd().split('\n')
+  assert.ok(lines.length <= 40 && lines.every(line => line.length <= 80))
+  const named = lines.flatMap(line => /^ {2}(?!help)([a-z].*?) {2}/.exec(line)?.[1]?.split(', ') ?? [])
+  assert.ok(named.length > 20)
+  for (const name of named)
+    assert.ok(
+      commands.some(({ path }) => `${path.join(' ')} `.startsWith(`${name} `)),
+      name,
+    )
+})
+
+test('`inxt help` lists all commands, or describes one', () => {
+  const help = (...words: string[]) =>
+    spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts'), 'help', ...words], {
+      encoding: 'utf8',
+    })
+  const all = help('all').stdout
+  for (const { path } of commands) assert.ok(all.includes(`\n  ${path.join(' ')}  `), path.join(' '))
+  assert.match(help('dns', 'add').stdout, /^Usage: inxt domain dns add /)
+  const { status, stdout, stderr } = help('nothing')
+  assert.deepEqual([status, stdout, stderr], [1, '', program.helpInformation()])
+})
+
+test('`inxt proxy` refuses the options of its other form', async () => {
+  const rows: [words: string, message: RegExp][] = [
+    ['mysite --shield', /--shield needs the address/],
+    ['mysite https://a.example --url https://b.example', /--url takes no address/],
+  ]
+  for (const [words, message] of rows)
+    await assert.rejects(program.parseAsync(['proxy', ...words.split(' ')], { from: 'user' }), { message })
 })

@@ -110,7 +110,7 @@ export const functionSettings = {
     pattern: /^(file|redis|\/[^\0]{1,4095})$/,
     expected: 'file, redis, or the path of a Redis server',
     description:
-      'Where release 42b76520 stored keys and values. The edge moves those of a Redis server into its file, once.',
+      'Where release 0.2.0 stored keys and values. The edge moves those of a Redis server into its file, once.',
     advice: 'Remove it after that start. redis.engine chooses the server that runs commands.',
   },
   'redis.engine': {

@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
+import { respelled } from '../cli/program/earlier-spellings.ts'
 import { program } from '../cli/program.ts'
 import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }
@@ -51,6 +52,7 @@ function unknownOption(words: readonly string[], text: string): string | undefin
 /** The problem with the arguments behind `inxt`; undefined if the program accepts them. */
 function refusal(command: Command, words: readonly string[], isWhole: boolean): string | undefined {
   const [first = '', ...rest] = words
+  if (command.name() === 'help') return first === 'all' ? undefined : refusal(program, words, false)
   const names = command.commands.map(one => one.name())
   if (names.length > 0 && /^[a-z][a-z|-]*$/.test(first)) {
     const chosen = first.split('|').map(name => command.commands.find(one => one.name() === name))
@@ -126,7 +128,7 @@ test('the program accepts every inxt command in the documentation', () => {
   })
   assert.ok(commands.length > 80, `${commands.length} commands are named`)
   const wrong = commands.flatMap(({ path, text, words, isWhole }) => {
-    const why = refusal(program, words, isWhole)
+    const why = refusal(program, respelled(words), isWhole)
     return why === undefined ? [] : [`${path}: ${text}: ${why}`]
   })
   assert.deepEqual(wrong, [])

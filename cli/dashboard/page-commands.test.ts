@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Command } from 'commander'
 import { isFault } from '../../base/fault.ts'
 import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
+import { respelled } from '../program/earlier-spellings.ts'
 import { program } from '../program.ts'
 import { pageCommands, requireAllowed, serverCommands } from './page-commands.ts'
 
@@ -9,8 +11,9 @@ test('the program has every command and option that the page may use', () => {
   for (const [path, { options = [], writes = 'json' }] of [pageCommands, serverCommands].flatMap(
     Object.entries,
   )) {
-    let command = program
-    for (const name of path.split(' ')) command = command.commands.find(one => one.name() === name)!
+    let command: Command = program
+    for (const name of respelled(path.split(' ')))
+      command = command.commands.find(one => one.name() === name)!
     assert.ok(command, path)
     assert.deepEqual(command.commands, [], `an argument of ${path} could name a further command`)
     for (const option of [...options, writes])

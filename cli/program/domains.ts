@@ -1,4 +1,4 @@
-// `inxt domain` and `inxt dns`: domains of the DNS, and their records.
+// `inxt domain` and `inxt key dns`: domains of the DNS, and their records.
 
 import { type Command, Option } from 'commander'
 import {
@@ -14,6 +14,7 @@ import {
   withWallet,
   yesOption,
 } from './options.ts'
+import { addZones } from './zones.ts'
 
 const domainWords = ['<domain>', 'the domain, such as example.com'] as const
 const rootsOption = [
@@ -31,7 +32,7 @@ const fromOption = [
 
 const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainWords)
 const withKey = (command: Command): Command =>
-  asOwner(command).option('--key <file>', 'key of `inxt dns key add`, in place of the wallet')
+  asOwner(command).option('--key <file>', 'key of `inxt key dns add`, in place of the wallet')
 
 function signing(command: Command): Command {
   return command
@@ -42,7 +43,7 @@ function signing(command: Command): Command {
     )
     .option(
       '--algorithm <name>',
-      'algorithm of new keys, as for `inxt zone sign` (default: that of the DS, or p256)',
+      'algorithm of new keys, as for `inxt domain zone sign` (default: that of the DS, or p256)',
     )
     .option(...newKeyOption)
 }
@@ -112,6 +113,9 @@ export function addDomains(program: Command): void {
     .argument(...domainWords)
     .option(...rootsOption)
     .action(async (domain, options) => (await claims()).domainShow(domain, options))
+
+  addDns(domain)
+  addZones(domain)
 }
 
 const dryRunOption = ['--dry-run', 'show the difference, and change nothing', false] as const
@@ -139,53 +143,53 @@ function writing(command: Command): Command {
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
 }
 
-export function addDns(program: Command): void {
-  const dns = program.command('dns').description('change the records of a domain, without a transaction')
+function addDns(domain: Command): void {
+  const dns = domain.command('dns').description('list and change the DNS records of a domain, and sign them')
   const records = () => import('../commands/dns/records.ts')
   const signatures = () => import('../commands/dns/sign.ts')
 
-  example(withKey(dns.command('list')), 'inxt dns list example.com')
+  example(withKey(dns.command('list')), 'inxt domain dns list example.com')
     .description('list the records')
     .argument('[name]', 'list only those of this name')
     .action(async (domain, name, options) => (await records()).dnsList(domain, name, options))
 
-  example(writing(dns.command('add')), 'inxt dns add example.com @ MX 10 mail.example.com')
+  example(writing(dns.command('add')), 'inxt domain dns add example.com @ MX 10 mail.example.com')
     .description('add a record beside those of the same name and type')
     .option('--instead-of <data>', 'remove the record with this data in the same change')
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsAdd([domain, name, type, data], options),
     )
 
-  example(writing(dns.command('set')), 'inxt dns set example.com blog SITE myblog')
+  example(writing(dns.command('set')), 'inxt domain dns set example.com blog SITE myblog')
     .description('replace the records of a name and type')
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsSet([domain, name, type, data], options),
     )
 
-  example(naming(dns.command('remove')), 'inxt dns remove example.com old A')
+  example(naming(dns.command('remove')), 'inxt domain dns remove example.com old A')
     .description('remove a record')
     .argument('[data...]', 'data of the record (default: all records of the type)')
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsRemove([domain, name, type, data], options),
     )
 
-  example(withKey(dns.command('export')), 'inxt dns export example.com')
+  example(withKey(dns.command('export')), 'inxt domain dns export example.com')
     .description('print the records as a zone file')
     .action(async (domain, options) => (await records()).dnsExport(domain, options))
 
-  example(withKey(dns.command('history')), 'inxt dns history example.com')
+  example(withKey(dns.command('history')), 'inxt domain dns history example.com')
     .description('show who changed what, newest first')
     .option('--count <changes>', 'number of changes', wholeNumber, 20)
     .action(async (domain, options) => (await records()).dnsHistory(domain, options))
 
-  example(withKey(changing(dns.command('undo'))), 'inxt dns undo example.com')
+  example(withKey(changing(dns.command('undo'))), 'inxt domain dns undo example.com')
     .description('take a change of records back')
     .argument('[change]', 'id from the history (default: the latest that is not undone)')
     .option(...dryRunOption)
     .option(...dropMxOption)
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
 
-  example(signing(asOwner(changing(dns.command('sign')))), 'inxt dns sign example.com')
+  example(signing(asOwner(changing(dns.command('sign')))), 'inxt domain dns sign example.com')
     .description('let edges sign the zone and renew its signatures; the key-signing key stays here')
     .option('--days <count>', 'validity of your signature of the keys (default: ten years)', wholeNumber)
     .addOption(
@@ -196,29 +200,31 @@ export function addDns(program: Command): void {
     .option('--alone', 'stop publishing the keys of another provider', false)
     .action(async (domain, options) => (await signatures()).dnsSign(domain, options))
 
-  example(asOwner(changing(dns.command('unsign'))), 'inxt dns unsign example.com')
+  example(asOwner(changing(dns.command('unsign'))), 'inxt domain dns unsign example.com')
     .description('stop signing the zone, after its DS record has left the caches')
     .action(async (domain, options) => (await signatures()).dnsUnsign(domain, options))
 
-  addKeys(dns.command('key').description('keys that change some records, without a wallet or by RFC 2136'))
   addTransfers(dns)
 
-  example(onChain(changing(dns.command('bridge'))), 'inxt dns bridge example.com --key acme.example.com.key')
+  example(
+    onChain(changing(dns.command('bridge'))),
+    'inxt domain dns bridge example.com --key acme.example.com.key',
+  )
     .description(
       'accept dynamic updates (RFC 2136) on this machine, and send them to the edges as signed changes',
     )
     .argument(...domainWords)
-    .requiredOption('--key <file>', 'key of `inxt dns key add`')
+    .requiredOption('--key <file>', 'key of `inxt key dns add`')
     .option('--listen <address>', 'address and port for the updates', '127.0.0.1:5335')
     .action(async (domain, options) => (await import('../commands/dns/bridge.ts')).dnsBridge(domain, options))
 }
 
-function addKeys(key: Command): void {
+export function addDnsKeys(key: Command): void {
   const keys = () => import('../commands/dns/keys.ts')
 
   example(
     asOwner(changing(key.command('add'))),
-    'inxt dns key add example.com acme --name _acme-challenge --type TXT',
+    'inxt key dns add example.com acme --name _acme-challenge --type TXT',
   )
     .description('make a key, and write it to a file')
     .argument('<key>', 'name of the key')
@@ -235,16 +241,16 @@ function addKeys(key: Command): void {
     .option('--out <file>', 'file for the key (default: KEY.DOMAIN.key)')
     .action(async (domain, name, options) => (await keys()).keyAdd(domain, name, options))
 
-  example(withKey(key.command('list')), 'inxt dns key list example.com')
+  example(withKey(key.command('list')), 'inxt key dns list example.com')
     .description('list the keys, and what each may change')
     .action(async (domain, options) => (await keys()).keyList(domain, options))
 
-  example(asOwner(changing(key.command('revoke'))), 'inxt dns key revoke example.com acme')
+  example(asOwner(changing(key.command('revoke'))), 'inxt key dns revoke example.com acme')
     .description('revoke a key; its earlier changes stay')
     .argument('<key>', 'name of the key')
     .action(async (domain, name, options) => (await keys()).keyRevoke(domain, name, options))
 
-  example(asOwner(changing(key.command('adopt'))), 'inxt dns key adopt example.com second')
+  example(asOwner(changing(key.command('adopt'))), 'inxt key dns adopt example.com second')
     .description('keep a key valid after its maker has left the team')
     .argument('<key>', 'name of the key')
     .action(async (domain, name, options) => (await keys()).keyAdopt(domain, name, options))
@@ -262,33 +268,36 @@ function addTransfers(dns: Command): void {
 
   example(
     asOwner(changing(secondary.command('add'))),
-    'inxt dns secondary add example.com 192.0.2.53 --key-name second',
+    'inxt domain dns secondary add example.com 192.0.2.53 --key-name second',
   )
     .description('send NOTIFY to a secondary for every change')
     .argument(...address)
     .requiredOption('--key-name <key>', 'name of the key that the secondary has')
     .action(async (domain, server, options) => (await transfers()).secondaryAdd(domain, server, options))
 
-  example(asOwner(changing(secondary.command('remove'))), 'inxt dns secondary remove example.com 192.0.2.53')
+  example(
+    asOwner(changing(secondary.command('remove'))),
+    'inxt domain dns secondary remove example.com 192.0.2.53',
+  )
     .description('stop notifying a secondary')
     .argument(...address)
     .action(async (domain, server, options) => (await transfers()).secondaryRemove(domain, server, options))
 
   example(
     asOwner(changing(primary.command('set'))),
-    'inxt dns primary set example.com 192.0.2.53 --tsig-file main.example.com.key',
+    'inxt domain dns primary set example.com 192.0.2.53 --tsig-file main.example.com.key',
   )
     .description('replace the records by the zone of a primary, and follow its changes')
     .argument(...address)
-    .requiredOption('--tsig-file <file>', 'key of `inxt dns key add` that the primary has')
+    .requiredOption('--tsig-file <file>', 'key of `inxt key dns add` that the primary has')
     .option(...dropMxOption)
     .action(async (domain, server, options) => (await transfers()).primarySet(domain, server, options))
 
-  example(asOwner(changing(primary.command('remove'))), 'inxt dns primary remove example.com')
+  example(asOwner(changing(primary.command('remove'))), 'inxt domain dns primary remove example.com')
     .description('stop following the primary, and keep its last records')
     .action(async (domain, options) => (await transfers()).primaryRemove(domain, options))
 
-  example(withKey(dns.command('transfers')), 'inxt dns transfers example.com')
+  example(withKey(dns.command('transfers')), 'inxt domain dns transfers example.com')
     .description('list the primary and the secondaries')
     .action(async (domain, options) => (await transfers()).transfersList(domain, options))
 }

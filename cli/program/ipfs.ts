@@ -1,8 +1,8 @@
-// `inxt follow` and `inxt pin-key`: sites that are published on IPFS.
+// `inxt follow`: sites that are published on IPFS.
 
 import type { Command } from 'commander'
 import { example } from './options.ts'
-import { publishing, siteWords } from './publishing.ts'
+import { publishing } from './publishing.ts'
 
 const following = () => import('../commands/follow.ts')
 
@@ -13,11 +13,4 @@ export function addIpfs(program: Command): void {
     .argument('[source]', 'ENS name, domain with a DNSLink record, or IPNS key (default: show the state)')
     .option('--stop', 'keep the present version, and follow nothing', false)
     .action(async (name, source, options) => (await following()).follow(name, source, options))
-
-  example(publishing(program.command('pin-key')), 'inxt pin-key mysite')
-    .description(
-      'print a key with which IPFS tools publish one site through the Pinning Service API; see also `inxt key`',
-    )
-    .argument(...siteWords)
-    .action(async (name, options) => (await following()).pinKey(name, options))
 }

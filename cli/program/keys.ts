@@ -2,9 +2,21 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../commands/service/parse-duration.ts'
-import { example, onChain, repeatable, spending, withWallet, yesOption } from './options.ts'
+import { addDnsKeys } from './domains.ts'
+import {
+  collect,
+  example,
+  onChain,
+  repeatable,
+  spending,
+  wholeNumber,
+  withWallet,
+  yesOption,
+} from './options.ts'
+import { publishing, siteWords } from './publishing.ts'
 
 const keys = () => import('../commands/key.ts')
+const deployKeys = () => import('../commands/deploy-key.ts')
 
 const teamOption = [
   '--team <team>',
@@ -62,4 +74,51 @@ export function addKeys(program: Command): void {
     .argument('<name>', 'name in `inxt key list`, purge:SITE or redis:SITE')
     .option(...teamOption)
     .action(async (name, options) => (await keys()).keyRevoke(name, options))
+
+  example(spending(key.command('purge')), 'inxt key purge mysite')
+    .description('print a key with which an application can purge one site by an HTTP call')
+    .argument(...siteWords)
+    .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
+    .option('--revoke', 'make all earlier purge keys of the site invalid, by a transaction', false)
+    .action(async (site, options) => (await import('../commands/purge.ts')).purgeKey(site, options))
+
+  example(publishing(key.command('pin')), 'inxt key pin mysite')
+    .description('print a key with which IPFS tools publish one site through the Pinning Service API')
+    .argument(...siteWords)
+    .action(async (name, options) => (await import('../commands/follow.ts')).pinKey(name, options))
+
+  addDnsKeys(key.command('dns').description('manage keys that change some DNS records, also by RFC 2136'))
+  addDeployKeys(key)
+}
+
+function addDeployKeys(parent: Command): void {
+  const key = parent
+    .command('deploy')
+    .description('outside a team: manage the one key that can publish a name')
+
+  example(spending(key.command('new')), 'inxt key deploy new mysite')
+    .description('make a key that can publish one name, or change the scopes of the present key')
+    .argument(...siteWords)
+    .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
+    .option(
+      '--scope <scope>',
+      'further right: logs, statistics, secrets, values, command, purge or all (repeatable)',
+      collect,
+    )
+    .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')
+    .option(
+      '--key-passphrase-file <file>',
+      'file with the passphrase of the key (default: as for the wallet)',
+    )
+    .action(async (name, options) => (await deployKeys()).deployKeyNew(name, options))
+
+  example(onChain(key.command('list')), 'inxt key deploy list mysite')
+    .description('show the key that can publish a name; a name has one at a time')
+    .argument(...siteWords)
+    .action(async (name, options) => (await deployKeys()).deployKeyList(name, options))
+
+  example(spending(key.command('revoke')), 'inxt key deploy revoke mysite')
+    .description('stop the key from publishing')
+    .argument(...siteWords)
+    .action(async (name, options) => (await deployKeys()).deployKeyRevoke(name, options))
 }

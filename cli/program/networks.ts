@@ -43,6 +43,8 @@ export function addNetworks(program: Command): void {
     .description('print the records that delegate the suffix to the edges, for the zone above it')
     .action(async options => (await networks()).networkDelegation(options))
 
+  addDeployment(network)
+
   example(withJson(onNetwork(program.command('status'))), 'inxt status --edge 2')
     .description('show the state of every edge: members, names, content, problems')
     .option(
@@ -68,8 +70,7 @@ export function addNetworks(program: Command): void {
     .action(async (name, options) => (await import('../commands/why.ts')).why(name, options))
 }
 
-/** Adds the commands for the founders of a network. */
-export function addDeployment(program: Command): void {
+export function addFaucet(program: Command): void {
   example(
     withWallet(onNetwork(program.command('faucet'))),
     'inxt faucet --network test --listen 0.0.0.0:8090',
@@ -79,12 +80,14 @@ export function addDeployment(program: Command): void {
     .option('--inxt <amount>', 'INXT for each account', '200')
     .option('--eth <amount>', 'ETH for each account', '0.05')
     .action(async options => (await import('../commands/faucet.ts')).faucet(options))
+}
 
+function addDeployment(network: Command): void {
   example(
-    withJson(withWallet(program.command('deploy'))),
-    'inxt deploy --rpc http://127.0.0.1:8545 --preset devnet',
+    withJson(withWallet(network.command('deploy'))),
+    'inxt network deploy --rpc http://127.0.0.1:8545 --preset devnet',
   )
-    .description('deploy the contracts of a new network, or continue an interrupted deployment')
+    .description('deploy the contracts of an open network, or continue that; for a site, see `inxt publish`')
     .requiredOption('--rpc <url>', 'Ethereum endpoint')
     .option(...publicRpc)
     .option('--out <folder>', 'folder for the contract addresses, one file per chain', 'deployments')

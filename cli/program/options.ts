@@ -62,7 +62,7 @@ export function onNetwork(command: Command): Command {
 
 /** Adds the options of commands that read a chain. */
 export function onChain(command: Command): Command {
-  const file = 'file with the contract addresses, written by `inxt deploy`'
+  const file = 'file with the contract addresses, written by `inxt network deploy`'
   return withJson(add(onNetwork(command), networkGroup, [['--addresses <file>', file]]))
 }
 

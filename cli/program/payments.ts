@@ -34,7 +34,7 @@ export function addPayments(program: Command): void {
         '--daily-max <inxt>',
         'most that all edges together may take a day (default: a 30th of the deposit)',
       )
-      .option('--approvers <addresses>', 'edges that sign bills for the payment contract of release 42b76520')
+      .option('--approvers <addresses>', 'edges that sign bills for the payment contract of release 0.2.0')
 
   example(rules(account.command('deposit')), 'inxt account deposit 100')
     .description('add INXT to your account; the first deposit also chooses edges and accepts your names')

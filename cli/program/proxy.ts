@@ -1,16 +1,33 @@
-// `inxt proxy`, `inxt origin`, `inxt purge` and `inxt purge-key`: an existing server behind the edges.
+// `inxt proxy` and `inxt purge`: an existing server behind the edges.
 
 import type { Command } from 'commander'
-import { collect, example, onChain, spending, wholeNumber, withWallet } from './options.ts'
+import { Fault } from '../../base/fault.ts'
+import { collect, example, onChain, withWallet } from './options.ts'
 import { publishing, siteWords } from './publishing.ts'
 
 const proxies = () => import('../commands/proxy.ts')
 const purges = () => import('../commands/purge.ts')
 
+const withOrigin = 'With an origin:'
+const withoutOrigin = 'Without an origin:'
+
+/** An option of the other form would be ignored. */
+function refuseOptions(command: Command, group: string): void {
+  const given = command.options.find(
+    option =>
+      option.helpGroupHeading === group && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  if (given === undefined) return
+  const rule = group === withOrigin ? 'needs the address of the server' : 'takes no address'
+  throw new Fault('input/invalid', `${given.long} ${rule} after the name of the site`, {
+    hint: 'To set up a site: inxt proxy NAME ORIGIN. To change one: inxt proxy NAME --url ORIGIN, or --rules FILE.',
+  })
+}
+
 export function addProxy(program: Command): void {
-  const name = ['<name>', 'name of the site, without suffix'] as const
   const proxy = program
     .command('proxy')
+    .optionsGroup(withOrigin)
     .option(
       '--host <host>',
       'Host that the origin receives: "origin" for its own, or a name (default: the visitor’s)',
@@ -23,35 +40,29 @@ export function addProxy(program: Command): void {
     .option('--shield', 'let the edge nearest to the origin fetch for all others')
     .option('--folder <folder>', 'also write the files of the site there, to add rules later')
     .option('--replace', 'replace the files and rules that the site has now', false)
+    .optionsGroup(withoutOrigin)
+    .option('--url <origin>', 'change the server of the site, and keep its other settings')
+    .option('--rules <file>', 'new _proxy.json; - is standard input')
+    .optionsGroup('Options:')
 
   example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')
-    .description('put an existing web server behind the edges')
-    .argument(...name)
-    .argument('<origin>', 'scheme, host and optionally port of the server')
-    .action(async (site, origin, options) => (await proxies()).proxy(site, origin, options))
-
-  example(publishing(program.command('origin')), 'inxt origin mysite --url https://new.example.com')
-    .description('print the _proxy.json of a site, or change its origin or that file and keep the rest')
+    .description('put an existing web server behind the edges; without one, print or change the settings')
     .argument(...siteWords)
-    .option('--url <origin>', 'scheme, host and optionally port of the new server')
-    .option('--rules <file>', 'new _proxy.json; - is standard input')
-    .action(async (site, options) => (await proxies()).originSettings(site, options))
+    .argument('[origin]', 'scheme, host and optionally port of the server (default: print _proxy.json)')
+    .action(async (site, origin, options) => {
+      refuseOptions(proxy, origin === undefined ? withOrigin : withoutOrigin)
+      const commands = await proxies()
+      await (origin === undefined
+        ? commands.originSettings(site, options)
+        : commands.proxy(site, origin, options))
+    })
 
   example(withWallet(onChain(program.command('purge'))), 'inxt purge mysite /news --prefix /blog/')
     .description('remove cached responses of the origins of a site at all edges')
-    .argument(...name)
+    .argument('<name>', 'name of the site, without suffix')
     .argument('[urls...]', 'URLs or paths; one without a query stands for all its queries')
     .option('--prefix <path>', 'everything that begins with this path (repeatable)', collect)
     .option('--tag <tag>', 'responses with this value in Cache-Tag or Surrogate-Key (repeatable)', collect)
     .option('--all', 'everything of the site', false)
     .action(async (site, urls, options) => (await purges()).purge(site, urls, options))
-
-  example(spending(program.command('purge-key')), 'inxt purge-key mysite')
-    .description(
-      'print a key with which an application can purge one site by an HTTP call; see also `inxt key`',
-    )
-    .argument(...siteWords)
-    .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
-    .option('--revoke', 'make all earlier purge keys of the site invalid, by a transaction', false)
-    .action(async (site, options) => (await purges()).purgeKey(site, options))
 }

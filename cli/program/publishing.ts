@@ -2,7 +2,6 @@
 
 import type { Command } from 'commander'
 import {
-  collect,
   collectUrls,
   copiesOption,
   example,
@@ -18,7 +17,6 @@ import {
 } from './options.ts'
 
 const versions = () => import('../commands/versions.ts')
-const deployKeys = () => import('../commands/deploy-key.ts')
 
 export const siteWords = [
   '[name]',
@@ -128,8 +126,6 @@ export function addPublishing(program: Command): void {
     .action(async (names, options) => (await import('../commands/stats.ts')).stats(names, options))
 
   addVersions(program)
-  addReceipts(program)
-  addDeployKeys(program)
 }
 
 function addVersions(program: Command): void {
@@ -177,7 +173,7 @@ function addVersions(program: Command): void {
     .action(async (before, after, options) => (await versions()).diff(before, after, options))
 }
 
-function addReceipts(program: Command): void {
+export function addReceipts(program: Command): void {
   const receipt = program
     .command('receipt')
     .description('verify signed statements of edges that they serve a version')
@@ -186,36 +182,4 @@ function addReceipts(program: Command): void {
     .description('check receipts of a publication against the chain')
     .argument('<file>', 'file that `inxt publish` wrote')
     .action(async (file, options) => (await import('../commands/receipt.ts')).receiptVerify(file, options))
-}
-
-function addDeployKeys(program: Command): void {
-  const key = program
-    .command('deploy-key')
-    .description('manage the one key that can publish a name; teams use `inxt key`')
-
-  example(spending(key.command('new')), 'inxt deploy-key new mysite')
-    .description('make a key that can publish one name, or change the scopes of the present key')
-    .argument(...siteWords)
-    .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
-    .option(
-      '--scope <scope>',
-      'further right: logs, statistics, secrets, values, command, purge or all (repeatable)',
-      collect,
-    )
-    .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')
-    .option(
-      '--key-passphrase-file <file>',
-      'file with the passphrase of the key (default: as for the wallet)',
-    )
-    .action(async (name, options) => (await deployKeys()).deployKeyNew(name, options))
-
-  example(onChain(key.command('list')), 'inxt deploy-key list mysite')
-    .description('show the key that can publish a name; a name has one at a time')
-    .argument(...siteWords)
-    .action(async (name, options) => (await deployKeys()).deployKeyList(name, options))
-
-  example(spending(key.command('revoke')), 'inxt deploy-key revoke mysite')
-    .description('stop the key from publishing')
-    .argument(...siteWords)
-    .action(async (name, options) => (await deployKeys()).deployKeyRevoke(name, options))
 }

@@ -1,4 +1,4 @@
-// `inxt zone`: DNS zones with DNSSEC signatures by keys of their owner.
+// `inxt domain zone`: DNS zones with DNSSEC signatures by keys of their owner.
 
 import type { Command } from 'commander'
 import {
@@ -63,44 +63,49 @@ function publishing(command: Command): Command {
     .option('--as-is', 'publish the file unchanged', false)
     .option(...dropMxOption)
     .option(...newKeyOption)
-    .option('--replace-records', 'serve the file in place of the records of `inxt dns`', false)
+    .option('--replace-records', 'serve the file in place of the records of `inxt domain dns`', false)
     .option(...copiesOption)
     .option(...timeoutOption, 120)
 }
 
-export function addZones(program: Command): void {
-  const zone = program.command('zone').description('sign, publish and check DNS zones, and manage their keys')
+export function addZones(domain: Command): void {
+  const zone = domain
+    .command('zone')
+    .description('instead of `inxt domain dns`: sign a zone file on this machine, and publish it whole')
 
-  example(signing(withKeys(zone.command('sign'))), 'inxt zone sign example.com.zone --zone example.com')
+  example(
+    signing(withKeys(zone.command('sign'))),
+    'inxt domain zone sign example.com.zone --zone example.com',
+  )
     .description('sign a zone file, and print the DS records for the registrar; creates keys on first use')
     .argument('<file>', 'zone file')
     .option('--edges <file>', 'JSON list of the edges whose addresses are signed in advance for your site')
     .action(async (file, options) => (await import('../commands/zone/zone.ts')).zoneSign(file, options))
 
-  example(publishing(zone.command('publish')), 'inxt zone publish mysite.zone mysite')
+  example(publishing(zone.command('publish')), 'inxt domain zone publish mysite.zone mysite')
     .description('sign a zone file and publish it to every edge')
     .action(async (file, name, options) => (await publications()).zonePublish(file, name, options))
 
-  example(publishing(zone.command('keep')), 'inxt zone keep mysite.zone mysite --every 60')
+  example(publishing(zone.command('keep')), 'inxt domain zone keep mysite.zone mysite --every 60')
     .description('publish again if the file or the edges changed, or signatures expire soon')
     .option('--every <minutes>', 'keep running and check at this interval (default: check once)', wholeNumber)
     .action(async (file, name, options) => (await publications()).zoneKeep(file, name, options))
 
-  example(withJson(zone.command('check')), 'inxt zone check example.com.zone --zone example.com')
+  example(withJson(zone.command('check')), 'inxt domain zone check example.com.zone --zone example.com')
     .description('check a zone file, and validate the signatures of a signed one')
     .argument('<file>', 'zone file')
     .requiredOption('--zone <name>', 'name of the zone, such as example.com')
     .action(async (file, options) => (await import('../commands/zone/zone.ts')).zoneCheck(file, options))
 
-  example(withKeys(zone.command('keys')), 'inxt zone keys --zone example.com')
+  example(withKeys(zone.command('keys')), 'inxt domain zone keys --zone example.com')
     .description('show the keys of a zone, their states, and the DS records for the registrar')
     .option('--make', 'create the first keys, for servers that sign online', false)
     .option('--split', 'with --make: create separate keys for the key set and the zone', false)
-    .option('--algorithm <name>', 'with --make: algorithm, as for `inxt zone sign`', 'p256')
-    .option('--advance', 'advance keys that are ready; `inxt zone sign` does this too', false)
+    .option('--algorithm <name>', 'with --make: algorithm, as for `inxt domain zone sign`', 'p256')
+    .option('--advance', 'advance keys that are ready; `inxt domain zone sign` does this too', false)
     .action(async options => (await import('../commands/zone/keys.ts')).zoneKeys(options))
 
-  example(withKeys(zone.command('roll')), 'inxt zone roll --zone example.com')
+  example(withKeys(zone.command('roll')), 'inxt domain zone roll --zone example.com')
     .description('replace a key; every signing of the zone continues the rollover')
     .option('--role <role>', 'csk, ksk or zsk')
     .option('--method <method>', 'pre-publish, double-signature or double-ds')

@@ -1,18 +1,37 @@
 // Generates docs/reference/commands.md from the definitions that also produce `--help`.
 
-import type { Command } from 'commander'
+import type { Command, Option } from 'commander'
+import { earlierSpellings } from '../../cli/program/earlier-spellings.ts'
 import { program } from '../../cli/program.ts'
+
+const keyOf = ({ flags, description, defaultValue }: Option): string =>
+  `${flags} ${description} ${defaultValue}`
+
+/** Options that at least 20 commands share with the same meaning. */
+const commonOptions = [
+  ...Map.groupBy(
+    withDescendants(program).flatMap(({ options }) => options),
+    keyOf,
+  ).values(),
+].flatMap(same => (same.length >= 20 ? same[0]! : []))
+
+/** Every command has `--json`, with one of several descriptions. */
+const isCommon = (option: Option): boolean =>
+  option.long === '--json' || commonOptions.some(one => keyOf(one) === keyOf(option))
 
 export function commandsPage(): string {
   const groups = Map.groupBy(subcommands(program), command => command.helpGroup().replace(/:$/, ''))
   const contents = [...groups].map(([title, commands]) => {
     const links = commands.map(command => `[${command.name()}](#inxt-${command.name()})`)
-    return `| ${heading(title)} | ${links.join(', ')} |`
+    return `| ${title} | ${links.join(', ')} |`
   })
   const sections = [...groups].map(
-    ([title, commands]) =>
-      `## ${heading(title)}\n\n${commands.flatMap(withDescendants).map(entry).join('\n')}`,
+    ([title, commands]) => `## ${title}\n\n${commands.flatMap(withDescendants).map(entry).join('\n')}`,
   )
+  const common = commonOptions.flatMap(({ long, flags, description }) =>
+    long === '--json' ? [] : `| \`${flags}\` | ${prose(description)} |`,
+  )
+  const spellings = earlierSpellings.map(([old, present]) => `| \`${old}\` | \`inxt ${present}\` |`)
   return `# Commands
 
 This page lists every command of \`inxt\` with its arguments and options. \`--help\` prints the same for one command.
@@ -22,7 +41,24 @@ The page is generated from \`cli/program.ts\`.
 |---|---|
 ${contents.join('\n')}
 
-${sections.join('\n')}`
+## Common options
+
+Each command below names those of these options that it takes.
+
+| option | meaning |
+|---|---|
+| \`--json\` | print errors as JSON, and the result too if the command has one |
+${common.join('\n')}
+
+${sections.join('\n')}
+## Earlier spellings
+
+These words still work after \`inxt\`, with the same arguments and options.
+
+| earlier | now |
+|---|---|
+${spellings.join('\n')}
+`
 }
 
 /** Lists the commands without subcommands, and without the word `inxt`. */
@@ -34,16 +70,11 @@ export function commandNames(): { name: string; takesKey: boolean }[] {
   }))
 }
 
-/** Commander calls the group of the remaining commands "Commands". */
-function heading(title: string): string {
-  return title === 'Commands' ? 'Shell' : title
-}
-
 function subcommands(command: Command): Command[] {
   return command
     .createHelp()
     .visibleCommands(command)
-    .filter(one => one.name() !== 'help')
+    .filter(one => command.commands.includes(one))
 }
 
 function withDescendants(command: Command): Command[] {
@@ -62,17 +93,21 @@ function entry(command: Command): string {
       const name = `${argument.name()}${argument.variadic ? '...' : ''}`
       return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)] as const
     }),
-    ...options.map(
-      option =>
-        [option.flags, `${option.mandatory ? 'required: ' : ''}${help.optionDescription(option)}`] as const,
-    ),
+    ...options
+      .filter(option => !isCommon(option))
+      .map(
+        option =>
+          [option.flags, `${option.mandatory ? 'required: ' : ''}${help.optionDescription(option)}`] as const,
+      ),
   ].map(([term, meaning]) => `| \`${term.replaceAll('|', '\\|')}\` | ${prose(meaning)} |\n`)
   const description = prose(command.description())
+  const common = options.filter(isCommon).map(({ long }) => `\`${long}\``)
   const after = textAfterHelp(command)
   return [
     `### ${fullName(command)}\n`,
     `${description[0]!.toUpperCase()}${description.slice(1)}${description.endsWith('.') ? '' : '.'}\n`,
     rows.length > 0 ? `| argument or option | meaning |\n|---|---|\n${rows.join('')}` : '',
+    common.length > 0 ? `Common options: ${common.join(', ')}.\n` : '',
     after === '' ? '' : `\`\`\`text\n${after}\n\`\`\`\n`,
   ]
     .filter(Boolean)

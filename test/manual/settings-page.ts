@@ -1,6 +1,6 @@
 // Generates docs/reference/settings.md from the definitions of the settings.
 
-import { settingDefinitions } from '../../config/all-settings.ts'
+import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { isReloadable } from '../../config/reloadable-settings.ts'
 import { renamedSettings } from '../../config/renamed-settings.ts'
@@ -8,6 +8,50 @@ import type { SettingDefinition } from '../../config/setting-definition.ts'
 import { quantityText, rangeText } from '../../config/units.ts'
 
 const definitions: Readonly<Record<string, SettingDefinition>> = settingDefinitions
+
+const usual: readonly SettingName[] = [
+  'edge.address',
+  'edge.ipv6',
+  'edge.listen',
+  'edge.mapPorts',
+  'log.level',
+  'admin.address',
+  'admin.port',
+  'dns.port',
+  'http.port',
+  'http.tlsPort',
+  'http.trustedProxies',
+  'http.proxyProtocol',
+  'overlay.port',
+  'certificates.authority',
+  'certificates.contact',
+  'store.bytesMax',
+  'content.siteBytesMax',
+  'cache.bytesMax',
+  'cache.diskBytesMax',
+  'origin.ports',
+  'origin.privateNetworks',
+  'functions.run',
+  'functions.memoryBytesMax',
+  'functions.storeBytesMax',
+  'functions.objectBytesMax',
+  'functions.diskBytesMax',
+  'redis.port',
+  'hosting.run',
+  'hosting.processors',
+  'hosting.memoryBytesMax',
+  'hosting.volumeBytesMax',
+  'hosting.internet',
+]
+
+/** Parts of the edge that work without attention. */
+const internals = /^(membership|coordinates|pgrid|records|dns\.rrl)\./
+
+/** Timeouts, intervals and counts are fine-tuning; addresses, ports, files, switches and sizes are not. */
+function isFineTuning(name: string): boolean {
+  if (name.endsWith('.replicas') && !internals.test(name)) return false
+  return internals.test(name) || ['ms', 's', 'count', 'blocks'].includes(definitions[name]!.unit)
+}
 
 /** The section of each prefix, in the order of the page. Any other prefix gets a section of its own at the end. */
 const sections: Readonly<Record<string, readonly string[]>> = {
@@ -58,11 +102,17 @@ This page is generated from \`config/all-settings.ts\`.
 `
 
 export function settingsPage(): string {
-  const bySection = Map.groupBy(Object.keys(definitions), sectionOf)
+  const others = Object.keys(definitions).filter(name => !usual.includes(name as SettingName))
+  const bySection = Map.groupBy(
+    others.filter(name => !isFineTuning(name)),
+    sectionOf,
+  )
   const titles = [...new Set([...Object.keys(sections), ...bySection.keys()])].filter(title =>
     bySection.has(title),
   )
-  const contents = titles.map(title => `- [${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
+  const contents = ['Usual settings', ...titles, 'Fine-tuning'].map(
+    title => `- [${title}](#${title.toLowerCase().replaceAll(' ', '-')})`,
+  )
   const devnet = Object.entries(presets.devnet).map(
     ([name, value]) => `| \`${name}\` | \`${typed(name, value)}\` |`,
   )
@@ -70,7 +120,9 @@ export function settingsPage(): string {
   return `${introduction}
 ${contents.join('\n')}
 
+${section('Usual settings', usual, 'The commands that set up a server choose what it needs. Operators change these most often.')}
 ${titles.map(title => section(title, bySection.get(title)!)).join('\n')}
+${section('Fine-tuning', others.filter(isFineTuning), 'Change these timeouts, intervals and limits only if a message or a measurement points to one.')}
 ## The devnet preset
 
 \`--preset devnet\` is for edges that all run on one machine.
@@ -94,7 +146,7 @@ function sectionOf(name: string): string {
   return Object.keys(sections).find(title => sections[title]!.includes(prefix)) ?? prefix
 }
 
-function section(title: string, names: readonly string[]): string {
+function section(title: string, names: readonly string[], lead = ''): string {
   const notes: string[] = []
   const rows = names.map(name => {
     const definition = definitions[name]!
@@ -109,7 +161,8 @@ function section(title: string, names: readonly string[]): string {
     ]
     return `| ${cells.map(cell => cell.replaceAll('<', '&lt;')).join(' | ')} |\n`
   })
-  return `## ${title}\n\n| setting | default | meaning | values |\n|---|---|---|---|\n${rows.join('')}${notes.join('')}`
+  const head = lead === '' ? `## ${title}` : `## ${title}\n\n${lead}`
+  return `${head}\n\n| setting | default | meaning | values |\n|---|---|---|---|\n${rows.join('')}${notes.join('')}`
 }
 
 /** The value as an operator would type it. */

@@ -1,0 +1,24 @@
+// Commands that have moved. Their earlier words are replaced before the command line is parsed, so they run the same
+// code, and neither help nor completion knows them (docs/decisions/0062-one-home-for-each-subject.md).
+
+/** Earlier words and present ones. The first row that fits applies. */
+export const earlierSpellings: readonly (readonly [earlier: string, present: string])[] = [
+  ['dns key', 'key dns'],
+  ['dns', 'domain dns'],
+  ['zone', 'domain zone'],
+  ['origin', 'proxy'],
+  ['deploy-key', 'key deploy'],
+  ['purge-key', 'key purge'],
+  ['pin-key', 'key pin'],
+  ['deploy', 'network deploy'],
+]
+
+/** `words` follow `inxt` on a command line. */
+export function respelled(words: readonly string[]): string[] {
+  for (const [earlier, present] of earlierSpellings) {
+    const start = earlier.split(' ')
+    if (start.every((word, index) => word === words[index]))
+      return [...present.split(' '), ...words.slice(start.length)]
+  }
+  return [...words]
+}
