@@ -1,57 +1,76 @@
-// The library behind the commands, for programs that publish to a network or read its state:
-//   import { openNetwork, publish, status } from 'inxt'
-// Nothing here prints or prompts; progress, passphrases and consent are callbacks (docs/publishing/library.md).
+// The entry of the package. Nothing here prints or prompts; progress, passphrases and consent are callbacks
+// (docs/publishing/library.md). docs/reference/library.md is generated from this file, in its order.
 
-import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
-import { readSiteKey, withEncryptedFolder } from './encryption/io/encrypted-folder.ts'
-import { readerLinks } from './encryption/site-key.ts'
-import { openNetwork as findNetwork } from './io/network-list.ts'
 import type { Network } from './network-profile.ts'
-import { createSteps } from './progress.ts'
-import { prepareFolder } from './project/folder-request.ts'
-import { Project } from './project/project.ts'
-import { type Publication, type PublishRequest, publishFolder } from './publish/publish.ts'
-import { withRegisteredEdges } from './registry-from-edges.ts'
-import { type EdgeReport, edgeReports } from './status.ts'
+import type { EdgeReport } from './status.ts'
 
-export type { EdgeStatus } from '../base/api/edge.ts'
+/** Loads a function at its first call, because wallets, projects and the encrypted channel are slow to load. */
+function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
+  const call = async (...given: unknown[]) =>
+    ((await load())[name] as (...all: unknown[]) => unknown)(...given)
+  return call as Module[Name]
+}
+
+// ## Networks and signers
+
+/** Opens an added network by its name, or a profile, or a devnet's data folder. Faults: config/unreadable, chain/*. */
+export async function openNetwork(nameOrPath: string): Promise<Network> {
+  const [list, registry] = await Promise.all([
+    import('./io/network-list.ts'),
+    import('./registry-from-edges.ts'),
+  ])
+  return registry.withRegisteredEdges(await list.openNetwork(nameOrPath))
+}
+export const openKey = lazy(() => import('./keys/open-key.ts'), 'openKey')
+export const joinNetwork = lazy(() => import('./team/join.ts'), 'joinNetwork')
 // biome-ignore lint/performance/noBarrelFile: the package's entry; its users catch Faults by their class.
 export { Fault, type FaultCode } from '../base/fault.ts'
 export type { Network, NetworkEdge } from './network-profile.ts'
+export type { SignedRequest } from './signed-request.ts'
+export type { JoinedNetwork, JoinRequest } from './team/join.ts'
+
+// ## Sites and edges
+
+const team = () => import('./team/team-requests.ts')
+export const publish = lazy(() => import('./publish/publish-site.ts'), 'publish')
+export const listSites = lazy(team, 'listSites')
+
+/** Returns the status of every edge of the network. */
+export async function status(network: Network): Promise<EdgeReport[]> {
+  return (await import('./status.ts')).edgeReports(network)
+}
+export type { EdgeStatus } from '../base/api/edge.ts'
+export type { OwnSite } from './own-sites.ts'
 export type { OnProgress, ProgressEvent } from './progress.ts'
 export type { Publication } from './publish/publish.ts'
+export type { PublishOptions } from './publish/publish-site.ts'
 export type { EdgeReport } from './status.ts'
 
-export interface PublishOptions
-  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'> {
-  /** What edges cannot run is left out of a project of another host, instead of stopping the publication. */
-  readonly skipUnsupported?: boolean
-  /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
-  readonly encrypt?: boolean
-}
+// ## Members and keys
 
-/** Opens an added network by its name, or a profile, or a devnet's data folder. Throws Fault. */
-export async function openNetwork(nameOrPath: string): Promise<Network> {
-  return withRegisteredEdges(await findNetwork(nameOrPath))
-}
+export const listMembers = lazy(team, 'listMembers')
+export const inviteMember = lazy(team, 'inviteMember')
+export const revokeInvitation = lazy(team, 'revokeInvitation')
+export const listKeys = lazy(team, 'listKeys')
+export const createKey = lazy(team, 'createKey')
+export const revokeKey = lazy(team, 'revokeKey')
+export type { KeyList } from './keys/list-keys.ts'
+export type { NewKey } from './keys/new-key.ts'
+export type { RevokedKey } from './keys/revoke-key.ts'
+export type { MadeInvitation } from './team/invitations.ts'
+export type { MemberList } from './team/members.ts'
+export type { InviteRequest, KeyRequest } from './team/team-requests.ts'
 
-/** Publishes a folder under a name, and returns when every live edge answers with the new content. Throws Fault. */
-export async function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
-  const { notes, ...site } = await prepareFolder(await Project.around(folder), folder, options)
-  const steps = createSteps(options.onProgress)
-  for (const note of notes) await steps.note(note)
-  const request = { ...site, ...options, name }
-  if (!options.encrypt) return publishFolder(request)
-  const { label } = await normalizeLabel(name)
-  const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined, options.newKey)
-  const published = await withEncryptedFolder(request, key, async (encrypted, ignoredRules) => {
-    for (const note of ignoredRules) await steps.note(note)
-    return publishFolder(encrypted)
-  })
-  return { ...published, urls: readerLinks(published.urls, key) }
-}
+// ## Values, databases and buckets
 
-/** The status of every edge of the network; `status` is undefined for an edge that does not answer. */
-export function status(network: Network): Promise<EdgeReport[]> {
-  return edgeReports(network)
-}
+const data = () => import('./site-data.ts')
+export const getValue = lazy(data, 'getValue')
+export const putValue = lazy(data, 'putValue')
+export const deleteValue = lazy(data, 'deleteValue')
+export const queryDatabase = lazy(data, 'queryDatabase')
+export const exportDatabase = lazy(data, 'exportDatabase')
+export const importDatabase = lazy(data, 'importDatabase')
+export const getObject = lazy(data, 'getObject')
+export const putObject = lazy(data, 'putObject')
+export const deleteObject = lazy(data, 'deleteObject')
+export type { DatabaseRequest, DataRequest, ObjectRequest, QueryRows, ValueRequest } from './site-data.ts'

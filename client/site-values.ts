@@ -55,7 +55,7 @@ export async function openValueAccess(
 export class SiteValues {
   readonly #access: ValueAccess
 
-  private constructor(access: ValueAccess) {
+  constructor(access: ValueAccess) {
     this.#access = access
   }
 

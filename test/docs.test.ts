@@ -13,6 +13,7 @@ import { presets } from '../config/presets.ts'
 import { commandsPage } from './manual/commands-page.ts'
 import { errorsPage } from './manual/errors-page.ts'
 import { httpApiPage } from './manual/http-api-page.ts'
+import { libraryPage } from './manual/library-page.ts'
 import { rightsPage } from './manual/rights-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
@@ -32,6 +33,7 @@ describe('docs', () => {
     ['docs/reference/commands.md', commandsPage()],
     ['docs/reference/errors.md', errorsPage()],
     ['docs/reference/http-api.md', apiPage],
+    ['docs/reference/library.md', libraryPage()],
     ['docs/reference/rights.md', teamPage],
   ] as const) {
     test(`${path} is current`, () => {

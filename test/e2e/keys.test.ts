@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { parse } from 'yaml'
 import type { KeyList } from '../../client/keys/list-keys.ts'
 import type { NewKey } from '../../client/keys/new-key.ts'
@@ -21,12 +22,13 @@ const guide = (section: string): Promise<string[]> => commandsIn('publishing/key
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
   const tokens = new Map<string, string>()
-  let [folder, origin] = ['', '']
+  let [folder, origin, invitation] = ['', '', '']
 
   before(async () => {
     const network = await startTeamNetwork(1, stack)
     const { address, httpPort } = network.edges[0]!
     ;[folder, origin] = [network.folder, `http://${address}:${httpPort}`]
+    invitation = network.invitation
     for (const name of ['ada', 'bob'])
       await succeed(name, `inxt network join ${network.invitation} --as ${name}`)
   })
@@ -165,5 +167,58 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     await succeed('bob', 'inxt key revoke dns:example.test/old && inxt key revoke acme')
     await refuse('acme', 'inxt dns set example.test note TXT again', /the key acme was revoked/)
     assert.doesNotMatch(await succeed('bob', 'inxt key list'), /acme|\/old/)
+  })
+
+  test('programs use the library as a member and with a key', async () => {
+    const library = pathToFileURL(join(projectRoot, 'client', 'inxt.ts')).href
+    const runProgram = async (who: string, text: string): Promise<string> => {
+      await mkdir(join(folder, who, 'site'), { recursive: true })
+      await writeFile(join(folder, who, 'site', 'index.html'), 'by the library')
+      await writeFile(join(folder, who, 'program.mjs'), text.replace("'inxt'", `'${library}'`))
+      return succeed(who, `'${process.execPath}' program.mjs`)
+    }
+    const asMember = `import * as inxt from 'inxt'
+      const { name } = await inxt.joinNetwork({ invitation: '${invitation}', member: 'ada' })
+      const network = await inxt.openNetwork(name)
+      await inxt.publish('site', 'scripted', { network })
+      const shop = { network, site: 'scripted', database: 'shop' }
+      await inxt.importDatabase({ ...shop, sql: "CREATE TABLE items (name); INSERT INTO items VALUES ('tea');" })
+      const object = { network, site: 'scripted', bucket: 'files', key: 'a/b' }
+      await inxt.putObject({ ...object, bytes: Buffer.from('stored') })
+      await inxt.putValue({ ...object, value: Buffer.from('kept') })
+      const { token } = await inxt.createKey({ network, name: 'saver', sites: ['scripted'], scopes: ['values'] })
+      console.log(JSON.stringify({
+        token,
+        value: Buffer.from(await inxt.getValue(object)).toString(),
+        hasKey: JSON.stringify(await inxt.listKeys({ network })).includes('"saver"'),
+        rows: (await inxt.queryDatabase({ ...shop, sql: 'SELECT name FROM items' })).rows,
+        object: Buffer.from(await inxt.getObject(object)).toString(),
+        hasSite: (await inxt.listSites({ network })).some(site => site.name === 'scripted'),
+        hasBob: JSON.stringify(await inxt.listMembers({ network })).includes('"bob"'),
+        refusals: [
+          await inxt.inviteMember({ network, role: 'publisher' }).catch(error => error.code),
+          await inxt.openKey('inxtk1_cut').catch(error => error instanceof inxt.Fault && error.code),
+        ],
+      }))`
+    const { token, ...seen } = JSON.parse(await runProgram('ada', asMember))
+    assert.deepEqual(seen, {
+      value: 'kept',
+      hasKey: true,
+      rows: [['tea']],
+      object: 'stored',
+      hasSite: true,
+      hasBob: true,
+      refusals: ['access/denied', 'config/invalid'],
+    })
+    assert.equal(await page('scripted'), 'by the library')
+    tokens.set('saver', token)
+    const manual = await readFile(join(projectRoot, 'docs', 'publishing', 'library.md'), 'utf8')
+    const [, example] = /^## Who signs.*?^```js\n(.*?)^```/ms.exec(manual)!
+    await runProgram('saver', example!.replace('mysite', 'scripted'))
+    assert.match(await readFile(join(folder, 'saver', 'shop.sql'), 'utf8'), /INSERT INTO .*'tea'/s)
+    const revoking = `import { openNetwork, revokeKey } from 'inxt'
+      await revokeKey({ network: await openNetwork('cdn.test'), name: 'saver' })`
+    await runProgram('ada', revoking)
+    await refuse('saver', `'${process.execPath}' program.mjs`, /revoked/)
   })
 })

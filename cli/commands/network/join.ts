@@ -1,17 +1,12 @@
 // `inxt network join`: makes this machine a member of a private network, and chooses that network for all commands.
 
-import { hostname } from 'node:os'
-import { InvitingNetwork, type Membership } from '../../../client/io/join-network.ts'
-import {
-  memberKeyFile,
-  requireNetworkName,
-  saveNetwork,
-  useNetwork,
-} from '../../../client/io/network-list.ts'
+import type { Membership } from '../../../client/io/join-network.ts'
+import { useNetwork } from '../../../client/io/network-list.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
+import { joinNetwork } from '../../../client/team/join.ts'
 import type { Role } from '../../../registry-contract/built-in/invitation.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import { readInvitation } from './read-invitation.ts'
+import { invitationText } from './read-invitation.ts'
 import { roleText } from './role-text.ts'
 
 interface JoinOptions {
@@ -21,19 +16,11 @@ interface JoinOptions {
 }
 
 export async function networkJoin(typed: string, options: JoinOptions): Promise<void> {
-  const invitation = await readInvitation(typed)
-  await using network = await InvitingNetwork.open(invitation)
-  const { addresses, edges } = network
-  const { suffix } = addresses
-  const name = requireNetworkName(options.name ?? suffix)
-  const keyFile = memberKeyFile(addresses)
-  const member =
-    options.as ?? `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
-  const membership = await network.join(keyFile, 'publisher', member)
+  const request = { invitation: await invitationText(typed), name: options.name, member: options.as }
+  const { name, suffix, keyFile, edges, membership, invitedAs } = await joinNetwork(request)
   const { account, isNew, rights } = membership
-  await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
   await useNetwork(name)
-  for (const warning of joinWarnings(membership, invitation.role, options.as)) printWarning(warning)
+  for (const warning of joinWarnings(membership, invitedAs, options.as)) printWarning(warning)
   if (options.json)
     return printJson({ name, suffix, account, keyFile, isNew, role: rights?.role, sites: rights?.sites })
   const { line, paint } = createTerminal()

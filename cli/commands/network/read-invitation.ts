@@ -6,5 +6,10 @@ import { type Invitation, parseInvitation } from '../../../registry-contract/bui
 
 /** Faults: input/invalid, config/unreadable. */
 export async function readInvitation(typed: string): Promise<Invitation> {
-  return parseInvitation(existsSync(typed) ? await readTextFile(typed, fileLimits.secret) : typed)
+  return parseInvitation(await invitationText(typed))
+}
+
+/** Fault config/unreadable. */
+export async function invitationText(typed: string): Promise<string> {
+  return existsSync(typed) ? readTextFile(typed, fileLimits.secret) : typed
 }

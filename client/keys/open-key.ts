@@ -1,0 +1,29 @@
+// Lets a program act with the token of a key, without a profile or a wallet file.
+
+import { Fault } from '../../base/fault.ts'
+import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { openNetwork } from '../io/network-list.ts'
+import { withRegisteredEdges } from '../registry-from-edges.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import { networkOfKey } from './network-of-key.ts'
+
+/**
+ * Finds the network of a key's token, and returns the fields with which a request is signed by that key. Faults:
+ * config/invalid, net/unreachable.
+ */
+export async function openKey(token: string): Promise<SignedRequest> {
+  // A variable that is not set arrives as undefined.
+  const key = readKeyToken(`${token}`.trim())
+  if (key === undefined)
+    throw new Fault('config/invalid', 'this is not the whole token of a key', {
+      hint: `Copy the line that \`inxt key new\` has printed. It begins with ${keyTokenPrefix}.`,
+    })
+  const { privateKey, suffix } = key
+  return {
+    network: await withRegisteredEdges(await networkOfKey(key, () => openNetwork(suffix))),
+    openWallet: (rpc, chainId) =>
+      createWallet({ rpc, chainId, key: { privateKey }, sentFolder: sentFolderFor(chainId) }),
+  }
+}

@@ -1,0 +1,44 @@
+// Makes this machine a member of a private network.
+
+import { hostname } from 'node:os'
+import { parseInvitation, type Role } from '../../registry-contract/built-in/invitation.ts'
+import { InvitingNetwork, type Membership } from '../io/join-network.ts'
+import { memberKeyFile, requireNetworkName, saveNetwork } from '../io/network-list.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+
+export interface JoinRequest {
+  readonly invitation: string
+  /** The name of the new member. The default is USER@HOST. */
+  readonly member?: string | undefined
+  /** The name for `openNetwork`. The default is the suffix. */
+  readonly name?: string | undefined
+}
+
+export interface JoinedNetwork {
+  /** The name for `openNetwork`. */
+  readonly name: string
+  readonly suffix: string
+  readonly keyFile: string
+  readonly edges: readonly NetworkEdge[]
+  readonly membership: Membership
+  /** Whoever has an invitation for `edge` can add a server, so it should not be given to people. */
+  readonly invitedAs: Role
+}
+
+/**
+ * Joins a private network, and saves its profile and the member's key in the user's settings folder. Faults:
+ * input/invalid, access/denied, chain/unreachable, chain/mismatch.
+ */
+export async function joinNetwork(request: JoinRequest): Promise<JoinedNetwork> {
+  const invitation = parseInvitation(request.invitation)
+  await using network = await InvitingNetwork.open(invitation)
+  const { addresses, edges } = network
+  const { suffix } = addresses
+  const name = requireNetworkName(request.name ?? suffix)
+  const keyFile = memberKeyFile(addresses)
+  const member =
+    request.member ?? `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
+  const membership = await network.join(keyFile, 'publisher', member)
+  await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
+  return { name, suffix, keyFile, edges, membership, invitedAs: invitation.role }
+}
