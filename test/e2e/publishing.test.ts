@@ -194,7 +194,8 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     const packageJson = JSON.stringify({ scripts: { build: 'mkdir dist && echo built > dist/index.html' } })
     await writeFile(join(shared.folder, 'project', 'package.json'), packageJson)
     await writeFile(join(shared.folder, 'project', 'vite.config.js'), '')
-    for (const command of await manual('Describe a project once')) await succeed(`cd project && ${command}`)
+    for (const command of await commandsIn('publishing.md', 'Describe a project once'))
+      await succeed(`cd project && ${command}`)
     await serves('built\n')
   })
 
@@ -225,7 +226,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
       [null, null, null, null],
     )
 
-    const [doctor, unpublish] = await manual('Check or remove a site')
+    const [doctor, unpublish] = await commandsIn('publishing.md', 'Check or remove a site')
     const checks = await json<{ checks: CheckResult[] }>(doctor!)
     const states = checks.checks.map(({ name, state }) => `${name} ${state}`)
     assert.deepEqual(states.slice(0, 4), ['name ok', 'version warning', 'storage ok', 'edges warning'])
