@@ -100,7 +100,7 @@ export const faultCodes = {
   ],
   'dns/conflict': [
     'Somebody else changed the same records at the same time.',
-    'Look at them with `inxt dns list`, and run the command again.',
+    'Look at them with `inxt domain dns list`, and run the command again.',
   ],
   'dns/too-few-copies': [
     'The change is served, but would be lost with one disk.',

@@ -29,7 +29,7 @@ export interface NetworkOptions {
   readonly data?: string
   /** Several endpoints are separated by commas. */
   readonly rpc?: string
-  /** `inxt deploy` writes this file. */
+  /** `inxt network deploy` writes this file. */
   readonly addresses?: string
   /** A network without a profile starts from these edges. The registry has the others. */
   readonly knownEdges?: readonly NetworkEdge[]

@@ -53,7 +53,7 @@ async function ask(account: string, text: string): Promise<string> {
   using input = createInterface({ input: process.stdin })
   for await (const line of input) return line.trim()
   throw new Fault('wallet/refused', `There is no signature of ${account}.`, {
-    hint: 'Paste it at the prompt, or let a deploy key do this: inxt deploy-key new NAME',
+    hint: 'Paste it at the prompt, or let a deploy key do this: inxt key deploy new NAME',
   })
 }
 

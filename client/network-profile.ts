@@ -33,7 +33,7 @@ export interface Network {
   readonly suffix: string
   /** Ethereum endpoints or edges of a private network, with commas. It is empty if each user brings an endpoint. */
   readonly rpc: string
-  /** `inxt deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
+  /** `inxt network deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
   /** It is empty if the profile has no wallet. */
@@ -153,7 +153,7 @@ export async function addressesOf({
   const found = addresses ?? (await readAddresses(addressesFile))
   if (found !== undefined) return found
   throw new Fault('config/unreadable', `${addressesFile}: there is no such file`, {
-    hint: 'Use --addresses to name the file that `inxt deploy` wrote.',
+    hint: 'Use --addresses to name the file that `inxt network deploy` wrote.',
   })
 }
 

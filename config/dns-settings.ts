@@ -162,7 +162,7 @@ export const dnsSettings = {
   },
   'dns.signingKeysFolder': {
     ...path,
-    expected: 'a folder made by `inxt zone keys --make`, or empty for unsigned answers',
+    expected: 'a folder made by `inxt domain zone keys --make`, or empty for unsigned answers',
     description: 'Folder of the DNSSEC keys with which the edge signs answers for the suffix online.',
     advice: 'Set it only if one operator runs all edges: the keys can sign any record of the suffix.',
   },

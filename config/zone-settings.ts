@@ -9,7 +9,7 @@ export const zoneSettings = {
     min: 64 * 1024,
     max: 64 * mib,
     description: 'Maximum size of one published zone, and of the changes of one domain.',
-    advice: 'The default holds about 200,000 short records. `inxt zone publish` sends at most 4 MiB.',
+    advice: 'The default holds about 200,000 short records. `inxt domain zone publish` sends at most 4 MiB.',
   },
   'zones.totalBytesMax': {
     default: 64 * mib,

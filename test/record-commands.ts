@@ -1,4 +1,4 @@
-// Records the commands of a release for cli/program/earlier-spellings.test.ts:
+// Records the commands of a release for test/earlier-spellings.test.ts:
 //
 //   node test/record-commands.ts CHECKOUT > test/released-commands.txt
 

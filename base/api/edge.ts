@@ -182,7 +182,7 @@ const edgeStatus = v.object({
     siteBytesMax: v.optional(v.number()),
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
-    opensPrivateCode: about(v.optional(v.boolean()), 'Edges of release 42b76520 run public code only.'),
+    opensPrivateCode: about(v.optional(v.boolean()), 'Edges of release 0.2.0 run public code only.'),
     holds: about(texts, 'The roots whose content is stored completely.'),
   }),
   domains: about(

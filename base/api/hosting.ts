@@ -61,7 +61,7 @@ const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
   hashes: about(
     recordOf(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
-    'The SHA-256 of the encrypted archive of each volume. Only edges of release 42b76520 need archives.',
+    'The SHA-256 of the encrypted archive of each volume. Only edges of release 0.2.0 need archives.',
   ),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })

@@ -98,7 +98,7 @@ export const paymentApi = defineRoutes({
     method: 'POST',
     path: '/inxt/usage-reports',
     summary:
-      'Delivers reports. Once the contract of release 42b76520 is replaced, the edge keeps only their prices.',
+      'Delivers reports. Once the contract of release 0.2.0 is replaced, the edge keeps only their prices.',
     caller: 'anybody',
     refusal: 'payment/refused',
     rate: { perS: 20, burst: 200 },
@@ -109,8 +109,7 @@ export const paymentApi = defineRoutes({
   voucher: {
     method: 'POST',
     path: '/inxt/vouchers',
-    summary:
-      'Signs a voucher for all that is due to another edge, while the contract of release 42b76520 pays.',
+    summary: 'Signs a voucher for all that is due to another edge, while the contract of release 0.2.0 pays.',
     caller: 'anybody',
     refusal: 'payment/refused',
     rate: { perS: 1, burst: 100 },

@@ -74,8 +74,7 @@ export const peerApi = defineRoutes({
   certificate: {
     method: 'GET',
     path: '/inxt/certificates/<host>',
-    summary:
-      'Returns the sealed certificate of a host to an edge of release 42b76520 that DNS may name for it.',
+    summary: 'Returns the sealed certificate of a host to an edge of release 0.2.0 that DNS may name for it.',
     caller: 'edge',
     query: v.object({
       for: about(v.optional(v.string(), ''), 'The peer id, time and signature of the caller.'),
@@ -88,7 +87,7 @@ export const peerApi = defineRoutes({
   values: {
     method: 'POST',
     path: '/inxt/values',
-    summary: 'Answers a sealed question about the key-value store, for an edge of release 42b76520.',
+    summary: 'Answers a sealed question about the key-value store, for an edge of release 0.2.0.',
     caller: 'edge',
     bytesMax: 2 * 1024 * 1024,
     body: 'application/octet-stream',

@@ -1,4 +1,4 @@
-// `inxt deploy-key`: keys for build servers. A deploy key is an account of its own, which the chain allows to change
+// `inxt key deploy`: keys for build servers. A deploy key is an account of its own, which the chain allows to change
 // the content of one name. Edges allow it more only by its scopes. It pays its gas itself, so it gets a little ETH.
 
 import { existsSync } from 'node:fs'
@@ -102,7 +102,7 @@ export async function deployKeyList(typed: string, options: SendingOptions): Pro
   const address = await delegateOf(chain, name)
   if (address === undefined) {
     if (options.json) return printJson([])
-    return createTerminal().line(`\n  ${name} has no deploy key. Make one: inxt deploy-key new ${name}\n`)
+    return createTerminal().line(`\n  ${name} has no deploy key. Make one: inxt key deploy new ${name}\n`)
   }
   const { eth } = await chain.balancesOf(address)
   const scopes = await scopesOf(chain, name, address)

@@ -50,7 +50,7 @@ test('the JSON of the devnet preset has every contract of the first release', as
   const { TeamRegistry: _, ...released } = contracts
   await writeFile(file, JSON.stringify({ ...addresses, contracts: released }))
   const create = `team create ada --rpc ${anvil.url} --addresses ${file} --wallet ${wallet} --yes`
-  await assert.rejects(inxt(create), /no contract for teams.*inxt deploy --add-teams/s)
+  await assert.rejects(inxt(create), /no contract for teams.*inxt network deploy --add-teams/s)
   const added = JSON.parse((await inxt(`${words} --add-teams`)).stdout).contracts
   assert.deepEqual({ ...added, TeamRegistry: undefined }, { ...released, TeamRegistry: undefined })
   assert.match(await readFile(profile, 'utf8'), new RegExp(added.TeamRegistry.address))

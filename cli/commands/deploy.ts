@@ -1,4 +1,4 @@
-// `inxt deploy`: deploys the contracts to a chain, after showing the plan and its cost.
+// `inxt network deploy`: deploys the contracts to a chain, after showing the plan and its cost.
 //
 // An interrupted deployment is continued. A finished one is shown and never changed, whatever the options; `--replace`
 // creates other contracts, and keeps the file of the old ones.

@@ -1,4 +1,4 @@
-// `inxt follow` and `inxt pin-key`: sites that are published on IPFS, and that edges update by themselves.
+// `inxt follow` and `inxt key pin`: sites that are published on IPFS, and that edges update by themselves.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'

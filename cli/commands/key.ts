@@ -109,10 +109,10 @@ function usesOf({ sites, domains, scopes, tsig }: NewKey, { addresses }: OpenCha
         : `INXT_KEY=… inxt redis ${site}`,
     ],
     pin: isPrivate
-      ? [`After \`inxt pin-key ${site}\`, the pinning service of the site takes the token too.`]
-      : [`INXT_KEY=… inxt pin-key ${site}`],
+      ? [`After \`inxt key pin ${site}\`, the pinning service of the site takes the token too.`]
+      : [`INXT_KEY=… inxt key pin ${site}`],
     dns: [
-      `INXT_KEY=… inxt dns list ${domains[0] ?? 'DOMAIN'}`,
+      `INXT_KEY=… inxt domain dns list ${domains[0] ?? 'DOMAIN'}`,
       ...(tsig
         ? [`For RFC 2136, the TSIG key is ${tsig.name}, with ${tsig.algorithm} and the secret ${tsig.secret}`]
         : []),

@@ -1,4 +1,4 @@
-// `inxt proxy` and `inxt origin`: publish a site that is nothing but its origin, and change its settings.
+// `inxt proxy` and `inxt proxy`: publish a site that is nothing but its origin, and change its settings.
 
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'

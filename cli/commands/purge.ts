@@ -1,4 +1,4 @@
-// `inxt purge` and `inxt purge-key`: remove cached responses of a site's origins, by a command or from an application.
+// `inxt purge` and `inxt key purge`: remove cached responses of a site's origins, by a command or from an application.
 
 import { type Purge, purgedUrl } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'

@@ -260,7 +260,7 @@ class Deployment {
     for (const { site } of isGuarded ? sites : [])
       this.#remark(
         'warning',
-        `the access rules of ${proxyFileName} do not protect ${site}; it has its own: inxt origin ${site} --rules FILE`,
+        `the access rules of ${proxyFileName} do not protect ${site}; it has its own: inxt proxy ${site} --rules FILE`,
       )
   }
 

@@ -29,8 +29,7 @@ export async function sealVolumeKeys(
   if (kept === undefined && before !== undefined) {
     if (hasEarlier)
       throw new Fault('config/unreadable', `the key for the volumes of ${name} is not on this machine`, {
-        meaning:
-          'A machine of the application did not answer, or runs release 42b76520, which needs this key.',
+        meaning: 'A machine of the application did not answer, or runs release 0.2.0, which needs this key.',
         hint:
           `Try again, upgrade that machine, or copy ${file} from the machine that deployed it first.` +
           ` If you bought the name without its data, run "inxt app remove ${name}" first.`,

@@ -122,7 +122,7 @@ function dsProblems({ domain, parent, ownKeys }: Move, apex: Name): string[] {
   if (securityOf(apex, parent.ds, ownKeys) !== 'bogus') return []
   if (ownKeys.length === 0)
     return [
-      `the parent has a DS record, but the zone at the edges is unsigned: run \`inxt dns sign ${domain}\``,
+      `the parent has a DS record, but the zone at the edges is unsigned: run \`inxt domain dns sign ${domain}\``,
     ]
   const records = `DS ${dsTextsOf(apex, ownKeys)[0]} or DNSKEY ${entryKeyTextsOf(apex, ownKeys)[0]}`
   return [`the parent has no DS record for the key of the edges' zone: add ${records}`]
@@ -142,7 +142,9 @@ function signerProblems(
   )
   const theirs = oldKeys.filter(key => !includes(ownKeys, key))
   if (newKeys !== undefined && zoneKeysOf(theirs).some(key => !includes(newKeys, key)))
-    problems.push(`the edges lack a key of the other provider: run \`inxt dns sign ${domain} --with SERVER\``)
+    problems.push(
+      `the edges lack a key of the other provider: run \`inxt domain dns sign ${domain} --with SERVER\``,
+    )
   if (theirs.length > 0 && securityOf(apex, parent.ds, theirs) !== 'secure')
     problems.push(
       'the parent has no DS record for the key of the other provider, so its answers are rejected',

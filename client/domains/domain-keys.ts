@@ -1,4 +1,4 @@
-// The keys of `inxt dns key add`: who made them, and the edits that end or keep one.
+// The keys of `inxt key dns add`: who made them, and the edits that end or keep one.
 
 import { Fault } from '../../base/fault.ts'
 import { type ClaimedDomain, hasValidMaker } from '../../registry-contract/names/domain-rights.ts'
@@ -49,7 +49,7 @@ export function keyNamed({ keys, id }: ChangeLog, name: string): Grant {
   const grant = keys.find(key => key.name === name)
   if (grant !== undefined) return grant
   throw new Fault('input/invalid', `${id.domain} has no key ${name}`, {
-    hint: `\`inxt dns key list ${id.domain}\` lists the keys.`,
+    hint: `\`inxt key dns list ${id.domain}\` lists the keys.`,
   })
 }
 

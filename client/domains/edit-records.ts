@@ -1,4 +1,4 @@
-// The edits of `inxt dns`, on a draft of a change.
+// The edits of `inxt domain dns`, on a draft of a change.
 
 import { Fault } from '../../base/fault.ts'
 import type { Change, Entry } from '../../resolver/changes/change.ts'
@@ -33,7 +33,7 @@ export function removeRecords(draft: Draft, name: string, type: string, data: st
       'input/invalid',
       `${hostOf(name, domain)} has no ${type} record${data ? ` ${data}` : ''}`,
       {
-        hint: `\`inxt dns list ${domain}\` shows the records.`,
+        hint: `\`inxt domain dns list ${domain}\` shows the records.`,
       },
     )
   }
@@ -54,7 +54,7 @@ export function changeToUndo({ changes, id: { domain } }: ChangeLog, prefix: str
   if (found.length === 1) return found[0]!
   const what =
     found.length > 1 ? `several changes begin with ${prefix}` : `${domain} has no such change of records`
-  throw new Fault('input/invalid', what, { hint: `\`inxt dns history ${domain}\` lists the changes.` })
+  throw new Fault('input/invalid', what, { hint: `\`inxt domain dns history ${domain}\` lists the changes.` })
 }
 
 /** Takes back what a change did to records. Fault dns/conflict if a later change has replaced its result. */

@@ -58,7 +58,7 @@ function linesOf(
   const choices = (wrr ?? geo)?.items ?? []
   if (choices.length === 0 || choices.some(one => one.healthCheckedTargets || one.rrdatas.length === 0)) {
     throw new Fault('config/invalid', `${file}: ${name} ${type} has a routing policy with health checks`, {
-      hint: 'Take it out of the file, and add its servers with `inxt dns add --check` after the import.',
+      hint: 'Take it out of the file, and add its servers with `inxt domain dns add --check` after the import.',
     })
   }
   return choices.flatMap(({ weight, rrdatas }, i) => {

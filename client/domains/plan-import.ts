@@ -74,7 +74,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
     ),
   ]
   if (kept.length > 0 && label !== undefined) {
-    const command = `inxt dns set ${domain} ${kept[0]} SITE ${label}`
+    const command = `inxt domain dns set ${domain} ${kept[0]} SITE ${label}`
     changed.push(`nothing at ${kept.join(' and ')}: to show the site, run \`${command}\``)
   }
   const edit = (draft: Draft): void => {

@@ -16,9 +16,9 @@ export interface RoutingNotes {
   readonly warnings: Set<string>
 }
 
-/** `inxt dns export` writes weights of four digits. */
+/** `inxt domain dns export` writes weights of four digits. */
 const weightMax = 9999
-const addCheck = 'add one with `inxt dns add --check`'
+const addCheck = 'add one with `inxt domain dns add --check`'
 
 const unusedBackups = (key: string): string =>
   `${key} has no health check now, so its backup servers are never used: ${addCheck}`
@@ -89,7 +89,7 @@ function entriesOf(key: string, records: readonly RoutedRecord[], notes: Routing
     return entries
   }
   if (policy !== undefined && policy !== 'MULTIVALUE') {
-    const instead = isAddress ? ': `inxt dns add --near` chooses by distance' : ''
+    const instead = isAddress ? ': `inxt domain dns add --near` chooses by distance' : ''
     notes.warnings.add(
       `${key} was chosen by ${policy.toLowerCase()} routing, and now has all its records${instead}`,
     )

@@ -1,4 +1,5 @@
-// Reads the zone files of `inxt zone publish`. Only the machine with its keys can renew the signatures of such a file.
+// Reads the zone files of `inxt domain zone publish`. Only the machine with its keys can renew the signatures of such a
+// file.
 
 import { isFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'

@@ -71,7 +71,7 @@ const barePolicyLine = new RegExp(
   `^([^;"]*[ \\t]TXT[ \\t]+)((?:${policyStart})(?:${policyCharacter}){0,4096})(;.*)?\\r?$`,
   'i',
 )
-/** `inxt dns export` writes the types that other servers lack in comments. */
+/** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 
 /**
@@ -185,7 +185,7 @@ function ownSet(line: string, apex: Name, file: string): RecordSet[] {
   }
 }
 
-/** Reads the comments of `inxt dns export`. */
+/** Reads the comments of `inxt domain dns export`. */
 function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
   if (!comment.includes('; inxt ')) return {}
   const [weight, check, near] = ['weight', 'check', 'near'].map(name => wordIn(comment, name))

@@ -369,6 +369,6 @@ function readFailure(domain: string, failures: readonly Fault[]): Fault {
     return failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
   return new Fault('edge/failed', `no edge answers with the records of ${domain}`, {
     meaning: 'Edges of an earlier version do not store changes of records.',
-    hint: '`inxt status` shows the version of each edge. `inxt zone publish` works with all versions.',
+    hint: '`inxt status` shows the version of each edge. `inxt domain zone publish` works with all versions.',
   })
 }

@@ -46,7 +46,7 @@ export function requireDsKnown(
   const [algorithm] = keyOctets(inherited.map(({ id }) => id)).map(rdata => rdata[3])
   if (entryKeys.some(rdata => rdata[3] !== algorithm)) {
     throw new Fault('dns/bogus', `the new keys of ${domain} must have the present algorithm, ${algorithm}`, {
-      hint: 'Use an empty key folder and no --algorithm. `inxt zone roll` can change the algorithm afterwards.',
+      hint: 'Use an empty key folder and no --algorithm. `inxt domain zone roll` can change the algorithm afterwards.',
     })
   }
   const meaning = 'The new keys are in the key folder. The zone is still signed with the old ones.'

@@ -118,7 +118,7 @@ function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {
     const obstacle = caaObstacle(records, tag, usualAuthority)
     // The record for `issue` mends wildcards too, unless they have a rule of their own.
     if (obstacle === undefined || (tag === 'issuewild' && !hasWildcardRule)) return []
-    const fix = `inxt dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
+    const fix = `inxt domain dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
     return `the CAA records of ${hostOf(name, domain)} ${obstacle}; if the edges use it: ${fix}`
   })
 }

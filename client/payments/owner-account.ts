@@ -241,7 +241,7 @@ export class OwnerAccount {
       'input/invalid',
       'The payment contract of this network is of an earlier release, and has no terms.',
       {
-        hint: 'Its governor runs `inxt deploy --replace-payments`. Then add the new profile of the network.',
+        hint: 'Its governor runs `inxt network deploy --replace-payments`. Then add the new profile of the network.',
       },
     )
   }

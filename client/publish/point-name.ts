@@ -114,7 +114,7 @@ export async function ownName(
     throw new Fault('name/taken', `${name} belongs to ${rights.nameOf(owner)}`, {
       meaning: `The ${signer} ${registrar.address} is neither the owner of the name nor its deploy key.`,
       hint:
-        `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt deploy-key new ${name}\`. ` +
+        `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt key deploy new ${name}\`. ` +
         'If the name is not yours, choose another one.',
     })
   // Also rejects a name in its grace period, before anybody is asked for consent.

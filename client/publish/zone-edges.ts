@@ -10,7 +10,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-/** An entry of the file that `inxt zone sign --edges` reads. */
+/** An entry of the file that `inxt domain zone sign --edges` reads. */
 export interface ListedAddress {
   readonly ipv4?: string
   readonly ipv6?: string

@@ -169,7 +169,7 @@ export class SiteAccess {
     if (action === 'command' && refusal() === undefined) await this.confirmRights()
     const cause = refusal()
     if (cause !== undefined) {
-      const hint = needsRule ? `Set its scopes with: inxt deploy-key new ${label} --scope SCOPE` : undefined
+      const hint = needsRule ? `Set its scopes with: inxt key deploy new ${label} --scope SCOPE` : undefined
       throw new Fault('access/denied', cause, { hint })
     }
     this.noteUse(first.owner, key!)
@@ -201,7 +201,7 @@ export class SiteAccess {
     if (!this.#options.isPrivate)
       throw new Fault('access/denied', 'the edges of an open network must not get the token of a key', {
         meaning: 'The operator of this edge can use the key now.',
-        hint: 'Run `inxt key revoke`. Give programs what `inxt purge-key`, `inxt pin-key` or `inxt redis` prints.',
+        hint: 'Run `inxt key revoke`. Give programs what `inxt key purge`, `inxt key pin` or `inxt redis` prints.',
       })
     const id = hash('sha256', text)
     const account = this.#accounts.get(id) ?? readKeyToken(text)?.account

@@ -59,7 +59,7 @@ export function zoneEnds(zones: readonly ZoneStatus[]): End[] {
       name: zone.replace(/\.$/, ''),
       endsAt,
       isNear,
-      hint: `Run \`inxt zone keep FILE ${label}\` with the zone file.`,
+      hint: `Run \`inxt domain zone keep FILE ${label}\` with the zone file.`,
     }
   })
 }

@@ -12,7 +12,7 @@ import { useAction } from '../wallet/action.tsx'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import type { SiteProps } from './site-state.tsx'
 
-/** This is an entry in the result of `inxt dns list`. */
+/** This is an entry in the result of `inxt domain dns list`. */
 interface DnsRecord {
   readonly name: string
   readonly type: string
@@ -24,7 +24,7 @@ interface DnsRecord {
   readonly near?: string
 }
 
-/** This is an entry in the result of `inxt dns history`. */
+/** This is an entry in the result of `inxt domain dns history`. */
 interface DnsChange {
   readonly id: string
   readonly at: number

@@ -22,7 +22,7 @@ export function hasEverHeld(team: Team, account: string, claim: ClaimedDomain['c
   return holdersOf(claim).includes(account) || hasEverActed(team, account, { owner: holderOf(claim) }, 'dns')
 }
 
-/** Whether a key of `inxt dns key add` is valid. Its makers are the accounts that added or adopted it. */
+/** Whether a key of `inxt key dns add` is valid. Its makers are the accounts that added or adopted it. */
 export function hasValidMaker(
   team: Team,
   makers: readonly string[],

@@ -40,6 +40,6 @@ export function readPurgeKey(header: string, site: Pick<PurgeTerms, 'network' | 
   const signer = parts && signerOfText(purgeKeyText({ ...site, untilS, generation }), signature)
   if (signer) return { untilS, generation, signer }
   throw new Fault('access/denied', 'the request has no valid purge key', {
-    hint: `Send "Authorization: Bearer KEY" with the key that this command prints: inxt purge-key ${site.name}`,
+    hint: `Send "Authorization: Bearer KEY" with the key that this command prints: inxt key purge ${site.name}`,
   })
 }

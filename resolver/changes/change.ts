@@ -89,7 +89,7 @@ const settings = {
   /** These edges get secrets, and only they are named for the sites of the domain. */
   edges: v.optional(v.union([v.literal('all'), list(address, 256)])),
   signing: v.optional(v.nullable(signing)),
-  /** The zone with this CID (`inxt zone publish`) is served in place of the records. */
+  /** The zone with this CID (`inxt domain zone publish`) is served in place of the records. */
   published: v.optional(v.nullable(text(200))),
   primary: v.optional(v.nullable(server)),
   secondaries: v.optional(list(server, 16)),

@@ -319,7 +319,7 @@ function* writesByName(writes: readonly Write[]): Work<Map<string, Write[]>> {
 export function keyRefused(why: string, domain: string): Fault {
   return new Fault('access/denied', why, {
     meaning: 'A key changes only the names and types that the owner allowed.',
-    hint: `\`inxt dns key list ${domain}\` shows what each key may change.`,
+    hint: `\`inxt key dns list ${domain}\` shows what each key may change.`,
   })
 }
 
@@ -342,7 +342,7 @@ function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
   if (type === 'SOA' && name !== '@')
     return invalid(`${name} cannot have an SOA record`, 'Delegate it with NS.')
   if (singleTypes.includes(type) && entries.length > 1)
-    return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt dns set`.')
+    return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt domain dns set`.')
   if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(entry => choiceText(entry) !== ''))
     return invalid(`${name} ${type} cannot have weights, checks or places`, 'Use A, AAAA or ALIAS records.')
   if (type === 'SITE') return undefined
@@ -360,5 +360,8 @@ function nameProblem(name: string, types: readonly string[]): Fault | undefined 
   }
   const other = types.includes('SITE') ? types.find(type => ['A', 'AAAA', 'ALIAS'].includes(type)) : undefined
   if (other === undefined) return undefined
-  return invalid(`${name} would have SITE and ${other} records`, '`inxt dns set` replaces one by the other.')
+  return invalid(
+    `${name} would have SITE and ${other} records`,
+    '`inxt domain dns set` replaces one by the other.',
+  )
 }

@@ -32,7 +32,7 @@ export interface LogState {
   readonly bytes: number
 }
 
-/** The latest changes stay for `inxt dns history`, up to this number and size. */
+/** The latest changes stay for `inxt domain dns history`, up to this number and size. */
 const historyMax = 100
 const historyBytesMax = 512 * 1024
 

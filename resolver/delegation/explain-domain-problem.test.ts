@@ -49,7 +49,13 @@ const rows: readonly Row[] = [
   ['no room', served, undefined, {}, /domains\.countMax/],
   ['no such site', served, good, { label: undefined }, /not registered/],
   ['bogus', served, good, { security: 'bogus' }, /remove the DS record/],
-  ['an island', served, good, { security: 'island' }, /once the name servers have changed.*inxt zone keys/],
+  [
+    'an island',
+    served,
+    good,
+    { security: 'island' },
+    /once the name servers have changed.*inxt domain zone keys/,
+  ],
   ['no glue', served, delegation('ns1.shop.test'), {}, /ns1\.shop\.test\. has no address at the parent/],
   [
     'a dead edge',

@@ -175,13 +175,13 @@ export function isRolling(keys: readonly KeyState[], role: Role): boolean {
 export function requireRollable(keys: readonly KeyState[], role: Role, method: Method): void {
   if (!keys.some(key => key.role === role && key.state === 'active')) {
     throw new Fault('input/invalid', `the zone has no active ${role} to replace`, {
-      hint: '`inxt zone keys` lists the keys of the zone.',
+      hint: '`inxt domain zone keys` lists the keys of the zone.',
     })
   }
   const hasZsk = role === 'ksk' && method === 'algorithm'
   if (isRolling(keys, role) || (hasZsk && isRolling(keys, 'zsk'))) {
     throw new Fault('input/invalid', `a rollover of the ${role} is in progress`, {
-      hint: 'Finish it first. `inxt zone keys` shows what it waits for.',
+      hint: 'Finish it first. `inxt domain zone keys` shows what it waits for.',
     })
   }
   const possible: Record<Role, readonly Method[]> = {
@@ -225,7 +225,7 @@ export function dsSeen(keys: readonly KeyState[], nowS: number): KeyState[] {
     key.role !== 'zsk' && (key.state === 'ready' || key.state === 'announced') && key.dsSeenAtS === undefined
   if (!keys.some(waits)) {
     throw new Fault('input/invalid', 'no key waits for a DS at the parent', {
-      hint: '`inxt zone keys` shows what each key waits for.',
+      hint: '`inxt domain zone keys` shows what each key waits for.',
     })
   }
   return keys.map(key => (waits(key) ? { ...key, dsSeenAtS: nowS } : key))
@@ -240,7 +240,7 @@ export function waitReason(key: KeyState): string {
     case 'ready':
       return isSeen
         ? 'the old DS to expire from caches'
-        : 'its DS at the parent: publish it there, then run `inxt zone roll --ds-seen`'
+        : 'its DS at the parent: publish it there, then run `inxt domain zone roll --ds-seen`'
     case 'generated':
       return 'the next signed version of the zone'
     case 'signing':

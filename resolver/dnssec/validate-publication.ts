@@ -1,6 +1,6 @@
 // Validates a zone that an owner published, as a validating resolver would, before any server answers from it.
 //
-// A publication has two files: the zone as a master file, as `inxt zone sign` writes it, and optionally the
+// A publication has two files: the zone as a master file, as `inxt domain zone sign` writes it, and optionally the
 // presigned addresses of the site (presigned-addresses.ts). Validation takes seconds for a large zone and runs on
 // its own thread (io/validation-workers.ts). The result contains the zone in a binary form in shared memory, so
 // that the thread that answers DNS takes it over without a pause.

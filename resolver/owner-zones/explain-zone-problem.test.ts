@@ -25,7 +25,7 @@ const rows: [what: string, status: Partial<ZoneStatus>, problem: RegExp | undefi
   ['a wrong clock', { freshness: 'early' }, /compare the clocks/],
   ['missing', refused('missing'), /\(missing: so\), serial 7 stays in use: publish it again/],
   ['no previous version', { ...refused('missing'), serial: undefined }, /no zone is served/],
-  ['broken', refused('broken'), /inxt zone check/],
+  ['broken', refused('broken'), /inxt domain zone check/],
   ['already expired', refused('expired'), /zone keep/],
   ['begins in the future', refused('early'), /clocks/],
   ['older', refused('older'), /later serial/],

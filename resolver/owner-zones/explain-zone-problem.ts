@@ -19,11 +19,12 @@ export function zoneProblem({ label, serial, endsAt, freshness, refused }: ZoneS
   return ages[freshness](ends, label)
 }
 
-const again = (label: string): string => `run \`inxt zone keep\` for ${label}`
+const again = (label: string): string => `run \`inxt domain zone keep\` for ${label}`
 
 const remedies: Readonly<Record<Refusal, (label: string) => string>> = {
-  missing: label => `publish it again with \`inxt zone publish FILE ${label}\``,
-  broken: label => `\`inxt zone check\` lists the errors; then run \`inxt zone publish FILE ${label}\``,
+  missing: label => `publish it again with \`inxt domain zone publish FILE ${label}\``,
+  broken: label =>
+    `\`inxt domain zone check\` lists the errors; then run \`inxt domain zone publish FILE ${label}\``,
   expired: again,
   early: () => 'compare the clocks of this edge and of the machine that signed the zone',
   older: label => `${again(label)} to publish a later serial`,

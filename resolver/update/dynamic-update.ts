@@ -145,7 +145,10 @@ function requireRemoved({ name, type, data }: UpdateRecord, draft: Draft): void 
   }
   const maker = makerIn(log) && makerIn(draft)
   if (maker !== undefined)
-    throw new Fault('input/invalid', `${name} has its addresses from ${maker}: change that with \`inxt dns\``)
+    throw new Fault(
+      'input/invalid',
+      `${name} has its addresses from ${maker}: change that with \`inxt domain dns\``,
+    )
 }
 
 /** RFC 2136 §3.4. */

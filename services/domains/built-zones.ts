@@ -117,7 +117,7 @@ export class BuiltZones {
       problems.push('is signed, but this edge has not been given the key: see `inxt domain check`')
     const { freshness, endsAtS } = lifetimeOf(kept.spans, Math.floor(Date.now() / 1000))
     if (freshness !== 'fresh') {
-      const what = isPresigned(kept.log) ? 'check its primary' : `run \`inxt dns sign ${domain}\``
+      const what = isPresigned(kept.log) ? 'check its primary' : `run \`inxt domain dns sign ${domain}\``
       problems.push(`has signatures that expire at ${new Date(endsAtS * 1000).toISOString()}: ${what}`)
     }
     const failed = kept.targets.filter(host => !this.#options.aliases.get(host).addresses?.length)
@@ -130,7 +130,9 @@ export class BuiltZones {
     return [...this.#zones].flatMap(([name, { spans, log }]) => {
       if (spans.length === 0) return []
       const { freshness, endsAtS } = lifetimeOf(spans, nowS)
-      const hint = isPresigned(log) ? `Check the primary of ${name}.` : `Run \`inxt dns sign ${name}\`.`
+      const hint = isPresigned(log)
+        ? `Check the primary of ${name}.`
+        : `Run \`inxt domain dns sign ${name}\`.`
       return { name, endsAt: 1000 * endsAtS, isNear: freshness !== 'fresh', hint }
     })
   }

@@ -291,7 +291,7 @@ export class ChangeLogs {
 function denied(domain: string, refusal: string): Fault {
   return new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
-    hint: `\`inxt domain show ${domain}\` says whose it is, and \`inxt dns key list\` which keys are valid.`,
+    hint: `\`inxt domain show ${domain}\` says whose it is, and \`inxt key dns list\` which keys are valid.`,
   })
 }
 

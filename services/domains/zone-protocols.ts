@@ -143,7 +143,7 @@ export class ZoneProtocols {
     return [primary, ...secondaries].flatMap(server => {
       const name = server && log?.keys.find(({ id }) => id === server.key)?.name
       if (!name || !logs.rights.isOrphaned(log!, server.key)) return []
-      const hint = `replace it, or run \`inxt dns key adopt ${domain} ${name}\``
+      const hint = `replace it, or run \`inxt key dns adopt ${domain} ${name}\``
       return `has no transfers with ${server.address}, because the maker of the key has lost its rights: ${hint}`
     })
   }

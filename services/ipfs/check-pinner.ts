@@ -31,14 +31,14 @@ export function checkPinners(
     const site = following.find(name)
     if (site === undefined || !isPinSource(site.source))
       throw new Fault('access/denied', `${name} does not follow its pins`, {
-        hint: `Run this once, and then every key with the scope "pin" works: inxt pin-key ${name}`,
+        hint: `Run this once, and then every key with the scope "pin" works: inxt key pin ${name}`,
       })
     const sign = (text: string): string => signText(readKeyToken(token)!.privateKey, text)
     return { isValid, site, sign: change => noteOfAccount({ network, name }, site.source, change, sign) }
   }
   async function withPinningKey(name: string, header: string): Promise<Pinner> {
     const refuse = (what: string): never => {
-      throw new Fault('access/denied', what, { hint: `Make a new one: inxt pin-key ${name}` })
+      throw new Fault('access/denied', what, { hint: `Make a new one: inxt key pin ${name}` })
     }
     const { key, permit } = readToken(header) ?? refuse('The request has no pinning key')
     await access.caughtUp()

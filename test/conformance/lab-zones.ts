@@ -1,4 +1,4 @@
-// The zones of the lab: a root, a top-level domain, and the tested zones below it, signed by `inxt zone sign`.
+// The zones of the lab: a root, a top-level domain, and the tested zones below it, signed by `inxt domain zone sign`.
 //
 // `example.lab` contains everything that a resolver may ask for. `third.lab`, `ed.lab` and `ed3.lab` are the same with
 // NSEC3, Ed25519 and both; `live.lab` and `edlive.lab` are signed while they are queried. `owner.lab` has a site with
@@ -169,7 +169,7 @@ function zoneFile(namespace: Namespace, zone: string, text: string): Promise<str
   )
 }
 
-/** Signed by `inxt zone sign`. */
+/** Signed by `inxt domain zone sign`. */
 async function signed(
   namespace: Namespace,
   zone: string,

@@ -48,7 +48,7 @@ test installs missing programs.
 
 The lab is a network namespace with a signed root at the addresses of the real root servers and a signed top-level
 domain (both NSD), so that unmodified programs start at their usual addresses. Below it \`inxt serve dns\`
-serves zones that were signed by \`inxt zone sign\`: \`example.lab\` with NSEC and \`third.lab\` with NSEC3 (ECDSA
+serves zones signed by \`inxt domain zone sign\`: \`example.lab\` with NSEC and \`third.lab\` with NSEC3 (ECDSA
 P-256), \`ed.lab\` and \`ed3.lab\` the same with Ed25519. The server signs two more zones online (\`--sign-online\`,
 denial by RFC 9824): \`live.lab\` with P-256 and \`edlive.lab\` with Ed25519. \`owner.lab\` is served like the
 published zone of an owner: validated, with the addresses of five edges, which rotate from answer to answer. All

@@ -215,7 +215,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
 
   test('the second machine replaces the keys without those of the first, and no answer is wrong', async () => {
     const shown = await lab.type('inxt domain show example.com', 'second')
-    assert.match(shown, /inxt dns sign example\.com --new-key/)
+    assert.match(shown, /inxt domain dns sign example\.com --new-key/)
     const replace = 'inxt dns sign example.com --new-key'
     const newDs = recordIn((await lab.try(replace, 'second')).stderr, 'DS')
     await lab.setParent(`${delegation}${ds}${newDs}`)

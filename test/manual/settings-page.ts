@@ -101,6 +101,11 @@ SIGHUP (\`systemctl reload inxt-edge\`) applies the settings that are marked *re
 This page is generated from \`config/all-settings.ts\`.
 `
 
+const usualLead = 'The commands that set up a server choose what it needs. Operators change these most often.'
+
+const tuningLead =
+  'Change these timeouts, intervals and limits only if a message or a measurement points to one.'
+
 export function settingsPage(): string {
   const others = Object.keys(definitions).filter(name => !usual.includes(name as SettingName))
   const bySection = Map.groupBy(
@@ -120,9 +125,9 @@ export function settingsPage(): string {
   return `${introduction}
 ${contents.join('\n')}
 
-${section('Usual settings', usual, 'The commands that set up a server choose what it needs. Operators change these most often.')}
+${section('Usual settings', usual, usualLead)}
 ${titles.map(title => section(title, bySection.get(title)!)).join('\n')}
-${section('Fine-tuning', others.filter(isFineTuning), 'Change these timeouts, intervals and limits only if a message or a measurement points to one.')}
+${section('Fine-tuning', others.filter(isFineTuning), tuningLead)}
 ## The devnet preset
 
 \`--preset devnet\` is for edges that all run on one machine.

@@ -1,4 +1,4 @@
-// `inxt dns bridge`: a local server for RFC 2136, for networks whose edges must not know the secret of a key.
+// `inxt domain dns bridge`: a local server for RFC 2136, for networks whose edges must not know the secret of a key.
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { startInterval } from '../../../base/io/interval.ts'

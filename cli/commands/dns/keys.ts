@@ -1,4 +1,4 @@
-// `inxt dns key add|list|revoke|adopt`: keys that change some records of a domain, for `--key` and for RFC 2136.
+// `inxt key dns add|list|revoke|adopt`: keys that change some records of a domain, for `--key` and for RFC 2136.
 
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
@@ -69,7 +69,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   terminal.line(`\n  ${file} holds the key. It may change ${scopeText(grant)}.`)
   terminal.line(`  Commands take it as --key ${file}, and need no wallet then.`)
   const server =
-    recipients.length > 0 ? 'any name server of the domain' : `\`inxt dns bridge ${session.domain}\``
+    recipients.length > 0 ? 'any name server of the domain' : `\`inxt domain dns bridge ${session.domain}\``
   terminal.line(`  Tools for RFC 2136 use ${server}, with the TSIG key ${tsig.name} and ${keyAlgorithm}.`)
   if (recipients.length > 0)
     terminal.line('  The admitted edges know its secret, so they can make these changes too.')
@@ -122,7 +122,7 @@ export async function keyList(domain: string, options: DnsOptions): Promise<void
   if (rows.length > 0) session.terminal.table(['key', 'may change', 'RFC 2136', 'made by'], rows)
   else
     session.terminal.line(
-      `  ${session.domain} has no keys. Make one: inxt dns key add ${session.domain} NAME`,
+      `  ${session.domain} has no keys. Make one: inxt key dns add ${session.domain} NAME`,
     )
 }
 

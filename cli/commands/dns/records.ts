@@ -1,4 +1,4 @@
-// `inxt dns list|add|set|remove|export|history|undo`: the records of a domain, changed without a transaction.
+// `inxt domain dns list|add|set|remove|export|history|undo`: the records of a domain, changed without a transaction.
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { type DnsChange, dnsChangesOf } from '../../../client/domains/domain-history.ts'

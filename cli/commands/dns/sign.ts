@@ -1,8 +1,8 @@
-// `inxt dns sign|unsign`: lets the admitted edges sign the zone of a domain.
+// `inxt domain dns sign|unsign`: lets the admitted edges sign the zone of a domain.
 //
-// They get the zone-signing key. The key-signing key stays in the key folder of `inxt zone`, and signs the DNSKEY set
-// for years, so nothing has to be renewed. `inxt zone roll` replaces keys; each `inxt dns sign` continues a rollover.
-// Without that folder, --new-key replaces both keys (client/domains/replace-keys.ts).
+// They get the zone-signing key. The key-signing key stays in the key folder of `inxt domain zone`, and signs the
+// DNSKEY set for years, so nothing has to be renewed. `inxt domain zone roll` replaces keys; each `inxt domain dns
+// sign` continues a rollover. Without that folder, --new-key replaces both keys (client/domains/replace-keys.ts).
 
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
@@ -81,7 +81,7 @@ export async function dnsSign(domain: string, options: SignOptions): Promise<voi
   if (inheritedUntilS === undefined) return
   session.terminal.line(
     `\n  The old keys are valid until you take two steps, from ${timeText(inheritedUntilS)} on:\n` +
-      `  remove the old DS record at the registrar, and run \`inxt dns sign ${session.domain}\`.`,
+      `  remove the old DS record at the registrar, and run \`inxt domain dns sign ${session.domain}\`.`,
   )
 }
 
@@ -224,7 +224,7 @@ export function signingJson(
 export function printSigningSteps(session: Session, parent: Parent, signing: Signing): void {
   const { domain, terminal, zone } = session
   const { ds, parentDnskey, dnskey } = signingJson(session, signing)
-  terminal.line('\n  The edges sign the zone. Back up the folder that `inxt zone keys` shows.')
+  terminal.line('\n  The edges sign the zone. Back up the folder that `inxt domain zone keys` shows.')
   const print = (
     title: string,
     type: string,

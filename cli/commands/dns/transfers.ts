@@ -1,4 +1,4 @@
-// `inxt dns secondary|primary`: transfers between the edges and name servers of the owner.
+// `inxt domain dns secondary|primary`: transfers between the edges and name servers of the owner.
 
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
@@ -81,7 +81,7 @@ export async function transfersList(domain: string, options: DnsOptions): Promis
 function requireShared({ id }: ChangeLog, grant: Grant | undefined, name: string): Grant {
   if (grant === undefined)
     throw new Fault('input/invalid', `${name} is not a key of ${id.domain}`, {
-      hint: `Make one with: inxt dns key add ${id.domain} NAME`,
+      hint: `Make one with: inxt key dns add ${id.domain} NAME`,
     })
   if (grant.boxes.length > 0) return grant
   throw new Fault('input/invalid', `no edge knows the secret of the key ${grant.name}`, {

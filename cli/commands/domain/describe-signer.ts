@@ -55,7 +55,7 @@ export function signerOf(
       `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,
       ...ds.map(text => `Its DS record is ${text}`),
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
-      `To replace the key from another machine: inxt dns sign ${domain} --new-key`,
+      `To replace the key from another machine: inxt domain dns sign ${domain} --new-key`,
     ]
     return { json: { by: 'edges', account, endsAtS, ds, parentDnskey }, lines }
   }
@@ -65,7 +65,7 @@ export function signerOf(
 function ofFile(domain: string, endsAtS: number): Signer {
   const lines = [
     `The signatures of the zone file expire at ${timeText(endsAtS)}. Only the machine with its keys can renew them.`,
-    `To let the edges sign, run there: inxt dns export ${domain} >zone && inxt domain import ${domain} zone`,
+    `To let the edges sign, run there: inxt domain dns export ${domain} >zone && inxt domain import ${domain} zone`,
     'Without that machine, remove the DS record at the registrar, wait a day, and import with --new-key.',
   ]
   return { json: { by: 'file', endsAtS }, lines }

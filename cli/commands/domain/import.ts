@@ -242,7 +242,7 @@ async function wantsSigning(
   if (hasEdges && !unsigned) return true
   if (parent.ds.length > 0 && !unsigned) {
     throw new Fault('dns/bogus', `${session.domain} has a DS record, so its zone must stay signed`, {
-      hint: `${admissionHint} Or use \`inxt zone publish\`, or remove the DS record and use --unsigned.`,
+      hint: `${admissionHint} Or use \`inxt domain zone publish\`, or remove the DS record and use --unsigned.`,
     })
   }
   requireStillValid(session.domain, parent, {

@@ -1,5 +1,5 @@
-// `inxt network create --chain`: founds an open network on a public chain. It is `inxt deploy` with a default for every
-// choice, and runs on the founder's own machine, because the founder's key does not belong on a server.
+// `inxt network create --chain`: founds an open network on a public chain. It is `inxt network deploy` with a default
+// for every choice, and runs on the founder's own machine, because the founder's key does not belong on a server.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -66,7 +66,7 @@ function chainNamed(name: string | undefined): (typeof publicChains)[number] {
       ? '--rpc and --wallet need --chain'
       : `--chain: there is no chain ${JSON.stringify(name)}`
   throw new Fault('input/invalid', what, {
-    hint: `Use one of ${publicChains.map(([, chain]) => chain.name).join(', ')}, or \`inxt deploy\` for another one.`,
+    hint: `Use one of ${publicChains.map(([, chain]) => chain.name).join(', ')}, or \`inxt network deploy\`.`,
   })
 }
 

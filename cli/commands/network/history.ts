@@ -5,7 +5,7 @@ import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../publication-options.ts'
 
-/** `inxt dns history` shows all lines of a change. */
+/** `inxt domain dns history` shows all lines of a change. */
 const differenceMax = 4
 
 export async function networkHistory(

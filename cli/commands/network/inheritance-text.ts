@@ -61,7 +61,7 @@ export function expiryLines(
       const when = endsAtS === null ? 'when its signatures expire' : `at ${timeText(1000 * endsAtS)}`
       return `${leaver} signed the zone file of ${name}. It stops resolving ${when}, unless it is renewed.`
     }),
-    `Get the key folder that \`inxt zone keys\` shows to ${leaver}, and run \`inxt zone keep\` with it.`,
+    `Get the key folder that \`inxt domain zone keys\` shows to ${leaver}, and run \`inxt domain zone keep\` with it.`,
   ]
 }
 
@@ -84,19 +84,19 @@ function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Partie
     ),
     ...lineIf(
       plan.deployKeys,
-      list => `The deploy key of ${list} ends, with all that it signed. Run \`inxt deploy-key new\` again.`,
+      list => `The deploy key of ${list} ends, with all that it signed. Run \`inxt key deploy new\` again.`,
     ),
     ...lineIf(
       plan.followedKeys,
       list => `${list} follows a key. A pinning key of ${leaver} ends, and its last version stays.`,
     ),
     ...plan.dnsKeys.map(
-      ({ domain, name }) => `The key ${name} of ${domain} ends. Make another with \`inxt dns key add\`.`,
+      ({ domain, name }) => `The key ${name} of ${domain} ends. Make another with \`inxt key dns add\`.`,
     ),
     ...lineIf(
       plan.signedDomains,
       list =>
-        `${list} stays signed. To replace its keys, get the folder that \`inxt zone keys\` shows to ${leaver}.`,
+        `${list} stays signed. To replace its keys, get the folder that \`inxt domain zone keys\` shows to ${leaver}.`,
     ),
     ...expiryLines(plan, leaver),
     ...lineIf(

@@ -35,7 +35,7 @@ function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
   if (transfers.length === 0) return
   throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
     meaning: `They use keys that ${member.name} made, which end with the removal. Nothing was changed.`,
-    hint: 'Keep each key with `inxt dns key adopt`, or give `inxt network remove` --keep-keys or --stop-transfers.',
+    hint: 'Keep each key with `inxt key dns adopt`, or give `inxt network remove` --keep-keys or --stop-transfers.',
   })
 }
 

@@ -1,4 +1,4 @@
-// `inxt zone keys|roll`: shows the keys of a zone and replaces them.
+// `inxt domain zone keys|roll`: shows the keys of a zone and replaces them.
 //
 // A rollover begins here and continues whenever the zone is signed. Only the change at the parent needs a person, who
 // runs `--ds-seen` when the new DS is published. So no background process is needed, and no waiting period can be
@@ -53,7 +53,7 @@ export async function ringFor(session: ZoneKeys, options: KeysOptions): Promise<
       return firstRing(session, parseAlgorithm(options.algorithm), options.split, timingOfUnknownZone)
     }
     throw new Fault('input/invalid', `${session.keys.folder} already has keys of ${nameText(session.apex)}`, {
-      hint: 'Replace a key with `inxt zone roll`.',
+      hint: 'Replace a key with `inxt domain zone roll`.',
     })
   }
   const ring = ringOf(session)

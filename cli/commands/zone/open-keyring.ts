@@ -1,4 +1,4 @@
-// Shared by the `inxt zone` commands: the zone's name, its key folder, and the key ring.
+// Shared by the `inxt domain zone` commands: the zone's name, its key folder, and the key ring.
 //
 // By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
 
@@ -89,7 +89,7 @@ function passphrases({ passphraseFile, seal }: KeyOptions): Parameters<typeof op
 export function ringOf({ ring, apex, keys }: ZoneKeys): Keyring {
   if (ring !== undefined) return ring
   throw new Fault('config/unreadable', `${keys.folder} has no keys of ${nameText(apex)}`, {
-    hint: 'Use --keys to name the right folder, or make keys with `inxt zone sign`.',
+    hint: 'Use --keys to name the right folder, or make keys with `inxt domain zone sign`.',
   })
 }
 

@@ -1,4 +1,4 @@
-// `inxt zone sign --edges`: reads the edges that an owner admits and signs their addresses in advance.
+// `inxt domain zone sign --edges`: reads the edges that an owner admits and signs their addresses in advance.
 //
 // The owner provides the list as a file and may state there which edges are near each other. Without that, all pairs
 // and triples of a short list are signed.

@@ -152,7 +152,7 @@ export class PublicationTarget {
     const { chain, live, name } = this.#site
     const log = this.#claimed?.zone?.log
     if (log?.hasZone && !replacesRecords) {
-      throw new Fault('input/invalid', `${this.#domain} is served from the records of \`inxt dns\``, {
+      throw new Fault('input/invalid', `${this.#domain} is served from the records of \`inxt domain dns\``, {
         meaning: 'The file would replace them, and their keys would stop working.',
         hint: 'Use `inxt domain import` to load the file into them, or --replace-records to publish it instead.',
       })

@@ -1,4 +1,4 @@
-// `inxt zone publish|keep`: signs an owner's master file, publishes it on every live edge, and repeats that when
+// `inxt domain zone publish|keep`: signs an owner's master file, publishes it on every live edge, and repeats that when
 // needed.
 //
 // The published files lie beside the master file (FILE.signed, FILE.places), so `keep` can decide whether anything has
@@ -328,7 +328,7 @@ function printPublication(done: ZonePublication, report: Report | undefined, asJ
 function printSigned(report: Report, terminal: Terminal): void {
   const { apex, validation, signAgainAtS } = report
   terminal.line(
-    `  valid    until ${timeText(validation.endsAtS)}; \`inxt zone keep\` from ${timeText(signAgainAtS)} on`,
+    `  valid    until ${timeText(validation.endsAtS)}; \`inxt domain zone keep\` from ${timeText(signAgainAtS)} on`,
   )
   terminal.line(
     `\n  DS records for the operator of ${parentText(nameText(apex))} (one of each key is enough):\n`,

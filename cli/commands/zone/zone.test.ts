@@ -1,4 +1,4 @@
-// Runs `inxt zone` in a temporary folder. Time passes by changing the times in the key ring.
+// Runs `inxt domain zone` in a temporary folder. Time passes by changing the times in the key ring.
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -46,7 +46,7 @@ const usual = {
   json: true,
 }
 
-describe('inxt zone', () => {
+describe('inxt domain zone', () => {
   let folder: string
   let file: string
   let signed: string

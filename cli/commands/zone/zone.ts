@@ -1,4 +1,4 @@
-// `inxt zone sign|check`: signs a master file, and reports what a validator would find in it.
+// `inxt domain zone sign|check`: signs a master file, and reports what a validator would find in it.
 //
 // The signed zone is validated before it replaces the previous file. Keys are made on first use and stay on this
 // machine; only the signed file and the DS records for the registrar are published.
@@ -130,7 +130,7 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
       .filter(name => name.startsWith('\x01*'))
       .map(
         name =>
-          `${nameText(name)} gets no certificate, because edges cannot sign its challenge: use \`inxt dns\``,
+          `${nameText(name)} gets no certificate, because edges cannot sign its challenge: use \`inxt domain dns\``,
       ),
     ...unlisted.map(name => `${name}.key is not in the key ring of the folder, so it is not used`),
   ]
@@ -271,7 +271,7 @@ export async function zoneCheck(file: string, options: CheckOptions): Promise<vo
   if (advice !== '') {
     const paint = freshness === 'warning' ? 'yellow' : 'red'
     terminal.line(
-      `  ${terminal.paint(paint, freshness.padEnd(8))} the signatures: ${advice}. Run \`inxt zone sign\` again.`,
+      `  ${terminal.paint(paint, freshness.padEnd(8))} the signatures: ${advice}. Run \`inxt domain zone sign\` again.`,
     )
   }
   terminal.line()

@@ -56,7 +56,7 @@ export class ChainHistory {
   static async open(rpc: Pick<Rpc, 'request'>, addresses: Addresses): Promise<ChainHistory> {
     if (addresses.builtIn === undefined)
       throw new Fault('input/invalid', `${addresses.suffix} is an open network, which has no members`, {
-        hint: '`inxt history` lists the versions of a site, and `inxt dns history` the changes of a domain.',
+        hint: '`inxt history` lists the versions of a site, and `inxt domain dns history` the changes of a domain.',
       })
     const found = teamEventsIn(await rpc.request(teamMethod, ['latest']))
     if (found !== undefined) return new ChainHistory(rpc, addresses, found.events)

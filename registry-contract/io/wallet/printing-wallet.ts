@@ -57,7 +57,7 @@ async function signFor(options: PrintingWalletOptions, account: string, text: st
   if (signer?.address === account) return signer.sign(text)
   if (!isGrantText(text) && (await rpc.call('eth_getCode', [account, 'latest'])) !== '0x') {
     throw new Fault('wallet/refused', `${account} is a contract, and edges accept this only from a key.`, {
-      hint: 'A deploy key can sign Redis passwords and register services: inxt deploy-key new NAME',
+      hint: 'A deploy key can sign Redis passwords and register services: inxt key deploy new NAME',
     })
   }
   const isValid = (signature: string): Promise<boolean> => isSignedBy(account, text, signature, viewsAt(rpc))

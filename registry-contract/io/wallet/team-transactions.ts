@@ -24,7 +24,7 @@ export function teamRegistryOf({ contracts, builtIn }: Addresses): string {
       hint: 'Use `inxt network invite`, `inxt network members` and `inxt network remove`.',
     })
   throw new Fault('chain/mismatch', 'This network has no contract for teams.', {
-    hint: 'Its founder adds it with `inxt deploy --add-teams`, and hands out the new profile.',
+    hint: 'Its founder adds it with `inxt network deploy --add-teams`, and hands out the new profile.',
   })
 }
 

@@ -1,8 +1,8 @@
 // Signs answers with keys on this server, for operators who run all name servers of a zone.
 //
-// All servers use copies of one key folder and only read it. `inxt zone keys --advance` moves keys to their next state
-// on one machine; if each server did so by its own clock, answers would have different keys. Changes of the key ring
-// take effect within a minute. If it becomes unreadable, the previous keys stay in use.
+// All servers use copies of one key folder and only read it. `inxt domain zone keys --advance` moves keys to their next
+// state on one machine; if each server did so by its own clock, answers would have different keys. Changes of the key
+// ring take effect within a minute. If it becomes unreadable, the previous keys stay in use.
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
@@ -132,7 +132,7 @@ export async function signWhileServing(
   }
   if (signings.size === 0) {
     throw new Fault('config/unreadable', `${folder} has no keys of any of the zones`, {
-      hint: 'Make them with `inxt zone keys --make --zone ZONE --keys FOLDER`.',
+      hint: 'Make them with `inxt domain zone keys --make --zone ZONE --keys FOLDER`.',
     })
   }
   return {

@@ -62,7 +62,7 @@ export async function openTransfers(
         'input/invalid',
         `--transfer ${word}: this zone is signed online, so it cannot be transferred`,
         {
-          hint: 'Sign it in advance with `inxt zone sign`, or serve it without secondaries.',
+          hint: 'Sign it in advance with `inxt domain zone sign`, or serve it without secondaries.',
         },
       )
     }

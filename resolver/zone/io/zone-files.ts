@@ -154,7 +154,7 @@ const freshnessTexts = {
   expired: 'the signatures have expired: validating resolvers reject the zone',
 } as const
 
-/** Logs each step once. `inxt zone check` uses the same limits. */
+/** Logs each step once. `inxt domain zone check` uses the same limits. */
 function logFreshness(entry: Entry, now: number, log: Log): void {
   const life = entry.version?.life?.(now / 1000)
   if (life === undefined || life.freshness === entry.freshness) return

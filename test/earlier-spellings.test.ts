@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { signatureOf } from '../../test/record-commands.ts'
-import { program } from '../program.ts'
-import { earlierSpellings } from './earlier-spellings.ts'
+import { earlierSpellings } from '../cli/program/earlier-spellings.ts'
+import { program } from '../cli/program.ts'
+import { signatureOf } from './record-commands.ts'
 
 class Reached {
   readonly command: Command
@@ -32,7 +32,7 @@ const choices: Readonly<Record<string, readonly string[]>> = {
 }
 
 test('every command of release 0.3.0 has its arguments, options and defaults', async () => {
-  const text = readFileSync(new URL('../../test/released-commands.txt', import.meta.url), 'utf8')
+  const text = readFileSync(new URL('./released-commands.txt', import.meta.url), 'utf8')
   const rows = text.trim().split('\n').slice(1)
   assert.ok(rows.length > 90, `${rows.length} commands`)
   const lost: string[] = []
