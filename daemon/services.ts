@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
+import { combineServices } from '../services/combine-services.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
@@ -17,17 +18,15 @@ import { openProxyService } from '../services/proxy/proxy.ts'
 /** Opens all services, and combines what they add to the edge. */
 export async function openServices(host: Host): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
-  const services: Service[] = [
+  return combineServices({
     keyValue,
-    await openFunctions(host, keyValue),
-    await openDiscovery(host),
-    await openHosting(host, keyValue.acceptClient),
-    await openHandover(host),
-    openProxyService(host),
-    await openIpfs(host, ensResolver(host)),
-  ]
-  const routes = Object.assign({}, ...services.map(service => service.routes))
-  return Object.assign({}, ...services, { routes })
+    functions: await openFunctions(host, keyValue),
+    discovery: await openDiscovery(host),
+    hosting: await openHosting(host, keyValue.acceptClient),
+    handover: await openHandover(host),
+    proxy: openProxyService(host),
+    ipfs: await openIpfs(host, ensResolver(host)),
+  })
 }
 
 /** ENS needs an EVM, which is loaded when the first site follows an ENS name. */

@@ -83,7 +83,7 @@ export interface Host {
   readonly certificates: Certificates | undefined
 }
 
-/** A service adds this to an edge. Every service may have routes. Each other member belongs to one service. */
+/** What a service adds to an edge. Each route and each other member belongs to one service (combine-services.ts). */
 export interface Service {
   readonly routes?: Routes
   readonly functions?: SiteFunctions

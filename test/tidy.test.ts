@@ -17,7 +17,6 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
   .filter(Boolean)
 const sources = tracked
   .filter(path => /\.(tsx?|mjs|sol)$/.test(path))
-  .filter(path => !/^services\/(domains|payments)\//.test(path))
   .map(path => {
     const text = readFileSync(join(root, path), 'utf8')
     return {
@@ -56,6 +55,8 @@ const mayImport: Record<string, readonly string[]> = {
   cli: [...parts, 'daemon', 'local-resolver', 'client'],
   dashboard: ['base', 'client'],
 }
+/** These two services take parts of daemon/ in place of a `Host`, and read the real clock. */
+const withoutHost = /^services\/(domains|payments)\//
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
@@ -76,7 +77,7 @@ describe('rules of the source', () => {
   test('folders import only what the table allows', () => {
     const findings: string[] = []
     for (const { path, text, folder } of sources) {
-      const allowed = mayImport[folder]
+      const allowed = withoutHost.test(path) ? [...parts, 'daemon'] : mayImport[folder]
       if (allowed === undefined) continue
       for (const [, target] of text.matchAll(relativeImports)) {
         const other = normalize(join(dirname(path), target!))
@@ -94,7 +95,8 @@ describe('rules of the source', () => {
         const other = normalize(join(dirname(path), target!))
         const [from, to] = [serviceOf(path), serviceOf(other)]
         const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'key-value')
-        return isAllowed ? [] : [`${path} imports ${other}`]
+        const sharesHealthChecks = from === 'domains' && to === 'discovery'
+        return isAllowed || sharesHealthChecks ? [] : [`${path} imports ${other}`]
       }),
     )
     expectNone(findings)
@@ -103,7 +105,10 @@ describe('rules of the source', () => {
   test('clocks, randomness, sockets, files and processes are used in io/ only, in the core', () => {
     const pure = sources.filter(
       ({ path, folder, isTest }) =>
-        !isTest && coreFolders.includes(folder) && !/\/(io|privileged)\//.test(path),
+        !isTest &&
+        coreFolders.includes(folder) &&
+        !withoutHost.test(path) &&
+        !/\/(io|privileged)\//.test(path),
     )
     const clocks = 'Date\\.now|new Date\\(\\)|performance\\.now|setTimeout|setInterval|setImmediate'
     const chance = 'Math\\.random|randomBytes|getRandomValues|randomUUID'
