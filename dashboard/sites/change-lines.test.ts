@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FileChange } from '../../client/publish/compare-versions.ts'
-import { privateIndexFile, privatePathOf } from '../../content/private-files.ts'
 import { changeLines } from './change-lines.ts'
 
 const file = (path: string, change: FileChange['change']): FileChange => ({
@@ -16,14 +15,14 @@ test('encrypted files are one line, and the own files of a folder _private keep 
   const lines = ['- _private/notes.txt', '- old.html']
   assert.deepEqual(changeLines(own), lines)
   const code = [
-    file(privatePathOf(Uint8Array.of(1)), 'added'),
-    file(privatePathOf(Uint8Array.of(2)), 'removed'),
+    file(`_private/23/${'6a'.repeat(15)}`, 'added'),
+    file(`_private/f0/${'b4'.repeat(15)}`, 'removed'),
   ]
-  assert.deepEqual(changeLines([...code, file(privateIndexFile, 'changed'), ...own]), [
+  assert.deepEqual(changeLines([...code, file('_private/index', 'changed'), ...own]), [
     '~ functions or protected files (encrypted)',
     ...lines,
   ])
-  assert.deepEqual(changeLines([code[0]!, file(privateIndexFile, 'added')]), [
+  assert.deepEqual(changeLines([code[0]!, file('_private/index', 'added')]), [
     '+ functions or protected files (encrypted)',
   ])
 })
