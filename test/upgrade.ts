@@ -20,8 +20,8 @@ import { digShort } from './e2e/tools.ts'
 import { checkOutEarlier } from './earlier-checkout.ts'
 import { PaymentUpgrade } from './upgrade-payments.ts'
 
-/** The first release. */
-const { values } = parseArgs({ options: { from: { type: 'string', default: '97878b6' } } })
+/** A rolling upgrade is promised from the previous release, 0.3.0. */
+const { values } = parseArgs({ options: { from: { type: 'string', default: '49330af7' } } })
 const site = 'welcome.inxt'
 
 await using stack = new AsyncDisposableStack()

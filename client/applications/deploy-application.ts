@@ -296,7 +296,9 @@ class Deployment {
         volumeKeys: await sealVolumeKeys(name, network.suffix, {
           peers: machines,
           before: hadCopies ? (before.volumeKeys ?? {}) : undefined,
-          hasEarlier: all.some(({ peer, engine }) => machines.includes(peer) && engine === undefined),
+          silent: all
+            .filter(({ peer, engine }) => machines.includes(peer) && engine === undefined)
+            .map(({ edge }) => edge),
         }),
         volumeEpoch: volumeEpochAfter(continued, dropSilentMachines),
       }),

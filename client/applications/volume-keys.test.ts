@@ -17,11 +17,14 @@ test('a colleague deploys an application with volumes without the key of the fir
     ['old', 'added'].map(async name => (await openIdentity(join(folder.path, `${name}.pem`))).id),
   )
   process.env['XDG_CONFIG_HOME'] = join(folder.path, 'first')
-  const before = await sealVolumeKeys('app', 'inxt', { peers: [old!], before: undefined, hasEarlier: false })
+  const before = await sealVolumeKeys('app', 'inxt', { peers: [old!], before: undefined, silent: [] })
   process.env['XDG_CONFIG_HOME'] = join(folder.path, 'colleague')
   const next = { peers: [old!, added!], before }
-  const keys = await sealVolumeKeys('app', 'inxt', { ...next, hasEarlier: false })
+  const keys = await sealVolumeKeys('app', 'inxt', { ...next, silent: [] })
   assert.deepEqual(Object.keys(keys), next.peers)
   assert.equal(keys[old!], before[old!])
-  await assert.rejects(sealVolumeKeys('app', 'inxt', { ...next, hasEarlier: true }), /is not on this machine/)
+  await assert.rejects(
+    sealVolumeKeys('app', 'inxt', { ...next, silent: ['192.0.2.7'] }),
+    /a machine of app does not answer: 192\.0\.2\.7/,
+  )
 })

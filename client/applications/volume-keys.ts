@@ -14,25 +14,23 @@ export interface VolumeMachines {
   readonly peers: readonly string[]
   /** The published version has these encrypted keys. It is undefined if no copy needs the former key. */
   readonly before: Readonly<Record<string, string>> | undefined
-  /** One of the machines runs release 42b76520. */
-  readonly hasEarlier: boolean
+  /** The addresses of the machines that did not state their engine. */
+  readonly silent: readonly string[]
 }
 
-/** Returns the key in encrypted form for each machine. Faults: config/unreadable, state/broken. */
+/** Returns the key in encrypted form for each machine. Faults: net/unreachable, config/unreadable, state/broken. */
 export async function sealVolumeKeys(
   name: string,
   suffix: string,
-  { peers, before, hasEarlier }: VolumeMachines,
+  { peers, before, silent }: VolumeMachines,
 ): Promise<Readonly<Record<string, string>>> {
   const file = join(settingsFolder(), 'applications', `${name}.${suffix}.json`)
   const kept = (await readJson(file)) as { key?: string } | undefined
   if (kept === undefined && before !== undefined) {
-    if (hasEarlier)
-      throw new Fault('config/unreadable', `the key for the volumes of ${name} is not on this machine`, {
-        meaning: 'A machine of the application did not answer, or runs release 0.2.0, which needs this key.',
-        hint:
-          `Try again, upgrade that machine, or copy ${file} from the machine that deployed it first.` +
-          ` If you bought the name without its data, run "inxt app remove ${name}" first.`,
+    if (silent.length > 0)
+      throw new Fault('net/unreachable', `a machine of ${name} does not answer: ${silent.join(', ')}`, {
+        meaning: 'It may have a copy of the volumes. The application is unchanged.',
+        hint: 'Deploy again when it is back. If it runs a release before 0.3.0, upgrade it to 0.3.0 first.',
       })
     // A machine that was upgraded may still have an archive to open, so each one keeps its key.
     const unused = sealKey(randomBytes(32), peers, volumePurpose(name))

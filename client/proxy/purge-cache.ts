@@ -1,13 +1,13 @@
 // Purges the cached responses of a site, and makes the keys with which applications do the same.
 
 import { type Purge, type PurgeResult, proxyApi, purge, purgeBytesMax } from '../../base/api/proxy.ts'
-import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { parse } from '../../base/schema.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { encodePurgeKey, purgeGenerationKey, purgeKeyText } from '../../registry-contract/signed/purge-key.ts'
+import { askInTurn } from '../ask-in-turn.ts'
 import { readGeneration } from '../key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -38,23 +38,12 @@ export function requirePurge(named: Purge): void {
 }
 
 /** The first edge that answers passes the purge on to all others. Faults: access/denied, net/*. */
-export async function purgeCache(
+export function purgeCache(
   edges: readonly EdgeEndpoint[],
   { name, key }: { readonly name: string; readonly key: string },
   named: Purge,
 ): Promise<PurgeResult> {
-  let last = new Fault('net/unreachable', 'no edge of this network is known')
-  for (const edge of edges) {
-    try {
-      return await callEdge(edge, proxyApi.purge, {
-        params: { name },
-        authorization: `Bearer ${key}`,
-        body: named,
-      })
-    } catch (error) {
-      if (!isEdgeFailure(error)) throw error
-      last = error
-    }
-  }
-  throw last
+  return askInTurn(edges, edge =>
+    callEdge(edge, proxyApi.purge, { params: { name }, authorization: `Bearer ${key}`, body: named }),
+  )
 }

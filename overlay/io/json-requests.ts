@@ -13,6 +13,10 @@ export interface JsonService<Request extends Schema, Response extends Schema> {
   readonly response: Response
   readonly bytesMax: number
   readonly timeoutMs: number
+  /** How errors call a message. The default is "a message of NAME". */
+  readonly subject?: string
+  /** Throws to refuse a request before it is parsed. */
+  admit?(from: PeerId): void
   answer(request: Infer<Request>, from: PeerId): Infer<Response> | Promise<Infer<Response>>
 }
 
@@ -28,15 +32,17 @@ export function openJsonRequests<Request extends Schema, Response extends Schema
   log: Pick<Log, 'error'>,
   service: JsonService<Request, Response>,
 ): Ask<Request, Response> {
-  const { name, bytesMax, timeoutMs } = service
+  const { name, bytesMax, timeoutMs, subject = `a message of ${name}` } = service
   const read = <S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> =>
-    parseJson(schema, fromUtf8(bytes) ?? '', 'bytes/malformed', `a message of ${name}`)
+    parseJson(schema, fromUtf8(bytes) ?? '', 'bytes/malformed', subject)
   const requests = new PeerRequests(channel, {
     name,
     bytesMax,
     timeoutMs,
-    answer: async (bytes, from) =>
-      utf8(JSON.stringify(await service.answer(read(service.request, bytes), from))),
+    async answer(bytes, from) {
+      service.admit?.(from)
+      return utf8(JSON.stringify(await service.answer(read(service.request, bytes), from)))
+    },
     onBug: err => log.error({ err, service: name }, 'a request of another edge failed because of a bug'),
   })
   return async (peer, request) =>

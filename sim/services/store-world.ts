@@ -1,4 +1,4 @@
-// Edges with the real stores of sites (services/key-value/leader/), on a virtual clock and network. Their logs are SQLite
+// Edges with the stores of sites (services/key-value/leader/), on a virtual clock and network. Their logs are SQLite
 // databases in memory, and their engine is the embedded one.
 
 import { setImmediate } from 'node:timers/promises'
