@@ -1,10 +1,7 @@
 // Requests certificates from other edges, and answers their requests, over the channel between edges.
 
-import { peerApi } from '../../base/api/peers.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
-import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Overlay } from '../overlay/overlay.ts'
@@ -38,14 +35,7 @@ export class CertificateExchange {
   }
 
   /** Returns the chain and the key as JSON. Faults: certificate/refused, net/unreachable, edge/failed. */
-  async request(edge: LiveEdge, host: string): Promise<Uint8Array> {
-    try {
-      return await this.#requests.ask(edge.peer, utf8(host))
-    } catch (error) {
-      if (!(error instanceof EarlierEdgeFault)) throw error
-      return this.earlier.request(host, edge.peer, request =>
-        callEdge(edge, peerApi.certificate, { params: { host }, query: { for: request }, timeoutMs }),
-      )
-    }
+  request(edge: LiveEdge, host: string): Promise<Uint8Array> {
+    return this.#requests.ask(edge.peer, utf8(host))
   }
 }

@@ -43,7 +43,9 @@ export interface PeerChannelOptions {
 /** The edge has proved its key and its address, and has said that it does not know the channel. */
 export class EarlierEdgeFault extends Fault {
   constructor(host: string) {
-    super('net/unreachable', `${host} runs an earlier version, which has no encrypted channel`)
+    super('net/unreachable', `${host} runs an earlier version, which has no encrypted channel`, {
+      hint: 'Upgrade that edge to release 0.3.0 first.',
+    })
   }
 }
 
