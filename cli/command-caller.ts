@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { assert } from '../base/fault.ts'
 import { fileLimits, readStandardInput } from '../base/io/file.ts'
 import type { OnProgress } from '../client/progress.ts'
+import type { Question } from '../client/question.ts'
 
 export interface CommandCaller {
   /** These replace the options of the command line. */
@@ -21,7 +22,7 @@ export interface CommandCaller {
   /** Receives a line of standard error. */
   onNote(line: string): void
   /** Resolves with the answer to a question for consent. */
-  ask(question: string): Promise<boolean>
+  ask(question: Question): Promise<boolean>
 }
 
 const callers = new AsyncLocalStorage<CommandCaller>()

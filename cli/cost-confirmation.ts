@@ -6,6 +6,7 @@
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
 import { amountText } from '../base/text/token-amount.ts'
+import type { CostQuestion } from '../client/question.ts'
 import {
   type CostSummary,
   type Expense,
@@ -26,33 +27,50 @@ export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: bo
   const inxt = expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
   // Nothing costs anything on a private network.
   if (gasPrice.max === 0n && inxt === 0n) return
-  const row = (what: string, units: bigint, amount: bigint, fee = 0n): string[] => [
-    what,
-    units.toLocaleString('en'),
-    amountText(units * gasPrice.now + fee),
-    amount === 0n ? '' : amountText(amount),
-  ]
-  terminal.line()
-  const rows = expenses.map(expense => row(expense.what, BigInt(expense.gas), expense.inxt))
   const fee = layer1Fee(cost)
-  if (fee > 0n) rows.push(['fee for layer 1', '', amountText(fee), ''])
-  const total = row('total', gas, inxt, fee)
-  terminal.table(['', 'gas', 'ETH, about', 'INXT'], rows.length > 1 ? [...rows, total] : rows)
-  const balances = [`${amountText(cost.eth, 'down')} ETH`]
-  if (cost.inxt !== undefined) balances.push(`${amountText(cost.inxt, 'down')} INXT`)
-  terminal.line(
-    `\n  At most ${amountText(gasCostMax(cost))} ETH for gas. ${payer} has ${balances.join(', ')}.`,
-  )
+  const wei = gas * gasPrice.now + fee
+  const row = (what: string, units: bigint | undefined, eth: bigint, amount = 0n): CostRow => ({
+    what,
+    gas: units?.toLocaleString('en') ?? '',
+    eth: amountText(eth),
+    inxt: amount === 0n ? '' : amountText(amount),
+  })
+  const rows = expenses.map(one => row(one.what, BigInt(one.gas), BigInt(one.gas) * gasPrice.now, one.inxt))
+  if (fee > 0n) rows.push(row('fee for layer 1', undefined, fee))
+  if (rows.length > 1) rows.push(row('total', gas, wei, inxt))
   const priceMax = guessedPriceMax(cost)
-  if (priceMax !== undefined) {
-    const gwei = amountText(priceMax * 10n ** 9n)
-    terminal.line(
-      `  Not all of the gas can be estimated yet. If more is needed, it costs at most ${gwei} gwei a gas.`,
-    )
+  const question: CostQuestion = {
+    kind: 'cost',
+    expenses: rows,
+    ethMax: amountText(gasCostMax(cost)),
+    gweiMax: priceMax === undefined ? undefined : amountText(priceMax * 10n ** 9n),
+    payer,
+    balance: {
+      eth: amountText(cost.eth, 'down'),
+      inxt: cost.inxt === undefined ? undefined : amountText(cost.inxt, 'down'),
+    },
   }
-  requireBalance(cost, gas * gasPrice.now + fee, inxt)
-  if (!yes) await promptForConsent()
+  if (currentCaller() === undefined) printCost(terminal, rows, question)
+  requireBalance(cost, wei, inxt)
+  if (!yes) await promptForConsent(question)
   terminal.line()
+}
+
+type CostRow = CostQuestion['expenses'][number] & { readonly gas: string }
+
+function printCost(terminal: Terminal, rows: readonly CostRow[], question: CostQuestion): void {
+  const { ethMax, gweiMax, payer, balance } = question
+  terminal.line()
+  terminal.table(
+    ['', 'gas', 'ETH, about', 'INXT'],
+    rows.map(({ what, gas, eth, inxt }) => [what, gas, eth, inxt]),
+  )
+  const tokens = balance.inxt === undefined ? '' : `, ${balance.inxt} INXT`
+  terminal.line(`\n  At most ${ethMax} ETH for gas. ${payer} has ${balance.eth} ETH${tokens}.`)
+  if (gweiMax !== undefined)
+    terminal.line(
+      `  Not all of the gas can be estimated yet. If more is needed, it costs at most ${gweiMax} gwei a gas.`,
+    )
 }
 
 export interface SpendingOptions {
@@ -108,7 +126,7 @@ function requireBalance(cost: CostSummary, wei: bigint, inxt: bigint): void {
   if (cost.inxt !== undefined && cost.inxt < inxt) fail('INXT', cost.inxt, inxt)
 }
 
-async function promptForConsent(): Promise<void> {
+async function promptForConsent(question: CostQuestion): Promise<void> {
   if (!canAsk()) {
     throw new Fault(
       'wallet/refused',
@@ -118,7 +136,7 @@ async function promptForConsent(): Promise<void> {
       },
     )
   }
-  if (!(await askYesOrNo('  Continue?')))
+  if (!(await (currentCaller()?.ask(question) ?? askYesOrNo('  Continue?'))))
     throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Answer y, or use --yes.' })
 }
 
@@ -130,7 +148,7 @@ export async function requireConsent(yes: boolean): Promise<void> {
 
 export async function askYesOrNo(question: string): Promise<boolean> {
   const caller = currentCaller()
-  if (caller !== undefined) return caller.ask(question.trim())
+  if (caller !== undefined) return caller.ask({ kind: 'consent', text: question.trim() })
   using input = createInterface({ input: process.stdin, output: process.stderr })
   return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
 }

@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import type { ListedDeployKey } from '../../client/dashboard/command-results.ts'
 import { lastPublication } from '../../client/live-publisher.ts'
 import { requireRight, scopesOf } from '../../client/rights.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
@@ -106,7 +107,7 @@ export async function deployKeyList(typed: string, options: SendingOptions): Pro
   }
   const { eth } = await chain.balancesOf(address)
   const scopes = await scopesOf(chain, name, address)
-  if (options.json) return printJson([{ address, ethWei: `${eth}`, scopes }])
+  if (options.json) return printJson([{ address, ethWei: `${eth}`, scopes } satisfies ListedDeployKey])
   const terminal = createTerminal()
   const funds = isPrivateNetwork(chain.addresses) ? '' : `, and has ${amountText(eth, 'down')} ETH for gas`
   terminal.line(`\n  ${address} can publish ${name}${funds}`)

@@ -5,6 +5,7 @@ import { listedKeysMax, valueBytesMax } from '../../base/api/values.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import type { StoredValue } from '../../client/dashboard/command-results.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { SiteValues } from '../../client/site-values.ts'
 import { atMost } from '../../edge/semantics/body.ts'
@@ -46,7 +47,12 @@ export async function kvGet(key: string, typed: string | undefined, options: Val
   const name = await siteLabel(typed)
   const value = await withValues(name, options, values => values.get(key))
   if (options.json)
-    return printJson({ name, key, text: fromUtf8(value) ?? null, base64: value.toString('base64') })
+    return printJson({
+      name,
+      key,
+      text: fromUtf8(value) ?? null,
+      base64: value.toString('base64'),
+    } satisfies StoredValue)
   // Visitors may have written the value, so a terminal gets no control characters.
   process.stdout.write(process.stdout.isTTY ? `${printableLines(value.toString())}\n` : value)
 }

@@ -2,6 +2,7 @@
 
 import { type Purge, purgedUrl } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
+import type { PurgeKey } from '../../client/dashboard/command-results.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { nextGeneration } from '../../client/key-generation.ts'
 import { createPurgeKey, purgeCache, requirePurge } from '../../client/proxy/purge-cache.ts'
@@ -94,7 +95,7 @@ export async function purgeKey(typed: string | undefined, options: KeyOptions): 
   const untilAt = Date.now() + options.days * 86_400_000
   const key = await createPurgeKey(chain, wallet, name, untilAt)
   const url = `https://${name}.${chain.addresses.suffix}/.well-known/inxt/purge/${name}`
-  if (options.json) return printJson({ name, key, url, untilAt })
+  if (options.json) return printJson({ name, key, url, untilAt } satisfies PurgeKey)
   const { line } = createTerminal()
   line(`\n  ${key}\n`)
   line(

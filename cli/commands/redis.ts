@@ -3,6 +3,7 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import type { RedisAccess } from '../../client/dashboard/command-results.ts'
 import { readAdmission } from '../../client/edges-of-site.ts'
 import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
 import { nextGeneration, readGeneration } from '../../client/key-generation.ts'
@@ -71,7 +72,8 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   )
   const urls: string[] = []
   for (const [authority, receivers] of byAuthority) urls.push(await urlFor(authority, receivers))
-  if (options.json) return printJson({ name, until: new Date(untilAt).toISOString(), urls })
+  if (options.json)
+    return printJson({ name, until: new Date(untilAt).toISOString(), urls } satisfies RedisAccess)
   const terminal = createTerminal()
   for (const url of urls) terminal.line(url)
   if (admitted.length === 2)

@@ -16,7 +16,7 @@ export interface WalletAnswer {
   readonly error?: { readonly code: number; readonly message: string }
 }
 
-/** The page answers this method itself, with true or false. Its parameter is the question of a command. */
+/** The page answers this method itself, with true or false. Its parameter is a `Question`. */
 export const consentMethod = 'inxt_consent'
 
 export interface CommandRequest {

@@ -57,6 +57,7 @@ function lineOf(request: CommandRequest): string {
 function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly onClose: () => void }) {
   const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
   const action = useAction()
+  const { question } = action
   const onChange = useOnChange()
   const form = useRef<HTMLFormElement>(null)
   const hasStarted = useRef(false)
@@ -120,9 +121,19 @@ function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly on
           )}
           <div class="buttons">
             <button type="button" onClick={close}>
-              {outcome || hasStarted.current ? 'Close' : 'Cancel'}
+              {outcome || (hasStarted.current && !question) ? 'Close' : 'Cancel'}
             </button>
-            {!outcome && (
+            {question && (
+              <button
+                type="button"
+                class={isDangerous ? 'main danger' : 'main'}
+                // The second click of a double click on the earlier button is no consent.
+                onClick={({ detail }) => detail < 2 && question.answer(true)}
+              >
+                {question.asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}
+              </button>
+            )}
+            {!outcome && !question && (
               <button
                 type="submit"
                 class={isDangerous && !isToReview ? 'main danger' : 'main'}

@@ -1,6 +1,7 @@
 // The secrets of a site, and the keys with which other programs may act for it.
 
 import type { SecretListResponse } from '../../base/api/publisher.ts'
+import type { ListedDeployKey, PurgeKey } from '../../client/dashboard/command-results.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field } from '../controls/fields.tsx'
 import { Card, Facts, Table } from '../controls/layout.tsx'
@@ -136,7 +137,7 @@ function SecretList({ name }: { readonly name: string }) {
 
 function DeployKey({ name }: { readonly name: string }) {
   const { isPrivate } = useNetwork()
-  const list = useCommand<{ address: string; ethWei: string; scopes: string[] }[]>({
+  const list = useCommand<ListedDeployKey[]>({
     command: 'deploy-key list',
     arguments: [name],
   })
@@ -245,7 +246,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
         title="Make a purge key"
         confirm="Make the key"
         command={() => ({ command: 'purge-key', arguments: [name] })}
-        done={({ key, url, untilAt }: { key: string; url: string; untilAt: number }) => (
+        done={({ key, url, untilAt }: PurgeKey) => (
           <>
             <p>The key is valid until {dayText(untilAt)}, and is not shown again.</p>
             <Copyable text={key} />

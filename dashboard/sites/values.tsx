@@ -1,6 +1,7 @@
 // The key-value store of a site: its keys, each value, and the addresses for Redis clients.
 
 import { useState } from 'preact/hooks'
+import type { RedisAccess, StoredValue } from '../../client/dashboard/command-results.ts'
 import type { ListedValues } from '../../client/site-values.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field, submitting } from '../controls/fields.tsx'
@@ -113,10 +114,7 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
 }
 
 function Value({ name, valueKey }: { readonly name: string; readonly valueKey: string }) {
-  const value = useCommand<{ text: string | null; base64: string }>(
-    { command: 'kv get', arguments: [valueKey, name] },
-    { isKept: false },
-  )
+  const value = useCommand<StoredValue>({ command: 'kv get', arguments: [valueKey, name] }, { isKept: false })
   return (
     <Read of={value} what="value">
       {({ text, base64 }) => {
@@ -168,7 +166,7 @@ function Redis({ name }: { readonly name: string }) {
         title="Make a Redis password"
         confirm="Show the addresses"
         command={({ tls }) => ({ command: 'redis', arguments: [name], options: { tls: tls !== undefined } })}
-        done={({ urls }: { urls: string[] }) => (
+        done={({ urls }: RedisAccess) => (
           <>
             <p>Each address contains a password, and is not shown again. One address is enough.</p>
             {urls.map(url => (

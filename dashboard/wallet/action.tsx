@@ -2,15 +2,10 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ProgressEvent } from '../../client/progress.ts'
+import type { Question } from '../../client/question.ts'
 import { Problem, Warnings } from '../controls/states.tsx'
+import { type OpenQuestion, QuestionView } from './question.tsx'
 import { hasBrowserWallet, useVisitor } from './visitor.tsx'
-
-interface Question {
-  /** The command has printed this before it asked, such as a table of costs. */
-  readonly details: string
-  readonly text: string
-  readonly answer: (isYes: boolean) => void
-}
 
 export type ActionState = ReturnType<typeof useAction>
 
@@ -23,21 +18,20 @@ export function useAction() {
   const [isRunning, setRunning] = useState(false)
   const [steps, setSteps] = useState<readonly ProgressEvent[]>([])
   const [warnings, setWarnings] = useState<readonly string[]>([])
-  const [question, setQuestion] = useState<Question>()
+  const [question, setQuestion] = useState<OpenQuestion>()
   const [problem, setProblem] = useState('')
   const notes = useRef<string[]>([])
-  const open = useRef<Question>(undefined)
+  const open = useRef<OpenQuestion>(undefined)
   // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
   useEffect(() => () => open.current?.answer(false), [])
-  const ask = (text: string): Promise<boolean> =>
+  const ask = (asked: Question): Promise<boolean> =>
     new Promise(resolve => {
       const answer = (isYes: boolean): void => {
         setQuestion((open.current = undefined))
         resolve(isYes)
       }
       setWarnings([])
-      const details = notes.current.splice(0).join('\n').replace(/^\n+/, '')
-      setQuestion((open.current = { details, text, answer }))
+      setQuestion((open.current = { asked, details: notes.current.splice(0), answer }))
     })
   /** Resolves with undefined if the action failed. */
   const run = async <Result,>(name: string, fields: object): Promise<Result | undefined> => {
@@ -92,20 +86,7 @@ export function ActionSteps({ action }: { readonly action: ActionState }) {
       {isWaiting && !ordered.some(({ state }) => state === 'running') && <p class="loading">Working…</p>}
       {isWaiting && hasBrowserWallet() && <p class="soft">Confirm the requests of your wallet.</p>}
       <Warnings texts={warnings} />
-      {question && (
-        <div class="notice">
-          <pre>{question.details}</pre>
-          <p class="buttons">
-            <b>{question.text}</b>
-            <button type="button" onClick={() => question.answer(false)}>
-              No
-            </button>
-            <button type="button" class="main" onClick={() => question.answer(true)}>
-              Yes
-            </button>
-          </p>
-        </div>
-      )}
+      {question && <QuestionView question={question} />}
       <Problem text={problem} />
     </div>
   )

@@ -5,6 +5,7 @@ import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { type ActionEvent, consentMethod, type WalletRequest } from '../../client/dashboard/action-events.ts'
 import type { VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
+import type { Question } from '../../client/question.ts'
 import { ask, endedText, request, send, token } from '../api.ts'
 import { accountText, hexOf } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
@@ -17,7 +18,7 @@ interface ActionListeners {
   readonly onOutput?: (line: string) => void
   readonly onNote?: (line: string) => void
   /** Without it, a question of a command is answered with no. */
-  readonly ask?: (question: string) => Promise<boolean>
+  readonly ask?: (question: Question) => Promise<boolean>
 }
 
 /** `code` is that of docs/reference/errors.md. */
@@ -176,7 +177,7 @@ export function useVisitorState() {
     const missing = { code: 4900, message: 'The wallet with which you signed in is not there any more.' }
     const asking =
       method === consentMethod
-        ? Promise.resolve(listeners.ask?.(`${params[0]}`))
+        ? Promise.resolve(listeners.ask?.(params[0] as Question))
         : (wallet?.provider.request({ method, params }) ?? Promise.reject(missing))
     const outcome = await asking.then(
       result => ({ result }),

@@ -1,0 +1,15 @@
+// What an operation asks before it goes on. A terminal prints a question, and the dashboard draws it.
+
+/** Amounts are decimal texts in ETH or INXT, rounded for people. */
+export interface CostQuestion {
+  readonly kind: 'cost'
+  readonly expenses: readonly { readonly what: string; readonly eth: string; readonly inxt: string }[]
+  /** The wallet spends no more ETH on gas, unless `gweiMax` is given. */
+  readonly ethMax: string
+  /** The highest price of the gas that cannot be estimated yet. */
+  readonly gweiMax: string | undefined
+  readonly payer: string
+  readonly balance: { readonly eth: string; readonly inxt: string | undefined }
+}
+
+export type Question = CostQuestion | { readonly kind: 'consent'; readonly text: string }

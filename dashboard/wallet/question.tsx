@@ -1,0 +1,60 @@
+// Draws the question of a running command. The buttons of the dialog answer it.
+
+import type { CostQuestion, Question } from '../../client/question.ts'
+import { accountText } from '../format-text.ts'
+
+export interface OpenQuestion {
+  readonly asked: Question
+  /** The lines that the command has printed before it asked. */
+  readonly details: readonly string[]
+  readonly answer: (isYes: boolean) => void
+}
+
+export function QuestionView({ question: { asked, details } }: { readonly question: OpenQuestion }) {
+  const paragraphs = details
+    .join('\n')
+    .split(/\n\s*\n/)
+    .filter(text => text.trim() !== '')
+  return (
+    <div class="stack question">
+      {paragraphs.map(text => (
+        <p key={text}>{text.trim().replace(/^warning: /, '')}</p>
+      ))}
+      {asked.kind === 'cost' ? <Cost {...asked} /> : <b>{asked.text}</b>}
+    </div>
+  )
+}
+
+function Cost({ expenses, ethMax, gweiMax, payer, balance }: CostQuestion) {
+  return (
+    <>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Cost</th>
+            <th scope="col">ETH, about</th>
+            <th scope="col">INXT</th>
+          </tr>
+        </thead>
+        <tbody>
+          {expenses.map(({ what, eth, inxt }) => (
+            <tr key={what}>
+              <td>{what}</td>
+              <td>{eth}</td>
+              <td>{inxt}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <p>
+        You pay at most {ethMax} ETH for gas. {accountText(payer)} has {balance.eth} ETH
+        {balance.inxt !== undefined && ` and ${balance.inxt} INXT`}.
+      </p>
+      {gweiMax !== undefined && (
+        <p>
+          Not all of the gas can be estimated yet. If more is needed, it costs at most {gweiMax} gwei a gas.
+        </p>
+      )}
+    </>
+  )
+}
