@@ -1,4 +1,4 @@
-// docs/operating/private-network.md, command by command, on three empty servers and a laptop. The commands that set up
+// docs/operating/tutorial.md, command by command, on three empty servers and a laptop. The commands that set up
 // a server get three more options, which name the root server and the authority of the test bed.
 
 import assert from 'node:assert/strict'
@@ -18,7 +18,7 @@ import { until } from './devnet.ts'
 
 const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
 const missing = testbedMissing() || toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig')
-const guide = (section: string): Promise<string[]> => commandsIn('operating/private-network.md', section)
+const guide = (section: string): Promise<string[]> => commandsIn('operating/tutorial.md', section)
 const recipe = (section: string): Promise<string[]> => commandsIn('operating/running-it.md', section)
 const money = /\b(ETH|INXT|Ethereum)\b|\b(ether|token|stake|rent|gas|provider|pass ?phrase)\b/
 
