@@ -5,10 +5,12 @@ import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import type { Namespace } from '../conformance/namespace.ts'
 import { until } from './devnet.ts'
-import { type DomainLab, privateRoot, providerAddress, resolverAddress } from './domain-lab.ts'
+import { type DomainLab, privateRoot, providerAddress } from './domain-lab.ts'
 import type { DevnetExtras } from './namespace-devnet.ts'
 
 export const authorityAddress = '50.1.1.2'
+/** An authority has its own resolver. That of readers may deny a new name from its cached NSEC records (RFC 8198). */
+export const authorityResolver = '10.0.0.3'
 export const webHost = 'shop.example.com'
 
 /** Starts Pebble and the old web server, and returns what edges need to use Pebble. */
@@ -27,7 +29,7 @@ export async function startHttps(namespace: Namespace): Promise<DevnetExtras> {
     tlsPort: 443,
   }
   const file = await namespace.file('pebble.json', JSON.stringify({ pebble }))
-  const words = ['PEBBLE_VA_NOSLEEP=1', 'pebble', '-config', file, '-dnsserver', `${resolverAddress}:53`]
+  const words = ['PEBBLE_VA_NOSLEEP=1', 'pebble', '-config', file, '-dnsserver', `${authorityResolver}:53`]
   await namespace.start('pebble', 'env', words)
   const root = `https://${authorityAddress}:15000/roots/0`
   const trust = `curl -sS --cacert own.pem ${root} >roots.pem && cat own.pem >>roots.pem`

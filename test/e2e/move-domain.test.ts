@@ -19,7 +19,7 @@ import {
   resolverAddress,
   ttlS,
 } from './domain-lab.ts'
-import { authorityAddress, HttpsReader, startHttps, webHost } from './https-lab.ts'
+import { authorityAddress, authorityResolver, HttpsReader, startHttps, webHost } from './https-lab.ts'
 
 const laterResolver = '10.0.0.2'
 const twoMonthsMs = 61 * 86_400_000
@@ -135,10 +135,16 @@ describe('moving a signed domain to the edges', { skip }, () => {
   before(async () => {
     const page = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
     guide = page.slice(page.indexOf('\n## Move a domain\n'))
-    lab = await DomainLab.open(stack, records, [laterResolver, authorityAddress], startHttps)
+    lab = await DomainLab.open(
+      stack,
+      records,
+      [laterResolver, authorityAddress, authorityResolver],
+      startHttps,
+    )
     await lab.setParent(`${oldDelegation}${await lab.dsOf('example.com')}`)
     await lab.namespace.file('questions', `${questions.join('\n')}\n`)
     await lab.startResolver(resolverAddress)
+    await lab.startResolver(authorityResolver)
     watcher = new Watcher(lab)
     stack.defer(() => watcher.stop())
     watcher.start(resolverAddress)
