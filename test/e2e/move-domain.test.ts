@@ -197,7 +197,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.setParent(`${delegationIn(checked)}${newDs}`)
     delegation = delegationIn(checked)
     ds = newDs
-    await lab.type(step('dns sign'))
+    await lab.type(step('domain dns sign'))
     await watcher.passed()
     await reader.stop()
     assert.deepEqual(reader.failures, [])
