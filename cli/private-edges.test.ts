@@ -90,7 +90,7 @@ test('logs travel encrypted, and an earlier edge beside current ones is named in
   const [current, earlier] = [await add(), await add(true)]
   const mixed = await readLogs([earlier, current])
   assert.deepEqual([mixed.from, plainRequests], [[current.address], []])
-  assert.match(mixed.warnings.join(), /runs an earlier version/)
+  assert.match(mixed.warnings.join(), /before 0\.3\.0/)
   const old = await readLogs([earlier])
   assert.deepEqual(old.from, [earlier.address])
   assert.match(old.warnings.join(), /not encrypted/)

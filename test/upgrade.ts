@@ -40,6 +40,8 @@ const counts = { requests: 0, failures: [] as string[] }
 const programs = [earlier, projectRoot].map(root => join(root, 'cli', 'inxt.mjs')) as [string, string]
 /** The first release has no key-value store. */
 const hasValues = ['cache', 'key-value'].some(folder => existsSync(join(earlier, 'services', folder)))
+/** Edges before 0.3.0 lack the channel, and share no values with those of this checkout. */
+const hasChannel = existsSync(join(earlier, 'overlay', 'io', 'peer-channel.ts'))
 const earlierUrls = hasValues ? await redisUrls(programs[0]) : []
 if (hasValues) await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
 const over = new AbortController()
@@ -55,7 +57,7 @@ await payments?.begin()
 for (const edge of edges) {
   process.kill(edge.pid, 'SIGTERM')
   await startAgain(edge)
-  if (hasValues) await checkValues(edge.number)
+  if (hasValues && (hasChannel || edge === edges.at(-1))) await checkValues(edge.number)
   const { counts: own } = await edgeView(edge)
   console.log(`edge ${edge.number} is of this checkout now and serves (${Object.keys(own).length} counters)`)
   if (edge.number === 1) await payments?.claimSideBySide()

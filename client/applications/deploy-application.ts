@@ -53,12 +53,12 @@ import {
   withOwnRoom,
   withRunningFirst,
 } from './choose-machines.ts'
+import { keepVolumeKeys, sealKey } from './machine-keys.ts'
 import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
 import { findFolderVolumes } from './mounted-folders.ts'
 import { packServices, unpackedService } from './pack-services.ts'
 import type { Project } from './project.ts'
 import { type Published, readBefore, urlOf } from './read-application.ts'
-import { sealKey, sealVolumeKeys } from './volume-keys.ts'
 
 export interface DeployRequest extends SessionOptions {
   readonly project: Project
@@ -138,7 +138,7 @@ class Deployment {
     this.#checkEarlierMachines(described, packed, offers.terms)
     const chosen = await this.#choose(offers, folder, services)
     this.#remarkOn(described, services, chosen, sites)
-    const application = await this.#seal(folder, { described, services, owner }, chosen, offers.all)
+    const application = await this.#seal(folder, { described, services, owner }, chosen)
     await this.#publish(folder, application, sites)
     const running = await awaitApplication(request, name, startMsOf(services))
     const [front, ...others] = services.filter(({ isEntrance }) => isEntrance)
@@ -269,9 +269,8 @@ class Deployment {
     folder: string,
     { described, services, owner }: { described: Application; services: FullService[]; owner: string },
     chosen: readonly Machine[],
-    all: readonly Machine[],
   ): Promise<Application> {
-    const { name, network, project, dropSilentMachines } = this.#request
+    const { name, project, dropSilentMachines } = this.#request
     const { hasPrivateImages } = project.compose
     const [before, hasVolumes] = [this.#before, volumesOf(described).length > 0]
     const continued = this.#choice.isMove ? undefined : before
@@ -285,21 +284,13 @@ class Deployment {
     const key = randomBytes(32)
     await writeFile(join(folder, servicesFile), formatSealedServices({ owner, hasPrivateImages, services }))
     await sealFiles(folder, key, hasPrivateImages)
-    const hadCopies =
-      before !== undefined && volumesOf(before).length > 0 && before.volumeEngine === undefined
     return {
       ...described,
       machines,
       ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
       serviceKeys: sealKey(key, machines, sealingPurpose(name)),
       ...(hasVolumes && {
-        volumeKeys: await sealVolumeKeys(name, network.suffix, {
-          peers: machines,
-          before: hadCopies ? (before.volumeKeys ?? {}) : undefined,
-          silent: all
-            .filter(({ peer, engine }) => machines.includes(peer) && engine === undefined)
-            .map(({ edge }) => edge),
-        }),
+        ...(before?.volumeKeys && { volumeKeys: keepVolumeKeys(name, machines, before.volumeKeys) }),
         volumeEpoch: volumeEpochAfter(continued, dropSilentMachines),
       }),
     }

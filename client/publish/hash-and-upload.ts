@@ -120,7 +120,7 @@ export async function importFor(request: FolderRequest) {
       request.folder,
       request,
       createSteps(request.onProgress),
-      () => isCodePrivate(request, name),
+      () => isCodePrivate(request),
       () => isTeam(request.network),
     ))
   return { name, imported, edges: await edgesFor(imported, request.network) }

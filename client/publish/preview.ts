@@ -1,17 +1,11 @@
-// Publishes a folder under addresses of its own. The site of the name stays as it is.
-
-import { publisherApi } from '../../base/api/publisher.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { Fault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { NetworkEdge } from '../network-profile.ts'
 import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
 import { cidOf } from './point-name.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
-import { whenRegistered } from './upload-missing-blocks.ts'
 import { branchHost, readNotes, sendNote, versionHost } from './version-notes.ts'
 
 export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, StoredCode {
@@ -35,7 +29,7 @@ const defaultBranch = 'preview'
 /** Faults as those of `publishFolder`. */
 export async function previewFolder(request: FolderRequest): Promise<Preview> {
   await using stack = new AsyncDisposableStack()
-  const { session, grant, imported, summary: stored } = await storeFolder(request, false, stack)
+  const { session, imported, summary: stored } = await storeFolder(request, false, stack)
   const { root: cid, ...summary } = stored
   const { name } = summary
   const { suffix } = request.network
@@ -62,23 +56,20 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   return await session.steps.step('every live edge serves the preview', async rename => {
     const version = { ...request.source, ...(branchName !== undefined && { branch: branchName }), root: cid }
     const note = { at: Date.now(), isPreview: true, versions: [version] }
-    const sent = await sendNote(session, name, note)
-    const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
-    const earlier =
-      needsSite || isPrivate ? new Map<NetworkEdge, number>() : await announceByHash(session, others, grant)
-    const edges = [...sent.edges, ...earlier.keys()]
-    if (edges.length === 0) throw sent.refusal ?? new Fault('net/unreachable', 'no edge answers any more')
-    if (earlier.size < others.length)
-      rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
+    const { edges, refusal, expiresAt } = await sendNote(session, name, note)
+    if (edges.length === 0) throw refusal ?? new Fault('net/unreachable', 'no edge answers any more')
+    const others = session.monitor.live().filter(edge => !edges.includes(edge))
+    if (others.length > 0)
+      rename(`${edges.length} of ${edges.length + others.length} edges serve the preview`)
     const urls = await linksTo(siteUrls(isByHash ? `${cid}.ipfs.${suffix}` : ownHost!, edges))
     return {
       url: bestUrl(urls)!,
       cid,
       ...summary,
       urls,
-      branchUrls: branch === undefined ? [] : await linksTo(siteUrls(branch, sent.edges)),
+      branchUrls: branch === undefined ? [] : await linksTo(siteUrls(branch, edges)),
       isPrivate,
-      expiresAt: Math.min(sent.expiresAt ?? Number.POSITIVE_INFINITY, ...earlier.values()),
+      expiresAt: expiresAt ?? Number.POSITIVE_INFINITY,
       edges: edges.map(({ address }) => address),
     }
   })
@@ -96,16 +87,4 @@ async function isKept(
   ])
   const kept = notes.flatMap(({ isPreview, versions }) => (isPreview ? [] : versions))
   return cidOf(contenthash) === root || kept.some(version => version.root === root)
-}
-
-/** Edges of release 42b76520 serve the files of a preview under its CID. Returns when it expires at each. */
-async function announceByHash({ monitor }: Session, edges: readonly NetworkEdge[], authorization: string) {
-  const expiries = new Map<NetworkEdge, number>()
-  const announcing = edges.map(async edge => {
-    const ask = () => callEdge(edge, publisherApi.preview, { authorization, signal: monitor.signalOf(edge) })
-    const answer = await whenRegistered(ask).catch(withoutFault)
-    if (answer !== undefined) expiries.set(edge, answer.expiresAt)
-  })
-  await Promise.all(announcing)
-  return expiries
 }

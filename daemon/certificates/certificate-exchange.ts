@@ -6,19 +6,19 @@ import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Overlay } from '../overlay/overlay.ts'
 import { CertificateSharing, type SharingOptions } from './certificate-sharing.ts'
-import { EarlierCertificateExchange } from './earlier-certificate-exchange.ts'
+import { EarlierCertificateRoute } from './earlier-certificate-route.ts'
 
 /** The other edge waits 25 s for its own order (`shareWaitMs` in certificates.ts). */
 const timeoutMs = 30_000
 
 export class CertificateExchange {
   readonly sharing: CertificateSharing
-  readonly earlier: EarlierCertificateExchange
+  readonly earlier: EarlierCertificateRoute
   readonly #requests: PeerRequests
 
   constructor(overlay: Overlay, options: SharingOptions, log: Log) {
     this.sharing = new CertificateSharing(options)
-    this.earlier = new EarlierCertificateExchange({
+    this.earlier = new EarlierCertificateRoute({
       ...overlay,
       mayHave: options.mayHave,
       date: options.date,

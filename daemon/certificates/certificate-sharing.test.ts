@@ -7,8 +7,9 @@ import { createMeter } from '../../base/meter.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 import { freshIdentity } from '../../overlay/io/testing-identity.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { createVerify } from '../../overlay/signature.ts'
 import { CertificateSharing } from './certificate-sharing.ts'
-import { EarlierCertificateExchange, type SealedCertificate } from './earlier-certificate-exchange.ts'
+import { EarlierCertificateRoute } from './earlier-certificate-route.ts'
 
 const host = 'shop.example'
 const refused = { code: 'certificate/refused' }
@@ -32,19 +33,23 @@ function createWorld() {
   const addEdge = async () => {
     const { id: peer, key, sign } = await freshIdentity()
     admitted.add(peer)
-    const exchange = new EarlierCertificateExchange({
+    const exchange = new EarlierCertificateRoute({
       peer,
       sign,
       mayHave,
       date,
       seal: (to, text, purpose) => sealBox(text, publicKeyOf(to), purpose),
-      openSealed: (box, purpose) => openSealedBox(box, key, purpose),
       give: (name, to) => sharing.give(name, to),
       async verifyAddress(other) {
         if (atFalseAddress.has(other)) throw new Fault('net/unreachable', 'another key answers there')
       },
     })
-    return { peer, exchange }
+    /** Edges of release 0.2.0 ask like this. */
+    const requestTo = (to: string): string => {
+      const signature = sign(utf8(`inxt certificate question\n${host}\n${peer}\n${to}\n${state.now}`))
+      return [peer, state.now, Buffer.from(signature).toString('base64url')].join('~')
+    }
+    return { peer, key, exchange, requestTo }
   }
   return { state, admitted, atFalseAddress, sharing, addEdge }
 }
@@ -75,13 +80,12 @@ test('each edge has an hourly quota, and failed requests do not count', async ()
 test('the request of an earlier edge is answered once, unless it is forged, misdirected or old', async () => {
   const { state, atFalseAddress, addEdge } = createWorld()
   const [giver, asker, other] = [await addEdge(), await addEdge(), await addEdge()]
-  const requestOf = async (from: typeof asker, to = giver): Promise<string> =>
-    from.exchange.request(host, to.peer, request => Promise.reject(request)).then(() => '', String)
-  const good = await requestOf(asker)
+  const requestOf = (from: typeof asker, to = giver): string => from.requestTo(to.peer)
+  const good = requestOf(asker)
   const [, at, proof] = good.split('~')
   const wrong = [
-    (await requestOf(other)).replace(other.peer, asker.peer),
-    await requestOf(asker, other),
+    requestOf(other).replace(other.peer, asker.peer),
+    requestOf(asker, other),
     [asker.peer, Number(at) + 1, proof].join('~'),
     [asker.peer, at].join('~'),
     ...fc.sample(fc.string(), { seed: 1, numRuns: 50 }),
@@ -91,25 +95,19 @@ test('the request of an earlier edge is answered once, unless it is forged, misd
   await assert.rejects(giver.exchange.respond(host, good), /clock/)
   state.now -= 300_001
   atFalseAddress.add(other.peer)
-  await assert.rejects(giver.exchange.respond(host, await requestOf(other)), /another key answers/)
+  await assert.rejects(giver.exchange.respond(host, requestOf(other)), /another key answers/)
   assert.equal(state.lookUps, 0)
   await giver.exchange.respond(host, good)
   await assert.rejects(giver.exchange.respond(host, good), /answered before/)
 })
 
-test('the response of an earlier edge must be its own, and belong to the request', async () => {
+test('the response to an earlier edge is sealed for it, and signed with the time of its request', async () => {
   const { state, addEdge } = createWorld()
-  const [giver, asker, forger] = [await addEdge(), await addEdge(), await addEdge()]
-  const seen: SealedCertificate[] = []
-  for (const { peer, exchange } of [giver, forger]) {
-    const send = async (request: string) => seen[seen.push(await exchange.respond(host, request)) - 1]!
-    assert.equal(fromUtf8(await asker.exchange.request(host, peer, send)), 'chain and key')
-  }
-  const [own, forged] = seen as [SealedCertificate, SealedCertificate]
-  const receive = (response: SealedCertificate) =>
-    asker.exchange.request(host, giver.peer, async () => response)
-  await assert.rejects(receive(forged), refused)
-  await assert.rejects(receive({ ...own, letter: forged.letter }), refused)
-  state.now++
-  await assert.rejects(receive(own), refused)
+  const [giver, asker] = [await addEdge(), await addEdge()]
+  const { letter, proof } = await giver.exchange.respond(host, asker.requestTo(giver.peer))
+  const signed = utf8(
+    `inxt certificate answer\n${host}\n${asker.peer}\n${giver.peer}\n${state.now}\n${letter}`,
+  )
+  assert.ok(createVerify()(publicKeyOf(giver.peer), signed, Buffer.from(proof, 'base64url')))
+  assert.equal(fromUtf8(openSealedBox(Buffer.from(letter, 'base64url'), asker.key, host)), 'chain and key')
 })

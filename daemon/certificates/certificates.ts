@@ -26,7 +26,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
-import type { SealedCertificate } from './earlier-certificate-exchange.ts'
+import type { SealedCertificate } from './earlier-certificate-route.ts'
 import { HostRules } from './host-rules.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
 

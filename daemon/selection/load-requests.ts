@@ -3,11 +3,10 @@
 import * as v from 'valibot'
 import { peerApi } from '../../base/api/peers.ts'
 import { Fault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
 import { nonNegative } from '../../base/schema.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
-import { EarlierEdgeFault, type PeerChannel } from '../../overlay/io/peer-channel.ts'
+import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import type { LoadExchange, RequestLoad } from './load-exchange.ts'
 
 const reportSchema = v.object({ traffic: nonNegative, penaltyMs: nonNegative })
@@ -31,10 +30,5 @@ export function openLoadRequests(
       return load
     },
   })
-  return (edge, report) =>
-    ask(edge.peer, report).catch(error => {
-      // An earlier edge gets no report, but still tells its load.
-      if (error instanceof EarlierEdgeFault) return callEdge(edge, peerApi.load, { timeoutMs })
-      throw error
-    })
+  return (edge, report) => ask(edge.peer, report)
 }

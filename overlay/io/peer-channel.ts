@@ -12,7 +12,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
@@ -43,8 +43,8 @@ export interface PeerChannelOptions {
 /** The edge has proved its key and its address, and has said that it does not know the channel. */
 export class EarlierEdgeFault extends Fault {
   constructor(host: string) {
-    super('net/unreachable', `${host} runs an earlier version, which has no encrypted channel`, {
-      hint: 'Upgrade that edge to release 0.3.0 first.',
+    super('net/unreachable', `${host} runs a release before 0.3.0, which has no encrypted channel`, {
+      hint: upgradeFirstHint,
     })
   }
 }

@@ -36,8 +36,8 @@ export async function openFunctions(
   const othersOf = (label: string): readonly Peer[] =>
     sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
   const others = createOtherEdges({
-    edgesOf: (label, request) =>
-      peers.nearest(othersOf(label), edgesMax).map(edge => wayTo(peers.channel, edge, request, answerMs)),
+    edgesOf: label =>
+      peers.nearest(othersOf(label), edgesMax).map(edge => wayTo(peers.channel, edge, answerMs)),
     now: date,
     connectMs: answerMs,
     headMs: settings['functions.answerMs'],
@@ -86,7 +86,7 @@ export async function openFunctions(
     edgesOf: othersOf,
     sentBy: label => sent.get(label) ?? 0,
     pipeline,
-    requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, request, answerMs), request),
+    requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, answerMs), request),
   })
   return {
     functions: {

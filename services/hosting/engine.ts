@@ -52,17 +52,9 @@ export interface Copies {
   open(deployment: Deployment): Promise<VolumeReplica>
   close(tenure: string): Promise<void>
   snapshotOf(tenure: string): VolumeSnapshot | undefined
-  /** Fetches the newest archive of the edges of release 42b76520. Returns false while they have a newer one. */
-  followEarlier(deployment: Deployment, holders: readonly EarlierHolder[]): Promise<boolean>
-  /** Keeps archives for those edges up to date while it is called. */
+  /** Keeps archives for edges of release 0.2.0 up to date while it is called. */
   offerEarlier(deployment: Deployment): void
   readEarlier(tenure: string, hash: string): AsyncIterable<Uint8Array> | undefined
-}
-
-export interface EarlierHolder {
-  readonly address: string
-  readonly httpPort: number
-  readonly snapshot: VolumeSnapshot
 }
 
 export interface Reports {

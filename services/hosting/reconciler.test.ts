@@ -246,7 +246,6 @@ class Machines extends TestNetwork {
       },
       close,
       snapshotOf: () => undefined,
-      followEarlier: async () => true,
       offerEarlier() {},
       readEarlier: () => undefined,
     }
@@ -518,9 +517,14 @@ test('no machine takes the volumes while an edge of the release runs the applica
   machines.earlier.set(peers.self, { state: 'running', root: 'first', why: '' })
   await machines.pass(40_000)
   assert.equal(machines.peak, 0)
+  assert.match(machines.answerOf(1).why, /upgrade all edges to 0\.3\.0 first/)
+  const snapshot = { at: 1_700_000_000_000, hashes: { data: '0'.repeat(64) } }
+  machines.earlier.set(peers.self, { state: 'none', root: 'first', why: '', snapshot })
+  await machines.pass(40_000)
+  assert.equal(machines.peak, 0, 'its archive is newer')
   await machines.stop(3)
   await machines.pass(15_000)
-  assert.deepEqual(machines.running(), ['first at 1'])
+  assert.deepEqual([machines.running(), machines.answerOf(1).why], [['first at 1'], ''])
 })
 
 test('the volumes pass a machine by that cannot start the application', async () => {

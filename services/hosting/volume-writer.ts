@@ -14,6 +14,9 @@ export interface WriterOptions {
   readonly copies: Copies | undefined
 }
 
+const heldByEarlierEdge =
+  'a machine of a release before 0.3.0 has the volumes: upgrade all edges to 0.3.0 first'
+
 export class VolumeWriter {
   readonly #host: Host
   readonly #options: WriterOptions
@@ -41,7 +44,9 @@ export class VolumeWriter {
       replica.follow({ ...application, machines }, standbys)
       // A machine that resumes its lease must not wait for one that is dead.
       if (!replica.mayRun || application.serviceKeys === undefined) await asked
-      const isFree = await this.#followEarlierEdges(one, deployment, copies)
+      const isFree = await this.#yieldToEarlierEdges(one, deployment, copies)
+      if (!isFree) one.why = heldByEarlierEdge
+      else if (one.why === heldByEarlierEdge) one.why = ''
       const isUnpaid = sites.isUnpaid(name)
       if (isUnpaid) one.why = unpaid
       else if (one.why === unpaid || (one.yieldsUntil > 0 && clock.now() >= one.yieldsUntil))
@@ -91,16 +96,16 @@ export class VolumeWriter {
   }
 
   /**
-   * Edges of release 42b76520 know no lease, and cannot run an application with a sealed part. Returns false while one
+   * Edges of release 0.2.0 know no lease, and cannot run an application with a sealed part. Returns false while one
    * of them runs the application, or has newer data.
    */
-  async #followEarlierEdges(one: Hosted, deployment: Deployment, copies: Copies): Promise<boolean> {
+  async #yieldToEarlierEdges(one: Hosted, deployment: Deployment, copies: Copies): Promise<boolean> {
     const { name, application } = deployment
     if (application.serviceKeys !== undefined) return true
     const earlier = this.#host.peers.members().flatMap(edge => {
       const isListed = application.machines.includes(edge.peer)
       const answer = isListed ? this.#options.states.answerOf(name, edge.peer) : undefined
-      return answer === undefined || answer.volumes !== undefined ? [] : [{ ...edge, ...answer }]
+      return answer === undefined || answer.volumes !== undefined ? [] : [answer]
     })
     const isTaken = earlier.some(({ state }) => state === 'running' || state === 'failing')
     if (isTaken) await this.leave(one)
@@ -108,7 +113,10 @@ export class VolumeWriter {
       if (earlier.length > 0) copies.offerEarlier(deployment)
       return true
     }
-    const holders = earlier.flatMap(({ snapshot, ...edge }) => (snapshot ? [{ ...edge, snapshot }] : []))
-    return (await copies.followEarlier(deployment, holders)) && !isTaken
+    const index = one.replica?.head?.index ?? 0
+    const archives = earlier.flatMap(({ snapshot }) =>
+      Object.keys(snapshot?.hashes ?? {}).length > 0 ? snapshot! : [],
+    )
+    return !isTaken && archives.every(({ at }) => at <= index)
   }
 }

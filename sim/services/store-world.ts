@@ -221,7 +221,7 @@ export class StoreWorld {
       stores: () => true,
       hasFullDisk: () => this.edges[number]!.isFull,
       isClockRight: () => true,
-      earlier: { stop: async () => {}, read: async () => [] },
+      readEarlierKeys: async () => [],
       isReachable: async peer => isReachable(Number(peer)),
       send: (peer, _, id, message) => {
         if (isRunning())

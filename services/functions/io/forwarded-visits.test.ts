@@ -31,7 +31,7 @@ const visit = (scheme: string, more: Partial<OriginRequest> = {}): OriginRequest
 function forwarder(from: TestEdge, to: TestEdge, httpPort = 1) {
   const edge = { peer: to.peer, address: to.host.address.host, httpPort }
   const others = createOtherEdges({
-    edgesOf: (_, request) => [wayTo(from.channel, edge, request, 20_000)],
+    edgesOf: () => [wayTo(from.channel, edge, 20_000)],
     now: () => 0,
     connectMs: 20_000,
     headMs: 20_000,
@@ -105,7 +105,7 @@ test('streams, WebSockets and the end of a visit pass through', async () => {
   await left.promise
 })
 
-test('an earlier edge gets no visit that arrived encrypted', async () => {
+test('no visit travels without encryption, also not to an edge without the channel', async () => {
   await using edges = new TestEdges()
   const [from, earlier, current] = [
     await edges.add(),
@@ -120,10 +120,10 @@ test('an earlier edge gets no visit that arrived encrypted', async () => {
   await once(plain, 'listening')
   const { port } = plain.address() as AddressInfo
   using toEarlier = forwarder(from, earlier, port)
-  assert.equal(await text((await toEarlier.request(visit('http')))!.body), 'plain')
+  assert.equal(await toEarlier.request(visit('http')), undefined)
   assert.equal(await toEarlier.request(visit('https')), undefined)
   await current.host.close()
   using toBlocked = forwarder(from, { ...earlier, peer: current.peer }, port)
   assert.equal(await toBlocked.request(visit('http')), undefined, 'a blocked channel causes no downgrade')
-  assert.deepEqual(seen, ['http'])
+  assert.deepEqual(seen, [])
 })

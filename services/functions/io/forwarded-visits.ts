@@ -1,13 +1,9 @@
 // Carries requests for functions between edges, as HTTP/1.1 in the channel between edges.
 
-import { once } from 'node:events'
-import { connect, isIP, type Socket } from 'node:net'
-import type { Duplex } from 'node:stream'
+import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { StreamServer } from '../../../edge/io/serve-stream.ts'
-import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { emptyResponse, fieldValue, type Handler } from '../../../edge/semantics/message.ts'
-import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
 import type { HostedSites, Peer, Peers } from '../../host.ts'
 import type { OtherEdge } from './forward-to-edge.ts'
 
@@ -48,29 +44,10 @@ export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources):
   })
 }
 
-/** An edge of an earlier version has no channel. It gets only requests that arrived without encryption. */
 export function wayTo(
   channel: Peers['channel'],
   { peer, address, httpPort }: Pick<Peer, 'peer' | 'address' | 'httpPort'>,
-  { fields }: Pick<OriginRequest, 'fields'>,
   connectMs: number,
 ): OtherEdge {
-  const wasPlain = fieldValue(fields, 'x-forwarded-proto') === 'http'
-  const open = (): Promise<Duplex> =>
-    channel.connect(peer, service, '', connectMs).catch(error => {
-      if (wasPlain && error instanceof EarlierEdgeFault) return connectPlain(address, httpPort, connectMs)
-      throw error
-    })
-  return { address, httpPort, connect: open, pool: `${peer} ${wasPlain}` }
-}
-
-async function connectPlain(host: string, port: number, connectMs: number): Promise<Socket> {
-  const socket = connect({ host, port, noDelay: true })
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(connectMs) })
-    return socket
-  } catch (error) {
-    socket.destroy()
-    throw error
-  }
+  return { address, httpPort, connect: () => channel.connect(peer, service, '', connectMs), pool: peer }
 }

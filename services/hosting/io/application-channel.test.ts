@@ -6,12 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { hostingApi } from '../../../base/api/hosting.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Peer } from '../../host.ts'
+import { requestChannel } from '../../io/secure-channel.ts'
+import { connectChannel } from '../../io/secure-socket.ts'
 import { addTestPeer } from '../../io/testing-peers.ts'
 import { acceptApplicationStreams, connectToApplication } from './application-channel.ts'
 
-test('an edge reaches an application on a current machine and on an earlier one', async t => {
+test('an edge reaches an application over the channel, and one of release 0.2.0 over HTTP', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-channel-'))
   t.after(() => rm(folder, { recursive: true }))
   const path = join(folder, 'app')
@@ -24,18 +28,33 @@ test('an edge reaches an application on a current machine and on an earlier one'
   const live: Peer[] = []
   const edge = await addTestPeer(t, edges, live)
   await edge.serve({})
-  for (const isEarlier of [false, true]) {
-    const machine = await addTestPeer(t, edges, live, isEarlier)
-    const visitors = new Set<string>()
-    const local = {
-      socketOf: (name: string) => (name === 'myapp' ? path : undefined),
-      visited: (_: string, from: string) => visitors.add(from),
-    }
-    const { peer } = await machine.serve(acceptApplicationStreams(machine.host, () => local))
-    const stream = await connectToApplication(edge.host, peer, 'myapp', 20_000)
+  const machine = await addTestPeer(t, edges, live)
+  const visitors: string[] = []
+  const local = {
+    socketOf: (name: string) => (name === 'myapp' ? path : undefined),
+    visited: (_: string, from: string) => visitors.push(from),
+  }
+  const { peer, address, httpPort } = await machine.serve(acceptApplicationStreams(machine.host, () => local))
+  const overChannel = (name: string) => connectToApplication(edge.host, peer, name, 20_000)
+  const overHttp = (name: string) =>
+    connectChannel({
+      ...requestChannel({ ...edge.host.peers, now: Date.now }, peer, name),
+      host: address,
+      port: httpPort,
+      path: targetOf(hostingApi.connection, { params: { name } }),
+      timeoutMs: 20_000,
+    })
+  for (const connect of [overChannel, overHttp]) {
+    const stream = await connect('myapp')
     stream.write('a request')
     assert.equal(await text(stream), 'got a request')
-    assert.deepEqual([...visitors], [edge.host.peers.self])
-    await assert.rejects(connectToApplication(edge.host, peer, 'other', 20_000))
+    assert.deepEqual(visitors.splice(0), [edge.host.peers.self])
+    await assert.rejects(connect('other'))
   }
+  const earlier = await addTestPeer(t, edges, live, true)
+  await earlier.serve(acceptApplicationStreams(earlier.host, () => local))
+  await assert.rejects(
+    connectToApplication(edge.host, earlier.host.peers.self, 'myapp', 20_000),
+    /before 0\.3\.0/,
+  )
 })

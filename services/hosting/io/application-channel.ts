@@ -3,16 +3,14 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { hostingApi } from '../../../base/api/hosting.ts'
-import { targetOf } from '../../../base/api/route.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
-import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
 import type { Host, Peers } from '../../host.ts'
-import { acceptChannel, type ChannelKeys, requestChannel } from '../../io/secure-channel.ts'
-import { acceptConnection, connectChannel } from '../../io/secure-socket.ts'
+import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
+import { acceptConnection } from '../../io/secure-socket.ts'
 import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 
 export interface ChannelHost extends Pick<Host, 'date'> {
@@ -30,28 +28,20 @@ const service = 'application'
 const idleMs = 600_000
 
 /** `name` may also be `ENTRANCE.NAME`. Faults: net/unreachable, app/failed. */
-export async function connectToApplication(
+export function connectToApplication(
   host: ChannelHost,
   peer: string,
   name: string,
   timeoutMs: number,
 ): Promise<Duplex> {
-  try {
-    return await host.peers.channel.connect(peer, service, name, timeoutMs)
-  } catch (error) {
-    const edge = error instanceof EarlierEdgeFault && host.peers.members().find(one => one.peer === peer)
-    if (!edge) throw error
-    const path = targetOf(hostingApi.connection, { params: { name } })
-    const proof = requestChannel(keysOf(host), peer, name)
-    return connectChannel({ ...proof, host: edge.address, port: edge.httpPort, path, timeoutMs })
-  }
+  return host.peers.channel.connect(peer, service, name, timeoutMs)
 }
 
 export function connectLocally(path: string): Duplex {
   return connect({ path, allowHalfOpen: true })
 }
 
-/** Accepts the streams of other edges. The returned route does the same for edges of release 42b76520. */
+/** Accepts the streams of other edges. The returned route does the same for edges of release 0.2.0. */
 export function acceptApplicationStreams(
   host: ChannelHost,
   local: () => LocalApplications | undefined,

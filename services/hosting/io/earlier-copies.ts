@@ -1,25 +1,18 @@
-// Volumes as release 42b76520 has them: a volume of Podman, and an encrypted archive that other machines fetch by HTTP.
+// Volumes as release 0.2.0 has them: a volume of Podman, and an encrypted archive that other machines fetch by HTTP.
 //
-// This machine takes over what it stored in that form, follows an earlier edge that runs the application, and makes
-// archives for earlier edges that stand by.
+// This machine takes over what it stored in that form, and makes the archives that the route for volumes returns.
 
-import { createHash } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { hostingApi, type VolumeSnapshot } from '../../../base/api/hosting.ts'
-import { targetOf } from '../../../base/api/route.ts'
-import { Fault } from '../../../base/fault.ts'
+import type { VolumeSnapshot } from '../../../base/api/hosting.ts'
 import { readJson } from '../../../base/io/file.ts'
-import { http } from '../../../base/io/node-http.ts'
 import type { Host } from '../../host.ts'
 import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
-import type { EarlierHolder } from '../engine.ts'
 import type { Runtime } from '../privileged/client.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
-import { limitBytes } from './limit-bytes.ts'
 import { decryptArchive, encryptArchive } from './volume-archive.ts'
 import type { VolumeStore } from './volume-store.ts'
 
@@ -27,9 +20,6 @@ export const earlierStateFile = 'state.json'
 const intervalMs = 10_000
 /** Making archives takes at most a fifth of the time. */
 const pausePerWork = 5
-const fetchMs = 60_000
-/** A machine that vanishes while it sends a copy does not end the connection. */
-const silentMs = 5000
 const hashPattern = /^[0-9a-f]{64}$/
 
 /** The methods fail with Fault app/failed, bytes/malformed or bytes/too-large. */
@@ -62,26 +52,6 @@ export class EarlierCopies {
     await rm(file)
     await runtime.call(volumeOperations.deleteEarlier, { tenure })
     await this.#removeArchives()
-  }
-
-  /** Returns the machine with the newest archive, if that is newer than the copy here. */
-  newest(holders: readonly EarlierHolder[]): EarlierHolder | undefined {
-    return holders
-      .filter(({ snapshot }) => isSnapshot(snapshot) && snapshot.at > this.#index)
-      .sort((a, b) => b.snapshot.at - a.snapshot.at)[0]
-  }
-
-  /** No program may run. Fault net/unreachable. */
-  async fetch(deployment: Deployment, from: EarlierHolder): Promise<void> {
-    try {
-      for (const hash of Object.values(from.snapshot.hashes)) {
-        const path = targetOf(hostingApi.volume, { params: { name: deployment.name, hash } })
-        await download(from, path, join(this.#folder, hash), this.#bytesMax)
-      }
-      await this.#adopt(deployment, from.snapshot, [])
-    } finally {
-      await this.#removeArchives()
-    }
   }
 
   /** Makes archives of the volumes, if they have changed and the last ones are old enough. */
@@ -152,42 +122,11 @@ export class EarlierCopies {
   }
 }
 
-/** The names become paths, and other machines choose them. */
+/** The names become paths, and another machine may have chosen them. */
 function isSnapshot(value: unknown): value is VolumeSnapshot {
   const { at, hashes } = (value ?? {}) as Partial<VolumeSnapshot>
   const all = Object.entries(hashes ?? {})
   const isValid = ([volume, hash]: readonly [string, unknown]): boolean =>
     volumePattern.test(volume) && hashPattern.test(`${hash}`)
   return Number.isSafeInteger(at) && all.length > 0 && all.every(isValid)
-}
-
-/** The name of `file` is the hash of its content. Rejects with Fault net/unreachable. */
-async function download(from: EarlierHolder, path: string, file: string, bytesMax: number): Promise<void> {
-  const signal = AbortSignal.timeout(fetchMs)
-  try {
-    await new Promise<void>((resolve, reject) => {
-      const at = { host: from.address, port: from.httpPort, path, signal, timeout: silentMs }
-      const request = http.get(at, response => {
-        const hash = createHash('sha256')
-        const verified = async function* (parts: AsyncIterable<Uint8Array>) {
-          if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`)
-          for await (const part of parts) {
-            hash.update(part)
-            yield part
-          }
-          if (hash.digest('hex') !== basename(file)) throw new Error('it has another hash')
-        }
-        pipeline(response, limitBytes(bytesMax), verified, createWriteStream(file, { mode: 0o600 })).then(
-          resolve,
-          reject,
-        )
-      })
-      request.once('timeout', () => request.destroy(new Error('the machine is silent')))
-      request.once('error', reject)
-    })
-  } catch (cause) {
-    throw new Fault('net/unreachable', `a copy of a volume cannot be fetched: ${(cause as Error).message}`, {
-      cause,
-    })
-  }
 }

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import {
   chown,
@@ -17,10 +16,8 @@ import {
   symlink,
   writeFile,
 } from 'node:fs/promises'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
@@ -284,19 +281,6 @@ for (const isOwn of [false, true])
     )
     await decryptArchive(join(folder, 'offered'), key, join(folder, 'tar'), bytesMax)
     assert.deepEqual(execFileSync('tar', ['-xOf', join(folder, 'tar'), './rows']), await readFile(rows))
-
-    if (!isOwn) {
-      const next = (await openMachines(t, 1)).machines[0]!
-      const server = createServer(({ url }, response) =>
-        Readable.from(volumes.readEarlier('app', basename(url!))!).pipe(response),
-      )
-      await once(server.listen(0, '127.0.0.1'), 'listening')
-      t.after(() => server.close())
-      const { port: httpPort } = server.address() as AddressInfo
-      const holder = { address: '127.0.0.1', httpPort, snapshot: volumes.snapshotOf('app')! }
-      assert.ok(await next.volumes.followEarlier(next.deployment, [holder]))
-      assert.equal(await readFile(join(await next.take(), 'rows'), 'utf8'), 'archived')
-    }
 
     network.owners.set('app', bob)
     assert.equal(volumes.snapshotOf(host.tenures.keyOf('app')), undefined)

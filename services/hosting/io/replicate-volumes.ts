@@ -13,7 +13,7 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import type { Deployment } from '../deployment.ts'
-import type { Copies, EarlierHolder, EngineVolumes } from '../engine.ts'
+import type { Copies, EngineVolumes } from '../engine.ts'
 import type { OpenRuntime } from '../privileged/open-runtime.ts'
 import { copiesFile } from '../privileged/volume-files.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
@@ -134,16 +134,6 @@ export class Volumes implements Copies, EngineVolumes {
       this.#stored.has(tenure) ||
       [copiesFile, earlierStateFile].some(name => existsSync(join(this.#folder, tenure, name)))
     return isStored ? { at: 0, hashes: {} } : undefined
-  }
-
-  async followEarlier(deployment: Deployment, holders: readonly EarlierHolder[]): Promise<boolean> {
-    const { replica, earlier } = this.of(deployment.tenure)
-    const holder = earlier.newest(holders)
-    if (holder !== undefined)
-      await replica
-        .change(() => earlier.fetch(deployment, holder))
-        .catch(error => this.#report(deployment.tenure, error, 'fetching a copy of volumes'))
-    return earlier.newest(holders) === undefined
   }
 
   offerEarlier(deployment: Deployment): void {

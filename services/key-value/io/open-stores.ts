@@ -11,12 +11,13 @@ import { type CallerCheck, type Permit, serve } from '../../../edge/serve-route.
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api.ts'
-import { EarlierKeys } from '../earlier-keys.ts'
+import { inParts, recordOf } from '../embedded/value-records.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
 import type { StoreLogs } from '../leader/store-log.ts'
+import type { Reply } from '../redis-protocol.ts'
 import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
@@ -57,7 +58,6 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   })
   const registered = memoize(peers.registered, edges => new Map(edges.map(edge => [edge.peer, edge])))
   const seen = new Set<string>()
-  const earlier = new EarlierKeys(values, logs, embedded)
   const context: StoreContext = {
     ...openExchange(host, () => stores.local),
     self: peers.self,
@@ -65,7 +65,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     date,
     log,
     logs,
-    earlier,
+    readEarlierKeys: space => inParts(recordsOf(values, space)),
     random: { next: Math.random },
     soon: setImmediate,
     engines: openEngines(host, embedded, space =>
@@ -80,7 +80,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     isClockRight: host.isClockRight,
   }
   const stores: SiteStores = new SiteStores(context)
-  const relay = new ClientRelay(host, context, stores, earlier)
+  const relay = new ClientRelay(host, context, stores)
   const servers = await readOwnServers(settings['redis.serversFile'])
   stack.defer(async () => {
     stores.local.close()
@@ -98,9 +98,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   return {
     routes: recoveryRoute(host, stores),
     keysOf: createSiteKeys(
-      (space, request) =>
-        servers.get(labelOfSpace(space))?.run(request) ??
-        stores.run(space, request, () => earlier.run(space, request)),
+      (space, request) => servers.get(labelOfSpace(space))?.run(request) ?? stores.run(space, request),
       clock.now,
     ),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
@@ -114,6 +112,10 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
         isWritten(() => logs.of(space).setPointer(undefined))
     },
   }
+}
+
+async function* recordsOf(values: ReplicatedValues, space: string): AsyncGenerator<Reply> {
+  for await (const [key, value] of values.all(space)) yield recordOf(key, value)
 }
 
 function followZones(

@@ -3,8 +3,7 @@
 import type { Duplex } from 'node:stream'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { FairShare } from '../../../base/limits/fair-share.ts'
-import type { EarlierKeys } from '../earlier-keys.ts'
-import { earlierValues, type SiteStores } from '../leader/site-stores.ts'
+import type { SiteStores } from '../leader/site-stores.ts'
 import { pause, type StoreContext } from '../leader/store-context.ts'
 import type { Location } from '../leader/survey.ts'
 import { LeaderClients } from './leader-clients.ts'
@@ -21,32 +20,23 @@ export class ClientRelay {
   readonly #host: ExchangeHost
   readonly #context: Pick<StoreContext, 'self' | 'edgesOf'>
   readonly #stores: SiteStores
-  readonly #earlier: EarlierKeys
   /** Holds the connections to other edges, by store and epoch. */
   readonly #watched = new Map<string, Set<Duplex>>()
   readonly #clients = new Map<string, LeaderClients>()
   readonly #unread = new FairShare(unreadBytesMax)
 
-  constructor(
-    host: ExchangeHost,
-    context: Pick<StoreContext, 'self' | 'edgesOf'>,
-    stores: SiteStores,
-    earlier: EarlierKeys,
-  ) {
+  constructor(host: ExchangeHost, context: Pick<StoreContext, 'self' | 'edgesOf'>, stores: SiteStores) {
     this.#host = host
     this.#context = context
     this.#stores = stores
-    this.#earlier = earlier
     host.peers.channel.listen(service, { accept: ({ peer }, subject) => this.#accept(peer, subject) })
   }
 
   /** Takes a paused connection over. Fault net/unreachable. */
   async attach(space: string, client: Duplex, first: Buffer): Promise<void> {
     await this.#stores.atLeader(space, async leader => {
-      const own = leader === earlierValues ? this.#earlier.connect(space) : await this.#connect(space, leader)
-      if (own === undefined) return undefined
-      if (leader === earlierValues) join(client, own, first)
-      else this.#clientsOf(space, leader).add(client, own, first)
+      const own = await this.#connect(space, leader)
+      if (own !== undefined) this.#clientsOf(space, leader).add(client, own, first)
       return own
     })
   }

@@ -33,7 +33,7 @@ const messageBytesMax = 1024 * 1024
 /** Messages to an edge are dropped while this much waits for it. */
 const queuedBytesMax = 8 * 1024 * 1024
 const reconnectMs = 250
-/** An edge of release 42b76520 that restarts is waited for this long, because it may return without an upgrade. */
+/** An edge of release 0.2.0 that restarts is waited for this long, because it may return without an upgrade. */
 const earlierEdgeMs = 600_000
 
 export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {

@@ -27,6 +27,8 @@ export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
 export interface TestStoreOptions
   extends Partial<Pick<RedisServerOptions, 'authenticate' | 'certificateFor' | 'onCommands'>> {
   readonly edges?: number
+  /** A further edge has no channel, like one of release 0.2.0. */
+  readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
   readonly date?: () => number
 }
@@ -40,7 +42,8 @@ export async function openTestStores(
   const network = stack.use(new TestEdges())
   const edges = []
   while (edges.length < count) edges.push(await network.add())
-  const all = edges.map(({ peer }) => ({ peer }) as Peer)
+  const others = options.hasEarlierEdge ? [await network.add({ isEarlier: true })] : []
+  const all = [...edges, ...others].map(({ peer }) => ({ peer }) as Peer)
   const file = { path: ':memory:', bytesMax: 2 ** 30, onBroken: () => assert.fail('damaged') }
   const store = await openSqliteStore({ ...file, siteBytesMax: 2 ** 30, now: date })
   const earlier = new ReplicatedValues({

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
+import { createDecipheriv, randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
-import { utf8 } from '../../../base/bytes.ts'
+import { peerApi } from '../../../base/api/peers.ts'
+import { concatBytes, utf8 } from '../../../base/bytes.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Peer } from '../../host.ts'
 import { addTestPeer } from '../../io/testing-peers.ts'
 import { decodeAnswer, encodeMessage, type Question } from '../edge-messages.ts'
-import { askEarlierEdge, type ExchangeHost } from './earlier-value-exchange.ts'
 import { createValueExchange } from './value-exchange.ts'
 
 const question: Question = { kind: 'get', site: 'site', key: 'key' }
@@ -27,8 +29,20 @@ function createNetwork(t: TestContext) {
   return { add, addresses: edges.addresses }
 }
 
-const askOverHttp = async (host: ExchangeHost, to: Peer) =>
-  decodeAnswer(await askEarlierEdge(host, to, encodeMessage(question), 20_000))
+type Asker = Awaited<ReturnType<typeof addTestPeer>>['host']
+
+/** Asks as an edge of release 0.2.0 does. */
+async function askOverHttp({ peers, date }: Asker, to: Peer) {
+  const key = randomBytes(32)
+  const body = peers.seal(to.peer, concatBytes([key, encodeMessage(question)]), 'values')
+  const at = date()
+  const signature = peers.sign(concatBytes([utf8(`inxt values\n${peers.self}\n${to.peer}\n${at}\n`), body]))
+  const authorization = [peers.self, at, Buffer.from(signature).toString('base64url')].join('~')
+  const { answer } = await callEdge(to, peerApi.values, { authorization, body, timeoutMs: 20_000 })
+  const box = Buffer.from(answer, 'base64')
+  const decipher = createDecipheriv('aes-256-gcm', key, new Uint8Array(12)).setAuthTag(box.subarray(-16))
+  return decodeAnswer(concatBytes([decipher.update(box.subarray(0, -16)), decipher.final()]))
+}
 
 test('only the edges of a site get its values', async t => {
   const { add } = createNetwork(t)
@@ -39,10 +53,10 @@ test('only the edges of a site get its values', async t => {
   await assert.rejects(askOverHttp(other.host, home), /does not serve site/)
 })
 
-test('edges of the earlier version ask and answer over HTTP', async t => {
+test('an edge of release 0.2.0 is answered over HTTP, and is not asked', async t => {
   const { add } = createNetwork(t)
   const [current, earlier] = [await add(), await add({ isEarlier: true })]
-  assert.deepEqual(await current.ask(earlier.peer, question), { value })
+  await assert.rejects(current.ask(earlier.peer, question), /before 0\.3\.0/)
   assert.deepEqual(await askOverHttp(earlier.host, current), { value })
 })
 
@@ -56,7 +70,7 @@ test('the HTTP route refuses forged, old and repeated questions, and an edge at 
   )
   await assert.rejects(askOverHttp({ ...host, date: () => Date.now() - 400_000 }, home), denied)
   let box: Uint8Array | undefined
-  const repeating: ExchangeHost = {
+  const repeating: Asker = {
     ...host,
     peers: { ...host.peers, seal: (...words) => (box ??= host.peers.seal(...words)) },
   }

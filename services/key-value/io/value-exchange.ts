@@ -2,10 +2,9 @@
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
-import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import { type Answer, decodeAnswer, decodeQuestion, encodeMessage, type Question } from '../edge-messages.ts'
-import { askEarlierEdge, type ExchangeHost, earlierValueRoute } from './earlier-value-exchange.ts'
+import { type ExchangeHost, earlierValueRoute } from './earlier-value-route.ts'
 
 export interface ValueExchange {
   readonly routes: Routes
@@ -36,16 +35,10 @@ export function createValueExchange(
     answer: respond,
     onBug: err => log.error({ err }, 'a question about values failed because of a bug'),
   })
-  const send = (peer: string, bytes: Uint8Array): Promise<Uint8Array> =>
-    requests.ask(peer, bytes).catch(error => {
-      const edge = error instanceof EarlierEdgeFault && peers.live().find(one => one.peer === peer)
-      if (edge) return askEarlierEdge(host, edge, bytes, answerMs)
-      throw error
-    })
   return {
     async ask(peer, question) {
       try {
-        return decodeAnswer(await send(peer, encodeMessage(question)))
+        return decodeAnswer(await requests.ask(peer, encodeMessage(question)))
       } catch (cause) {
         if (!isFault(cause) || cause.code === 'store/full') throw cause
         // A dishonest edge may answer anything.

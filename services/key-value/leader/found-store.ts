@@ -30,7 +30,7 @@ export async function foundStore(
   space: string,
   { isForced, onClaim }: { readonly isForced: boolean; readonly onClaim: () => void },
 ): Promise<Founding> {
-  const { self, edgesOf, ask, earlier } = context
+  const { self, edgesOf, ask, readEarlierKeys } = context
   const { admitted, live } = edgesOf(space)
   const witnesses = admitted.slice(0, witnessesMax)
   const asked = [...new Set([self, ...witnesses, ...live.slice(0, askedMax)])]
@@ -40,6 +40,7 @@ export async function foundStore(
   const again = named.size === 0 ? survey : await Survey.take(context, space, named)
   const isEmpty = survey.isEmpty && again.isEmpty && again.named.isSubsetOf(named)
   if (isForced ? survey.bestCopy !== undefined : !isEmpty) return 'refused'
+  // An edge of release 0.2.0 would go on changing keys that the store has taken over.
   if (survey.hasEarlierEdge) return 'has an earlier edge'
   const answering = asked.filter(peer => survey.replies.has(peer))
   const isMajority = (peers: readonly string[]): boolean =>
@@ -53,7 +54,7 @@ export async function foundStore(
   if (!isMajority(answering.filter((_, i) => replies[i]?.isGranted))) return 'refused'
   if (newest !== undefined)
     context.log.error({ site: space }, 'all copies of a store are lost: it starts empty')
-  const parts = newest === undefined && !isInternalSpace(space) ? await earlier.read(space) : []
+  const parts = newest === undefined && !isInternalSpace(space) ? await readEarlierKeys(space) : []
   const log = context.logs.of(space)
   if (log.state?.isVoter) return 'refused'
   const bytes = parts.reduce((sum, { length }) => sum + length, 0)

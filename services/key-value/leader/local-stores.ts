@@ -80,7 +80,7 @@ export class LocalStores {
       case 'found':
         return this.found(space, false)
       case 'claim':
-        return { isGranted: await this.#grant(space, request.pointer, request.replaces) }
+        return { isGranted: this.#grant(space, request.pointer, request.replaces) }
       case 'point':
         this.learn(space, request.pointer)
         return {}
@@ -115,7 +115,6 @@ export class LocalStores {
   learn(space: string, pointer: Pointer | undefined): void {
     const log = this.#context.logs.of(space)
     if (pointer === undefined || !isNewer(pointer, log.pointer)) return
-    if (log.pointer === undefined) void this.#context.earlier.stop(space)
     isWritten(() => log.setPointer(pointer))
     if (log.state !== undefined && compareIds(pointer.id, log.state.id) > 0) this.erase(space)
   }
@@ -193,13 +192,11 @@ export class LocalStores {
     return { engine, copy, leads, pointer: log.pointer, isFounding, waitsFor, isFull: log.isFull }
   }
 
-  async #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): Promise<boolean> {
+  #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): boolean {
     const log = this.#context.logs.of(space)
     const { pointer } = log
     const isFree = pointer === undefined || replaces.some(id => compareIds(id, pointer.id) === 0)
-    if (!isFree || isComplete(log) || !isWritten(() => log.setPointer({ ...claim, index: 0 }))) return false
-    await this.#context.earlier.stop(space)
-    return true
+    return isFree && !isComplete(log) && isWritten(() => log.setPointer({ ...claim, index: 0 }))
   }
 
   /** Makes this copy a new store with this edge as its only member. */

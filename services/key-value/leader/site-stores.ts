@@ -10,9 +10,6 @@ import { pause, type StoreContext, witnessesMax } from './store-context.ts'
 import type { KeyRequest, KeyResult, StoreReply, StoreRequest } from './store-messages.ts'
 import { type Location, Survey } from './survey.ts'
 
-/** A site keeps the values of release 42b76520 until all of its edges are upgraded. */
-export const earlierValues = 'earlier values'
-
 /** A client waits this long for a leader, which covers an election. */
 const waitMs = 6000
 /** It waits up to this long while the store is being created or loaded. A function has 30 s for its response. */
@@ -20,7 +17,6 @@ const waitMsMax = 25_000
 const retryMs = 200
 /** A failure is repeated for this time without asking again, so that clients do not wait one after the other. */
 const failureMs = 500
-const earlierMs = 5000
 const checkMs = 1000
 const sitesMax = 10_000
 /** At most this many stores are woken in one round after edges have changed. */
@@ -28,8 +24,10 @@ const wokenMax = 20
 const provenMax = 100
 /** The members have this long to say why a write failed. */
 const causeMs = 300
+/** Redis clients and the log get no hint, so this names the way too. */
+const earlierEdge = 'an edge of the site runs a release before 0.3.0: upgrade all edges to 0.3.0 first'
 
-type Known = { readonly untilAt: number; readonly outcome: Location | typeof earlierValues | Fault }
+type Known = { readonly untilAt: number; readonly outcome: Location | Fault }
 
 export class SiteStores {
   readonly local: LocalStores
@@ -46,15 +44,12 @@ export class SiteStores {
   }
 
   /** The result may be out of date. Fault net/unreachable. */
-  async locate(space: string): Promise<Location | typeof earlierValues> {
-    const { clock, logs, isClockRight } = this.#context
+  async locate(space: string): Promise<Location> {
+    const { clock, isClockRight } = this.#context
     if (!isClockRight())
       throw new Fault('net/unreachable', 'the clock of this edge is wrong; use another edge')
     const known = this.#known.get(space)
-    const isValid =
-      known !== undefined &&
-      clock.now() < known.untilAt &&
-      (known.outcome !== earlierValues || logs.of(space).pointer === undefined)
+    const isValid = known !== undefined && clock.now() < known.untilAt
     const { outcome } = isValid ? known : await this.#searches.join(space, () => this.#search(space))
     if (outcome instanceof Fault) throw outcome
     return outcome
@@ -66,7 +61,7 @@ export class SiteStores {
    */
   async atLeader<Result>(
     space: string,
-    attempt: (leader: Location | typeof earlierValues) => Promise<Result | undefined>,
+    attempt: (leader: Location) => Promise<Result | undefined>,
   ): Promise<Result> {
     const { clock } = this.#context
     for (let tries = 0, endAt = clock.now() + waitMsMax; tries < 2 || clock.now() < endAt; tries++) {
@@ -80,11 +75,7 @@ export class SiteStores {
   }
 
   /** Faults: store/full, net/unreachable. After the latter, a write may or may not have happened. */
-  async run(
-    space: string,
-    request: KeyRequest,
-    earlier: () => Promise<KeyResult | undefined> | undefined = () => undefined,
-  ): Promise<KeyResult> {
+  async run(space: string, request: KeyRequest): Promise<KeyResult> {
     const { self, clock, ask, isReachable } = this.#context
     const isRead =
       request.kind === 'get' || request.kind === 'list' || (request.kind === 'sql' && request.isRead)
@@ -94,7 +85,6 @@ export class SiteStores {
       if (result !== undefined) return result
     }
     return this.atLeader(space, async leader => {
-      if (leader === earlierValues) return earlier()
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
       try {
         const asking = ask(leader.peer, space, request)
@@ -123,7 +113,7 @@ export class SiteStores {
     if ((await within(clock, checkMs, asking))?.leads === leader.epoch) return true
     this.#forget(space, leader)
     const now = await this.locate(space).catch(withoutFault)
-    return typeof now === 'object' && now.peer === leader.peer && now.epoch === leader.epoch
+    return now?.peer === leader.peer && now.epoch === leader.epoch
   }
 
   /** Wakes the stores whose edges have changed, so that their leaders replace members. */
@@ -203,13 +193,7 @@ export class SiteStores {
         else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs
         const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
-        const log = this.#context.logs.of(space)
-        if (
-          hasEarlierEdge &&
-          log.pointer === before &&
-          (!before || isWritten(() => log.setPointer(undefined)))
-        )
-          return remember(earlierValues, earlierMs)
+        if (hasEarlierEdge) return remember(this.#failure(space, earlierEdge), failureMs)
         if (isGranted) continue
       }
       await pause(clock, startedAt + retryMs * (1 + random.next()) - clock.now())

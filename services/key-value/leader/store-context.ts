@@ -43,13 +43,8 @@ export interface StoreContext {
   ask(peer: string, space: string, request: StoreRequest): Promise<StoreReply>
   /** Whether a request could be sent now. A write that was never sent is safe to repeat. */
   isReachable(peer: string): Promise<boolean>
-  /** Gives access to the values that edges kept before stores had a leader. */
-  readonly earlier: {
-    /** Resolves when this edge has stopped changing them. */
-    stop(space: string): Promise<void>
-    /** Returns them as a snapshot of the embedded store. Fault net/unreachable. */
-    read(space: string): Promise<Uint8Array[]>
-  }
+  /** Returns the keys that release 0.2.0 stored, as a snapshot of the embedded store. Fault net/unreachable. */
+  readEarlierKeys(space: string): Promise<Uint8Array[]>
 }
 
 export const membersWanted = 3

@@ -125,7 +125,7 @@ export const storeReply = v.object({
   /** It is the format that the edge's engine writes. */
   engine: v.optional(wholeNumber),
   isGranted: v.optional(v.boolean()),
-  /** The site has an edge of release 42b76520. */
+  /** The site has an edge of release 0.2.0, so its store cannot be created. */
   hasEarlierEdge: v.optional(v.boolean()),
 })
 export type StoreReply = Infer<typeof storeReply>

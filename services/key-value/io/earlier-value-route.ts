@@ -1,56 +1,27 @@
-// Exchanges values with edges of release 42b76520, which have no channel. Delete this file with the support for them.
+// The route at which edges of release 0.2.0, which have no channel, ask for values.
 //
 // A question travels over plain HTTP, signed by the edge that asks and sealed for the other one. It contains a new key,
 // which encrypts the answer.
 
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import { createCipheriv } from 'node:crypto'
 import { peerApi } from '../../../base/api/peers.ts'
 import { concatBytes, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
-import type { Host, Peer, Peers } from '../../host.ts'
+import type { Host, Peers } from '../../host.ts'
 
 export interface ExchangeHost extends Pick<Host, 'date'> {
-  readonly peers: Pick<Peers, 'self' | 'live' | 'channel' | 'sign' | 'verify' | 'seal' | 'open'>
+  readonly peers: Pick<Peers, 'self' | 'live' | 'channel' | 'verify' | 'open'>
   readonly log: Pick<Host['log'], 'error'>
 }
 
 const purpose = 'values'
 const keyBytes = 32
-const tagBytes = 16
 /** Each key encrypts only one answer. */
 const nonce = new Uint8Array(12)
 const ageMsMax = 300_000
-
-/** Faults: those of `callEdge`, and bytes/malformed if the answer is not from this edge. */
-export async function askEarlierEdge(
-  { peers, date }: ExchangeHost,
-  edge: Peer,
-  question: Uint8Array,
-  timeoutMs: number,
-): Promise<Uint8Array> {
-  const key = randomBytes(keyBytes)
-  const body = peers.seal(edge.peer, concatBytes([key, question]), purpose)
-  const at = Math.round(date())
-  const signature = Buffer.from(peers.sign(signedBytes(peers.self, edge.peer, at, body))).toString(
-    'base64url',
-  )
-  const authorization = [peers.self, at, signature].join('~')
-  const box = Buffer.from(
-    (await callEdge(edge, peerApi.values, { authorization, body, timeoutMs })).answer,
-    'base64',
-  )
-  try {
-    const decipher = createDecipheriv('aes-256-gcm', key, nonce)
-    decipher.setAuthTag(box.subarray(-tagBytes))
-    return concatBytes([decipher.update(box.subarray(0, -tagBytes)), decipher.final()])
-  } catch {
-    throw new Fault('bytes/malformed', 'the answer about stored values is not from this edge')
-  }
-}
 
 export function earlierValueRoute(
   { peers, date }: ExchangeHost,

@@ -1,12 +1,10 @@
-// Exchanges certificates with edges of release 42b76520, which have no channel. Delete this file with the support for
-// them.
+// Answers edges of release 0.2.0, which have no channel, when they ask for a certificate.
 //
 // The request travels over plain HTTP. The answer is sealed for the edge that asks, and both are signed with the time
 // of the request.
 
 import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Overlay } from '../overlay/overlay.ts'
@@ -18,7 +16,7 @@ export interface SealedCertificate {
   readonly proof: string
 }
 
-export interface EarlierExchangeOptions extends Pick<Overlay, 'peer' | 'sign' | 'seal' | 'openSealed'> {
+export interface EarlierRouteOptions extends Pick<Overlay, 'peer' | 'sign' | 'seal'> {
   readonly mayHave: (host: string, peer: PeerId) => boolean
   /** Rejects unless the key of the edge answers at its registered address. */
   readonly verifyAddress: (peer: PeerId) => Promise<void>
@@ -29,31 +27,13 @@ export interface EarlierExchangeOptions extends Pick<Overlay, 'peer' | 'sign' | 
 const ageMsMax = 300_000
 const verify = createVerify()
 
-export class EarlierCertificateExchange {
-  readonly #options: EarlierExchangeOptions
+export class EarlierCertificateRoute {
+  readonly #options: EarlierRouteOptions
   /** Anybody who sees a request could repeat it, and so use up the quota of its sender. */
   readonly #answered = new LRUCache<string, true>({ max: 10_000 })
 
-  constructor(options: EarlierExchangeOptions) {
+  constructor(options: EarlierRouteOptions) {
     this.#options = options
-  }
-
-  /** Fault certificate/refused, and those of `send`. */
-  async request(
-    host: string,
-    to: PeerId,
-    send: (request: string) => Promise<SealedCertificate>,
-  ): Promise<Uint8Array> {
-    const { peer: self, sign, openSealed, date } = this.#options
-    const at = date()
-    const signature = base64(sign(signedText('question', host, self, to, at)))
-    const { letter, proof } = await send([self, at, signature].join('~'))
-    if (!verify(publicKeyOf(to), signedText('answer', host, self, to, at, letter), bytesOf(proof)))
-      throw new Fault(
-        'certificate/refused',
-        `the response for ${host} has no valid signature of ${to.slice(-8)}`,
-      )
-    return openSealed(bytesOf(letter), host)
   }
 
   /** Faults: certificate/refused, net/unreachable. */
