@@ -4,18 +4,18 @@
 // without the edge. It is over a text with one fact a line, whose first line states the purpose.
 
 import type { Receipt } from './api/edge.ts'
+import { textToSign } from './signed-texts.ts'
 
 export function receiptText(receipt: Omit<Receipt, 'signature'>): string {
   const { chainId, host, root, sequence, block, storesAll, signedAt, peerKey } = receipt
-  return [
-    'INXT receipt',
-    `chain: ${chainId}`,
-    `site: ${host}`,
-    `version: ${root}`,
-    `change: ${sequence}`,
-    `block: ${block.number} ${block.hash}`,
-    `stores all: ${storesAll ? 'yes' : 'no'}`,
-    `signed: ${new Date(signedAt).toISOString()}`,
-    `edge: ${peerKey}`,
-  ].join('\n')
+  return textToSign('INXT receipt', {
+    chain: chainId,
+    site: host,
+    version: root,
+    change: sequence,
+    block: `${block.number} ${block.hash}`,
+    'stores all': storesAll ? 'yes' : 'no',
+    signed: new Date(signedAt),
+    edge: peerKey,
+  })
 }

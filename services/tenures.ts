@@ -7,6 +7,7 @@
 //
 // In a private network, an heir uses the key of the owner before it (registry-contract/names/team.ts).
 
+import { skewsMsMax } from '../base/signed-texts.ts'
 import type { Succession } from '../registry-contract/names/team.ts'
 
 export interface HandoverOffer {
@@ -39,7 +40,7 @@ export interface TenureOptions {
 /** An offer ends before the grace period of 90 days can, so nobody gets data by registering an expired name. */
 export const offerMs = 30 * 86_400_000
 /** The clocks of the owner and of the edge may differ by this. */
-export const offerSkewMsMax = 600_000
+export const offerSkewMsMax = skewsMsMax['hand-over of data']
 
 /** A key is the label, or the label with an underscore and more. No label contains an underscore. */
 export const labelOfTenure = (key: string): string => key.split('_', 1)[0]!

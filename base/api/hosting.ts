@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { about, hex, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../schema.ts'
+import { textToSign } from '../signed-texts.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
 const measuredMachine = v.object({
@@ -276,15 +277,14 @@ export function orderText(
   name: string,
   { root, service, action, at }: Omit<ServiceOrder, 'signature'>,
 ): string {
-  const terms = {
+  return textToSign('INXT order for services', {
     network,
     name,
     version: root,
     service: service || '*',
     action,
-    at: new Date(at).toISOString(),
-  }
-  return ['INXT order for services', ...Object.entries(terms).map(term => term.join(': '))].join('\n')
+    at: new Date(at),
+  })
 }
 
 export type EngineName = Infer<typeof engine>

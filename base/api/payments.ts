@@ -3,6 +3,7 @@
 
 import * as v from 'valibot'
 import { about, hex, type Infer, recordOf, wholeNumber } from '../schema.ts'
+import { textToSign } from '../signed-texts.ts'
 import { defineRoutes, numberParameter } from './route.ts'
 
 /** Routes give this reason for what they answered in release 42b76520. */
@@ -52,7 +53,7 @@ export type Voucher = Infer<typeof voucher>
 
 /** An account signs this text to read statements. It is valid only on a channel that `holder` has opened. */
 export function statementText(network: string, holder: string): string {
-  return `INXT statements of use\nnetwork: ${network}\nholder: ${holder}`
+  return textToSign('INXT statements of use', { network, holder })
 }
 
 export const paymentApi = defineRoutes({

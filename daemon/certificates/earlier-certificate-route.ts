@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
+import { isJustSigned } from '../../base/signed-texts.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Overlay } from '../overlay/overlay.ts'
@@ -24,7 +25,6 @@ export interface EarlierRouteOptions extends Pick<Overlay, 'peer' | 'sign' | 'se
   readonly date: () => number
 }
 
-const ageMsMax = 300_000
 const verify = createVerify()
 
 export class EarlierCertificateRoute {
@@ -43,7 +43,8 @@ export class EarlierCertificateRoute {
     const at = Number(time)
     // Cheap checks come first, because anybody may send requests.
     if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not name it for this host')
-    if (!(Math.abs(date() - at) <= ageMsMax)) throw refusal(host, peer, 'its clock or ours is wrong')
+    if (!isJustSigned('request of a peer over HTTP', at, date()))
+      throw refusal(host, peer, 'its clock or ours is wrong')
     if (!verify(publicKeyOf(peer), signedText('question', host, peer, self, at), bytesOf(proof)))
       throw refusal(host, peer, 'the signature of the request is not valid')
     const id = `${peer} ${host} ${at}`

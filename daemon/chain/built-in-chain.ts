@@ -12,6 +12,7 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../base/schema.ts'
+import { isJustSigned } from '../../base/signed-texts.ts'
 import { edgeDefaultsOf } from '../../config/certificate-settings.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -61,8 +62,6 @@ const listedMax = 16
 const waitingMax = 512
 /** A client network may keep the ledger busy for this many ms. */
 const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
-/** The request of the operator comes from this machine, so the clocks agree. */
-const requestAgeMsMax = 60_000
 
 interface Parts {
   readonly context: EdgeContext
@@ -327,7 +326,7 @@ export class BuiltIn implements Rpc {
     if (envelope.key !== this.#self)
       throw new Fault('access/denied', 'the request lacks the key of this edge')
     const request = openEnvelope(envelope, purpose, schema)
-    if (Math.abs(Date.now() - request.at) > requestAgeMsMax)
+    if (!isJustSigned('request to the own edge', request.at, Date.now()))
       throw new Fault('access/denied', 'the request is too old')
     return request
   }

@@ -5,6 +5,7 @@
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parse } from '../../base/schema.ts'
+import { isJustSigned, textToSign } from '../../base/signed-texts.ts'
 import type { Rpc } from '../io/rpc-endpoint.ts'
 import { signerOfText } from '../signed/signed-text.ts'
 
@@ -21,10 +22,9 @@ export const noEdgeDefaults: EdgeDefaults = { authority: '', contact: '' }
 /** Its parameters are the time in ms since the epoch, and the signature of an administrator. */
 export const edgeDefaultsMethod = 'inxt_edgeDefaults'
 const paramsSchema = v.tuple([v.number(), v.string()])
-const clockToleranceMs = 600_000
 
 const textOf = (chainId: number, at: number): string =>
-  `INXT: show the settings for a new edge\nchain: ${chainId}\ntime: ${at}`
+  textToSign('INXT: show the settings for a new edge', { chain: chainId, time: at })
 
 /** `at` is the present time. Faults: access/denied, and those of the chain. */
 export async function askForEdgeDefaults(
@@ -40,7 +40,7 @@ export async function askForEdgeDefaults(
 /** Returns the account that asks. Faults: input/invalid, access/denied. */
 export function askerOfEdgeDefaults(chainId: number, params: unknown, now: number): string {
   const [at, signature] = parse(paramsSchema, params, 'input/invalid', 'the request')
-  if (Math.abs(now - at) > clockToleranceMs)
+  if (!isJustSigned('settings for a new edge', at, now))
     throw new Fault(
       'access/denied',
       'the clocks of this machine and of the edge differ by more than 10 minutes',

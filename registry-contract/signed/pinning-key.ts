@@ -10,6 +10,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 
 import { base32 } from 'multiformats/bases/base32'
 import type { Pin, PinNote } from '../../base/api/following.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface PinnedSite {
@@ -26,7 +27,7 @@ export const pinSource = (key: string): string => key + pinsDomain
 export const isPinSource = (source: string): boolean => source.endsWith(pinsDomain)
 
 export function permitText({ network, name }: PinnedSite, key: string): string {
-  return `INXT pinning key\nnetwork: ${network}\nname: ${name}\nkey: ${key}`
+  return textToSign('INXT pinning key', { network, name, key })
 }
 
 export function signerOfPermit(
@@ -93,7 +94,7 @@ export function signerOfPin(site: PinnedSite, note: PinNote): string | undefined
 const markOf = (permit: string): string => Buffer.from(permit.slice(2, 130), 'hex').toString('base64url')
 
 const accountText = (site: PinnedSite, note: Pick<PinNote, 'key' | 'at' | 'pin'>): string =>
-  `${noteText(site, note)}\nkey: ${note.key}`
+  noteText(site, note, note.key)
 
 /** Whether the key of the note has signed it. The caller checks the permit. */
 export function isSignedNote(site: PinnedSite, note: PinNote): boolean {
@@ -106,7 +107,11 @@ export function isSignedNote(site: PinnedSite, note: PinNote): boolean {
   }
 }
 
-function noteText({ network, name }: PinnedSite, { at, pin }: { at: number; pin?: Pin | undefined }): string {
+function noteText(
+  { network, name }: PinnedSite,
+  { at, pin }: { at: number; pin?: Pin | undefined },
+  key?: string,
+): string {
   const fields = JSON.stringify([pin?.cid, pin?.name, pin?.origins, pin?.meta])
-  return `INXT pin\nnetwork: ${network}\nname: ${name}\nat: ${at}\npin: ${fields}`
+  return textToSign('INXT pin', { network, name, at, pin: fields, key })
 }

@@ -3,6 +3,7 @@
 // It is a text that a member or a key has signed (EIP-191), so no edge stores a list of links. A text record of the
 // name counts how often the links were revoked (access-rules.ts).
 
+import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface LinkTerms {
@@ -15,7 +16,7 @@ export interface LinkTerms {
 export const linkGenerationKey = 'inxt.preview-links'
 
 export function linkText({ network, hostLabel, generation }: LinkTerms): string {
-  return `INXT preview link\nnetwork: ${network}\npreview: ${hostLabel}\ngeneration: ${generation}`
+  return textToSign('INXT preview link', { network, preview: hostLabel, generation })
 }
 
 /** `signature` is 0x and 65 bytes in hexadecimal digits. */

@@ -4,6 +4,7 @@
 // of the name counts how often the owner has revoked the keys (access-rules.ts).
 
 import { Fault } from '../../base/fault.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface PurgeTerms {
@@ -18,8 +19,7 @@ export interface PurgeTerms {
 export const purgeGenerationKey = 'inxt.purge-keys'
 
 export function purgeKeyText({ network, name, untilS, generation }: PurgeTerms): string {
-  const until = new Date(1000 * untilS).toISOString()
-  return `INXT purge key\nnetwork: ${network}\nname: ${name}\nuntil: ${until}\ngeneration: ${generation}`
+  return textToSign('INXT purge key', { network, name, until: new Date(1000 * untilS), generation })
 }
 
 /** `signature` is 0x and 65 bytes in hexadecimal digits. The edge knows the network, and the URL has the name. */

@@ -3,6 +3,7 @@
 // signed text is written for the people who see it in a wallet. See docs/decisions/0006.
 
 import { Fault } from '../../base/fault.ts'
+import { type Title, textToSign } from '../../base/signed-texts.ts'
 import { isLabel } from '../names/label.ts'
 import { signaturePattern } from './contract-signature.ts'
 import { signerOfText } from './signed-text.ts'
@@ -52,27 +53,31 @@ export const trialRoot = 'trial'
 export const grantLifeMsMax = 60 * 60 * 1000
 const headerLengthMax = 4500
 
-export function grantText(grant: Omit<Grant, 'signature'>): string {
-  const { holder } = grant
-  return (
-    termsText(grant) + (holder === undefined ? '' : `\nnetwork: ${holder.network}\nholder: ${holder.key}`)
-  )
-}
+const titlesOfWords = new Map<string, Title>([
+  [statisticsRoot, 'INXT statistics'],
+  [logsRoot, 'INXT logs'],
+  [secretsRoot, 'INXT secret names'],
+  [valuesRoot, 'INXT stored values'],
+  [keyUseRoot, 'INXT use of keys'],
+  [versionsRoot, 'INXT read versions'],
+  [notificationsRoot, 'INXT notifications'],
+])
 
-function termsText(grant: Omit<Grant, 'signature'>): string {
-  const until = new Date(grant.untilAt).toISOString()
-  if (grant.root === statisticsRoot) return `INXT statistics\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === logsRoot) return `INXT logs\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === secretsRoot) return `INXT secret names\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === valuesRoot) return `INXT stored values\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === keyUseRoot) return `INXT use of keys\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === versionsRoot) return `INXT read versions\nname: ${grant.name}\nuntil: ${until}`
-  if (grant.root === notificationsRoot) return `INXT notifications\nname: ${grant.name}\nuntil: ${until}`
-  const [, command] = commandPattern.exec(grant.root) ?? []
-  if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
-  if (grant.root.startsWith(trialRoot))
-    return `INXT trial\nname: ${grant.name}\nroot: ${grant.root.slice(trialRoot.length)}\nuntil: ${until}`
-  return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
+export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signature'>): string {
+  const text = (title: Title, subject = {}): string =>
+    textToSign(title, {
+      name,
+      ...subject,
+      until: new Date(untilAt),
+      network: holder?.network,
+      holder: holder?.key,
+    })
+  const title = titlesOfWords.get(root)
+  if (title !== undefined) return text(title)
+  const [, command] = commandPattern.exec(root) ?? []
+  if (command !== undefined) return text('INXT command', { command })
+  if (root.startsWith(trialRoot)) return text('INXT trial', { root: root.slice(trialRoot.length) })
+  return text('INXT upload', { root })
 }
 
 export function isGrantText(text: string): boolean {

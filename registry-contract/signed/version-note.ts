@@ -4,15 +4,20 @@
 // edge from inventing one.
 
 import type { VersionNote } from '../../base/api/publisher.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
 export function noteText(network: string, name: string, note: Omit<VersionNote, 'signature'>): string {
-  const lines = note.versions.map(
+  const version = note.versions.map(
     ({ root, branch, commit, isModified, message }) =>
-      `version: ${root} ${JSON.stringify({ branch, commit, isModified, message })}`,
+      `${root} ${JSON.stringify({ branch, commit, isModified, message })}`,
   )
-  const head = `INXT ${note.isPreview ? 'preview' : 'kept versions'}\nname: ${name}\nnetwork: ${network}`
-  return [head, `at: ${new Date(note.at).toISOString()}`, ...lines].join('\n')
+  return textToSign(note.isPreview ? 'INXT preview' : 'INXT kept versions', {
+    name,
+    network,
+    at: new Date(note.at),
+    version,
+  })
 }
 
 /** Returns the address that signed, in lower case, or undefined for an invalid signature. */

@@ -8,6 +8,7 @@ import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { type Infer, parse, parseJson, wholeNumber } from '../../base/schema.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 
 /** A write lists this many of the writes to its record set that its author knew. */
@@ -178,11 +179,11 @@ export const idOf = (bodyText: string): string => hash('sha256', bodyText)
 
 /** Returns the text that a wallet (EIP-191) or a key signs. */
 export function changeText({ network, domain, owner }: LogId, id: string): string {
-  return `INXT change of DNS records\nnetwork: ${network}\ndomain: ${domain}\nowner: ${owner}\nchange: ${id}`
+  return textToSign('INXT change of DNS records', { network, domain, owner, change: id })
 }
 
 export function certificateText(network: string, keyId: string): string {
-  return `INXT key for changes of DNS records\nnetwork: ${network}\nkey: ${keyId}`
+  return textToSign('INXT key for changes of DNS records', { network, key: keyId })
 }
 
 /** A box opens for one log only, so that another claimant cannot copy it and ask an edge for its content. */

@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
+import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
 export const secretBytesMax = 8192
@@ -32,8 +33,7 @@ export type SiteSecret = Readonly<v.InferOutput<typeof siteSecret>>
 /** The text contains a hash, because wallets show and keep what they sign. */
 export function secretText(name: string, { key, value, at, network }: Omit<SiteSecret, 'signature'>): string {
   const hash = value === null ? 'removed' : createHash('sha256').update(value).digest('hex')
-  const text = `INXT secret\nname: ${name}\nsecret: ${key}\nvalue: ${hash}\nat: ${new Date(at).toISOString()}`
-  return network === undefined ? text : `${text}\nnetwork: ${network}`
+  return textToSign('INXT secret', { name, secret: key, value: hash, at: new Date(at), network })
 }
 
 /** An edge refuses a secret with this text if it has a later one. Release 49330af7 uses the same words. */

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { defineRoutes } from '../../base/api/route.ts'
 import { about, type Infer } from '../../base/schema.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 
 const offer = v.object({
   to: about(
@@ -38,6 +39,5 @@ export function offerText(
   name: string,
   { to, at }: Omit<Infer<typeof offer>, 'signature'>,
 ): string {
-  const time = new Date(at).toISOString()
-  return `INXT hand-over of data\nnetwork: ${network}\nname: ${name}\nto: ${to ?? 'nobody'}\nat: ${time}`
+  return textToSign('INXT hand-over of data', { network, name, to: to ?? 'nobody', at: new Date(at) })
 }

@@ -7,6 +7,7 @@
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { hex, type Infer } from '../../base/schema.ts'
+import { isJustSigned } from '../../base/signed-texts.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host, Service } from '../host.ts'
@@ -36,7 +37,7 @@ export async function openHandover(host: Host): Promise<Service> {
       const offer = { from: sites.ownerOf(name) ?? '', ...body }
       if (!mayOffer(host, name, signerOf(host, name, offer))) throw unsigned(name)
       if (offer.to === offer.from) throw new Fault('input/invalid', `${name} belongs to ${offer.to} already`)
-      if (Math.abs(date() - offer.at) > offerSkewMsMax)
+      if (!isJustSigned('hand-over of data', offer.at, date()))
         throw new Fault('access/denied', 'the offer was not signed just now: is one of the two clocks wrong?')
       offers.add(name, offer)
       // Another edge may have sent the same offer first.

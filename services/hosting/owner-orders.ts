@@ -5,6 +5,7 @@
 
 import { hostingApi, orderText, type ServiceOrder } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
+import { isJustSigned, skewsMsMax } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -17,7 +18,6 @@ export interface ServiceOrders {
   of(name: string): readonly ServiceOrder[]
 }
 
-const skewMsMax = 300_000
 /** Only the route knows the scopes of a deploy key. So edges accept any publisher, who could unpublish it too. */
 const actions = ['command', 'publish'] as const
 
@@ -31,7 +31,8 @@ export async function openServiceOrders(host: Host, find: FindApplication): Prom
     schema: hostingApi.order.body,
     subjectOf: ({ service }) => service,
     judge(name, order, known) {
-      if (order.root !== sites.rootOf(name) || order.at > date() + skewMsMax) return 'old'
+      if (order.root !== sites.rootOf(name) || order.at > date() + skewsMsMax['order for services'])
+        return 'old'
       if (known?.root === order.root && byDate(order, known) <= 0) return 'old'
       const signer = signerOf(name, order)
       if (actions.some(action => sites.may(signer, action, name))) return 'new'
@@ -62,7 +63,7 @@ export async function openServiceOrders(host: Host, find: FindApplication): Prom
       })
     const isOverruled = of(name).some(one => ['', order.service].includes(one.service) && one.at > order.at)
     const isLast = order.service !== '' || of(name).every(({ at }) => at <= order.at)
-    if (Math.abs(date() - order.at) > skewMsMax || isOverruled || !isLast)
+    if (!isJustSigned('order for services', order.at, date()) || isOverruled || !isLast)
       throw new Fault('access/denied', 'the order is not the latest one: is one of the clocks wrong?')
     orders.add(name, order)
     await Promise.all([orders.saved(), orders.spread(name, order)])

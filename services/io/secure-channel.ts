@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { isJustSigned } from '../../base/signed-texts.ts'
 
 export interface ChannelKeys {
   readonly self: string
@@ -20,8 +21,6 @@ export interface ChannelKeys {
 
 const purpose = 'application'
 const keyBytes = 32
-/** Clocks of edges differ by seconds. */
-const ageMsMax = 300_000
 
 export function requestChannel(
   { self, sign, seal, now }: Pick<ChannelKeys, 'self' | 'sign' | 'seal' | 'now'>,
@@ -46,7 +45,10 @@ export function acceptChannel(
   const at = Number(time)
   const box = Buffer.from(sealed, 'base64url')
   const signed = signedBytes(from, self, application, at, box)
-  if (!(Math.abs(now() - at) <= ageMsMax) || !verify(from, signed, Buffer.from(signature, 'base64url')))
+  if (
+    !isJustSigned('request of a peer over HTTP', at, now()) ||
+    !verify(from, signed, Buffer.from(signature, 'base64url'))
+  )
     throw new Fault('access/denied', 'the request has no valid signature of an edge')
   return { key: open(box, purpose), from }
 }

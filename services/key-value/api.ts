@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { defineRoutes } from '../../base/api/route.ts'
 import { about } from '../../base/schema.ts'
+import { textToSign } from '../../base/signed-texts.ts'
 
 export const storeApi = defineRoutes({
   recover: {
@@ -32,6 +33,5 @@ export const storeApi = defineRoutes({
 
 /** Returns the text to sign (EIP-191). It names one edge, so that nobody can repeat it behind a partition. */
 export function recoveryText(network: string, name: string, address: string, at: number): string {
-  const time = new Date(at).toISOString()
-  return `INXT recovery of a store\nnetwork: ${network}\nname: ${name}\nedge: ${address}\nat: ${time}`
+  return textToSign('INXT recovery of a store', { network, name, edge: address, at: new Date(at) })
 }

@@ -6,6 +6,7 @@
 // Passwords of release 42b76520 have only the end and the signature. They count as generation 0.
 
 import { LRUCache } from 'lru-cache'
+import { textToSign } from '../../base/signed-texts.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
@@ -33,10 +34,12 @@ export interface ValuePassword {
 }
 
 export function passwordText({ name, untilAt, binding }: PasswordTerms): string {
-  const text = `INXT values\nname: ${name}\nuntil: ${new Date(untilAt).toISOString()}`
-  if (binding === undefined) return text
-  const { network, edge = 'any', generation } = binding
-  return `${text}\nnetwork: ${network}\nedge: ${edge}\ngeneration: ${generation}`
+  const bound = binding && {
+    network: binding.network,
+    edge: binding.edge ?? 'any',
+    generation: binding.generation,
+  }
+  return textToSign('INXT values', { name, until: new Date(untilAt), ...bound })
 }
 
 /** `signature` is that of `passwordText`. */

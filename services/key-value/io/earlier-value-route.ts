@@ -7,6 +7,7 @@ import { createCipheriv } from 'node:crypto'
 import { peerApi } from '../../../base/api/peers.ts'
 import { concatBytes, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
+import { isJustSigned, skewsMsMax } from '../../../base/signed-texts.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
@@ -21,7 +22,6 @@ const purpose = 'values'
 const keyBytes = 32
 /** Each key encrypts only one answer. */
 const nonce = new Uint8Array(12)
-const ageMsMax = 300_000
 
 export function earlierValueRoute(
   { peers, date }: ExchangeHost,
@@ -36,7 +36,7 @@ export function earlierValueRoute(
     }
     const id = Buffer.from(body.subarray(0, keyBytes)).toString('latin1')
     if (answered.has(id)) throw new Fault('access/denied', 'the question was answered before')
-    answered.set(id, date() + 2 * ageMsMax)
+    answered.set(id, date() + 2 * skewsMsMax['request of a peer over HTTP'])
   }
   return serve(
     peerApi.values,
@@ -45,7 +45,7 @@ export function earlierValueRoute(
       async check({ fields, bytes }) {
         const [from = '', time, signature = ''] = (fieldValue(fields, 'authorization') ?? '').split('~')
         const isSigned =
-          Math.abs(date() - Number(time)) <= ageMsMax &&
+          isJustSigned('request of a peer over HTTP', Number(time), date()) &&
           peers.live().some(({ peer }) => peer === from) &&
           peers.verify(
             from,

@@ -6,6 +6,7 @@ import { FairShare } from '../../../base/limits/fair-share.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { parseJson } from '../../../base/schema.ts'
+import { isJustSigned } from '../../../base/signed-texts.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { type CallerCheck, type Permit, serve } from '../../../edge/serve-route.ts'
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
@@ -41,8 +42,6 @@ export interface Stores {
 /** The commands of all clients of the embedded store may take this much memory while they are read. */
 const commandMemoryBytes = 256 * 1024 * 1024
 const reviewMs = 5000
-/** The clocks of the owner and of the edge may differ by this. */
-const skewMsMax = 120_000
 
 /** Faults: config/unreadable, config/invalid. */
 export async function openStores(host: Host, logs: StoreLogs, values: ReplicatedValues): Promise<Stores> {
@@ -153,7 +152,7 @@ function recoveryRoute(host: Host, stores: SiteStores): Routes {
         'bytes/malformed',
         'the body of the request',
       )
-      if (Math.abs(date() - at) > skewMsMax)
+      if (!isJustSigned('recovery of a store', at, date()))
         throw new Fault(
           'access/denied',
           'the request was not signed just now: is one of the two clocks wrong?',
