@@ -1,5 +1,5 @@
-// What docs/payments.md promises, with the production figures and the real contracts. The tests share one chain, and
-// each has owners of its own.
+// What docs/open-networks/payments.md promises, with the production figures and the real contracts. The tests share
+// one chain, and each has owners of its own.
 
 import assert from 'node:assert/strict'
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'

@@ -160,7 +160,9 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
   const { dues, takesVouchers } = unpaid
   if (!takesVouchers && !(await new PaymentContracts(chain).isOpen()))
     throw new Fault('payment/refused', 'The payment contract in chain.addresses accepts no bills now.', {
-      hint: 'The network is changing its contract (docs/payments.md). The edge keeps its earnings for 90 days.',
+      hint:
+        'The network is changing its contract (docs/open-networks/payments.md). ' +
+        'The edge keeps its earnings for 90 days.',
     })
   const output = createTerminal(options.json ? process.stderr : process.stdout)
   if (unpaid.claims.length === 0) return options.json ? printJson([]) : printUnpaid(output, unpaid)

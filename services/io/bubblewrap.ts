@@ -11,7 +11,7 @@ const installHint = 'Run `sudo apt-get install bubblewrap` on this machine. Rest
 const namespacesHint = 'Allow user namespaces on this machine. Restart an edge afterwards.'
 const appArmorHint =
   'AppArmor restricts user namespaces. In a private network, run `sudo inxt edge join` on this server. ' +
-  'For other cases, see "Supported systems" in docs/operating/running-it.md.'
+  'For other cases, see "Supported systems" in docs/installation.md.'
 
 /** With these arguments, a process has no network, no capabilities and no view of other processes. */
 export const isolation = [

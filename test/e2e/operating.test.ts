@@ -221,9 +221,9 @@ describe('from the documentation alone', { skip: missing }, () => {
     callEdge({ address: machines.address(host), httpPort: 80 }, edgeApi.status)
 
   test('three operators bring up edges', async t => {
-    const page = 'operating.md'
+    const page = 'open-networks/edges.md'
     const start = async (host: number): Promise<void> => {
-      await runAll(host, page, 'Install')
+      await runAll(host, 'installation.md', 'The release archive')
       await runAll(host, page, 'Configure')
       for (const command of await commandsIn(page, 'Start'))
         if (!command.includes('inxt doctor')) await run(host, command)
@@ -281,15 +281,15 @@ describe('from the documentation alone', { skip: missing }, () => {
   })
 
   test('an edge is restored on an empty disk and upgraded, another one leaves', async () => {
-    await runAll(1, 'operating.md', 'Back up')
+    await runAll(1, 'open-networks/edges.md', 'Back up')
     const files = (await run(1, "find /var/lib/inxt -type f -printf '%P\\n'")).stdout.trim().split('\n')
     const unlisted = files.filter(path => isBackedUp(path) === undefined)
     assert.deepEqual(unlisted, [], 'Add these files to a list in daemon/backup/data-files.ts.')
     const { peer, certificates } = await statusOf(1)
     await run(1, 'systemctl disable --now inxt-edge')
     await run(1, 'rm -r /etc/inxt /var/lib/inxt')
-    await runAll(1, 'operating.md', 'Restore')
-    await runAll(1, 'operating.md', 'Upgrade')
+    await runAll(1, 'open-networks/edges.md', 'Restore')
+    await runAll(1, 'installation.md', 'Upgrade the archive')
     await until(
       'the new release serves',
       60_000,
@@ -298,7 +298,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     )
     const restored = await statusOf(1)
     assert.deepEqual([restored.peer, restored.certificates.held], [peer, certificates.held])
-    const [leave] = await commandsIn('operating.md', 'Leave')
+    const [leave] = await commandsIn('open-networks/edges.md', 'Leave')
     assert.match((await run(3, leave!)).stdout, /Nobody names this edge/)
     await until(
       'DNS names two edges',
@@ -309,7 +309,7 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   test('without the chain, doctor and status still check the edges', async () => {
     await endpoint.close()
-    const [doctor] = (await commandsIn('operating.md', 'Start')).slice(-1)
+    const [doctor] = (await commandsIn('open-networks/edges.md', 'Start')).slice(-1)
     const { stdout } = await run(2, `${doctor}; test $? = 1`)
     for (const line of [/✖ endpoint/, /✔ edge/, /DNS names this edge/, /✔ add-ons/])
       assert.match(stdout, line)

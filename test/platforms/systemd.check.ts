@@ -45,7 +45,7 @@ describe('under systemd', () => {
   async function replaceMachine(): Promise<void> {
     await machine?.[Symbol.asyncDispose]()
     machine = await bootMachine(join(folder, `machine${++machines}`), shared())
-    await follow('operating.md', 'Install', '', /\bnft\b/)
+    await follow('installation.md', 'The release archive', '', /\bnft\b/)
   }
 
   const functionAt = (address: string, host: string): Promise<string> =>
@@ -77,14 +77,14 @@ describe('under systemd', () => {
   after(() => stack.disposeAsync())
 
   test('the edge runs functions at the ports of the Internet', async () => {
-    await follow('operating.md', 'Configure', '127.0.0.2', /wallet fund|doctor/)
+    await follow('open-networks/edges.md', 'Configure', '127.0.0.2', /wallet fund|doctor/)
     const { address } = JSON.parse(await machine.run('cat /var/lib/inxt/operator.json'))
     await machine.run('inxt network use example')
     for (const currency of ['inxt', 'eth'])
       await machine.run(
         `inxt wallet send 0x${address} 1000 --currency ${currency} --wallet renewal-wallet.json --yes`,
       )
-    await follow('operating.md', 'Start', '', /inxt doctor/)
+    await follow('open-networks/edges.md', 'Start', '', /inxt doctor/)
     await machine.run('inxt publish site mysite --wallet renewal-wallet.json --yes')
     await functionAt('127.0.0.2', 'mysite.inxt')
     assert.match(await machine.run('inxt doctor'), /✔ add-ons/)
@@ -121,9 +121,9 @@ describe('under systemd', () => {
   })
 
   test('the only edge returns with its site on an empty machine at another address', async () => {
-    await follow('operating.md', 'Back up')
+    await follow('open-networks/edges.md', 'Back up')
     await replaceMachine()
-    await follow('operating.md', 'Restore', '127.0.0.3')
+    await follow('open-networks/edges.md', 'Restore', '127.0.0.3')
     await functionAt('127.0.0.3', 'mysite.inxt')
     await until('DNS names the new address', 60_000, async () =>
       (await digShort('127.0.0.3', 53, 'mysite.inxt')).find(address => address === '127.0.0.3'),

@@ -40,7 +40,7 @@ const allocator = [
   processors,
 ]
 const trialMs = 30_000
-const systemsHint = 'See "Supported systems" in docs/operating/running-it.md.'
+const systemsHint = 'See "Supported systems" in docs/installation.md.'
 
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
 export async function openSandbox(): Promise<Sandbox> {
