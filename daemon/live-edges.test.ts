@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { toHex } from '../base/bytes.ts'
 import { peerIdOf } from '../overlay/peer-id.ts'
 import { encodeProvider } from '../overlay/records/value-formats.ts'
-import { completeProviders, liveEdges, nearestFirst, nearestStable, tlsPortOf } from './live-edges.ts'
+import { completeProviders, liveEdges, nearestFirst, nearestStable } from './live-edges.ts'
 
 const key = (byte: number): Uint8Array => new Uint8Array(32).fill(byte)
 const entry = (byte: number) => ({
@@ -43,13 +43,6 @@ test('an edge that is still fetching a site is no provider yet', () => {
     ['127.0.1.1'],
   )
   assert.deepEqual(completeProviders(edges, []), [])
-})
-
-test('returns the TLS port only if all edges have the same', () => {
-  const portOf = (...ports: number[]): number =>
-    tlsPortOf(ports.map((httpsPort, i) => ({ ...entry(i), httpsPort, peer: member(i).id })))
-  assert.deepEqual([portOf(), portOf(443), portOf(443, 443)], [0, 443, 443])
-  assert.deepEqual([portOf(443, 0), portOf(0, 443), portOf(443, 8443), portOf(0, 0)], [0, 0, 0, 0])
 })
 
 test('nearest edges come first, and edges with a similar round trip alternate', () => {

@@ -11,9 +11,6 @@ import { decodeProvider } from '../overlay/records/value-formats.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import { bandsOf, inProportion } from '../resolver/selection/distance-bands.ts'
 
-/** An edge offers these ALPN protocols at its `httpsPort`. */
-export const siteAlpn = ['h2', 'http/1.1']
-
 export interface LiveEdge extends EdgeEntry {
   readonly peer: PeerId
 }
@@ -48,16 +45,6 @@ export function completeProviders(
   const complete = records.filter(({ value }) => decodeProvider(value).isComplete)
   const peers = new Set(complete.map(({ publisher }) => publisher))
   return edges.filter(({ peer }) => peers.has(peer))
-}
-
-/**
- * The port at which all of `edges` serve TLS, or 0 if it differs. All edges must agree because they alternate
- * in answers: a browser that saw an HTTPS record for some edges connects to the others with TLS at that port as
- * well.
- */
-export function tlsPortOf(edges: readonly LiveEdge[]): number {
-  const port = edges[0]?.httpsPort ?? 0
-  return edges.every(({ httpsPort }) => httpsPort === port) ? port : 0
 }
 
 /**

@@ -95,8 +95,7 @@ describe('rules of the source', () => {
         const other = normalize(join(dirname(path), target!))
         const [from, to] = [serviceOf(path), serviceOf(other)]
         const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'key-value')
-        const sharesHealthChecks = from === 'domains' && to === 'discovery'
-        return isAllowed || sharesHealthChecks ? [] : [`${path} imports ${other}`]
+        return isAllowed ? [] : [`${path} imports ${other}`]
       }),
     )
     expectNone(findings)

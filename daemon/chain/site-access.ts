@@ -24,12 +24,12 @@ import {
   type Scope,
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
+import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { agreedViews } from './agreed-calls.ts'
 import type { ChainPart } from './chain.ts'
-import { ContractOwners } from './contract-owners.ts'
 import { CurrentRights, isAbsent } from './current-rights.ts'
 import { KeyUses, savedUse } from './key-uses.ts'
 

@@ -5,6 +5,7 @@ import { LRUCache } from 'lru-cache'
 import { publisherApi } from '../../base/api/publisher.ts'
 import type { GrantAction } from '../../base/api/route.ts'
 import { assert, Fault } from '../../base/fault.ts'
+import type { ClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck, Permit, UncheckedRequest } from '../../edge/serve-route.ts'
@@ -22,7 +23,6 @@ import {
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
-import type { ClientLimits } from './api-rate-limits.ts'
 
 export interface GrantCheckOptions {
   readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner' | 'confirmRights'>

@@ -7,6 +7,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
+import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { encodeJson } from '../../edge/json-response.ts'
@@ -15,7 +16,6 @@ import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readCheckpoint } from '../../registry-contract/io/checkpoint-file.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
-import { createClientLimits } from './api-rate-limits.ts'
 
 /** No command needs more edges. Each takes about 250 bytes of the response. */
 const edgesMax = 1000

@@ -1,11 +1,11 @@
 // Connects the privacy of a team (team-privacy.ts) to the registry, the kept versions and the block store.
 
 import { realClock } from '../../base/io/clock.ts'
+import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { siteFiles } from '../../services/site-files.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
-import { createClientLimits } from '../http/api-rate-limits.ts'
 import type { Network } from '../live-network.ts'
 import { TeamPrivacy } from './team-privacy.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'

@@ -1,4 +1,4 @@
-// Health checks of the owners' own servers. They work as those of services do (services/discovery/health-reports.ts):
+// Health checks of the owners' own servers. They work as those of services do (services/health-reports.ts):
 // three edges check each server, and tell all others which of theirs fail.
 
 import * as v from 'valibot'
@@ -10,9 +10,9 @@ import type { Network } from '../../daemon/live-network.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { checkPattern } from '../../resolver/changes/change.ts'
 import type { Server } from '../../resolver/changes/zone-records.ts'
-import { createObservers, FailureReports, healthiest } from '../discovery/health-reports.ts'
-import { probe } from '../discovery/io/health-check.ts'
-import { type Checks, createChecks } from '../discovery/run-health-checks.ts'
+import { createObservers, FailureReports, healthiest } from '../health-reports.ts'
+import { probe } from '../io/health-check.ts'
+import { type Checks, createChecks } from '../run-health-checks.ts'
 
 const request = v.object({ failing: v.array(v.string()) })
 /** An observer repeats its report every ten seconds while a server fails. */

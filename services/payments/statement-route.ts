@@ -3,11 +3,11 @@
 import { paymentApi, statementText } from '../../base/api/payments.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
-import type { ContractOwners } from '../../daemon/chain/contract-owners.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import { pricesToJson } from '../../registry-contract/payments/prices.ts'
+import type { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Ledger } from './io/ledger.ts'
 

@@ -17,7 +17,7 @@ import type { SignedRecord } from '../../../overlay/records/record.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
 import { domainBelow } from '../../../services/discovery/instance.ts'
-import { probe } from '../../../services/discovery/io/health-check.ts'
+import { probe } from '../../../services/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import {
   createTerminal,

@@ -12,7 +12,6 @@ import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { parseIpv4, parseIpv6 } from '../../../base/ip-address.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
-import { siteAlpn } from '../../../daemon/live-edges.ts'
 import {
   type AdmittedEdge,
   addressSets,
@@ -27,6 +26,7 @@ import type { RecordData } from '../../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
 import { createZone } from '../../../resolver/zone/build-zone.ts'
 import { linkName } from '../../../resolver/zone/domain-zone.ts'
+import { siteAlpn } from '../../../resolver/zone/edge-tls.ts'
 import { linkSet } from '../../../resolver/zone/suffix-zone.ts'
 
 /** Short, because edges come and go. Other records keep the owner's TTL. */

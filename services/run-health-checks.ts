@@ -4,9 +4,15 @@
 // while something fails, for edges that missed it.
 
 import { CheckResults } from './health-reports.ts'
-import type { Instance } from './instance.ts'
 
-type Checked = Pick<Instance, 'id' | 'hosts' | 'port' | 'check'>
+interface Checked {
+  readonly id: string
+  /** The first permitted address is checked. */
+  readonly hosts: readonly string[]
+  readonly port: number
+  /** It is `none`, `tcp`, `udp`, or `http:` with a path. */
+  readonly check: string
+}
 
 export interface ChecksOptions {
   /** Returns the instances that this edge checks. */

@@ -8,7 +8,7 @@ import { LRUCache } from 'lru-cache'
 import { Fault } from '../../base/fault.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
-import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
+import { type CallView, isSignedBy } from './contract-signature.ts'
 
 /** A signer who was removed from a contract loses access after this time. */
 const acceptedMs = 5000

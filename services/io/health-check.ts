@@ -2,7 +2,7 @@
 
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
-import { createHttpClient } from '../../../base/io/http-client.ts'
+import { createHttpClient } from '../../base/io/http-client.ts'
 
 export interface ProbeTarget {
   readonly host: string

@@ -5,10 +5,10 @@
 // twenty times a second until its site is replicated.
 
 import { LRUCache } from 'lru-cache'
-import { Fault } from '../../base/fault.ts'
-import { networkOf } from '../../base/ip-address.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
-import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import { Fault } from '../fault.ts'
+import { networkOf } from '../ip-address.ts'
+import { FairShare } from './fair-share.ts'
+import { RateLimiter } from './rate-limiter.ts'
 
 /** An eighth of the look-ups that an edge can have open (overlay/io/pgrid-records.ts). */
 const openLookupsMax = 64

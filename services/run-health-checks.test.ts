@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createChecks } from './run-health-checks.ts'
-import { testInstance } from './testing-instance.ts'
+
+const testInstance = (given: { id: string; hosts?: string[]; port?: number; check?: string }) => {
+  return { hosts: ['192.0.2.1'], port: 80, check: 'tcp', ...given }
+}
 
 test('reports a service after two failures, repeats that, and reports its return', async () => {
   const state = { now: 0, isUp: true, isThere: true }

@@ -4,11 +4,9 @@
 // while another instance of the same name remains; the last one goes when two observers agree. In a network with one
 // edge, that edge decides alone.
 
-import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { rendezvous } from '../../base/rendezvous-hash.ts'
-import { hasEnded } from '../../overlay/records/key-spaces.ts'
-import { type Instance, serviceOf } from './instance.ts'
+import { rendezvous } from '../base/rendezvous-hash.ts'
+import { hasEnded } from '../overlay/records/key-spaces.ts'
 
 export const observersMax = 3
 /** This is twice the number of instances that an edge holds. */
@@ -21,31 +19,6 @@ export interface FailureReport {
   readonly expiresAt: number
   /** It holds the ids of instances or of their checks. */
   readonly failing: ReadonlySet<string>
-}
-
-const checkIds = new WeakMap<Instance, string>()
-
-/**
- * The id of an instance omits its domain, type and check. So the tunnels of two sites share it if they have the same
- * name and edge. This id tells their checks apart.
- */
-export function checkIdOf(instance: Instance): string {
-  const { id, domain, type, check } = instance
-  const checkId =
-    checkIds.get(instance) ??
-    createHash('sha256').update(`${domain} ${type} ${id} ${check}`).digest('hex').slice(0, id.length)
-  checkIds.set(instance, checkId)
-  return checkId
-}
-
-/** Edges of release 42b76520 know only the ids of instances. A report uses one if all instances with it fail. */
-export function reportedIds(observed: readonly Instance[], failing: ReadonlySet<string>): Set<string> {
-  return new Set(
-    [...Map.groupBy(observed, ({ id }) => id)].flatMap(([id, same]) => {
-      const failed = same.map(checkIdOf).filter(checkId => failing.has(checkId))
-      return failed.length === same.length ? id : failed
-    }),
-  )
 }
 
 /** The returned function names the edges that check an instance. All edges agree on them. */
@@ -93,17 +66,6 @@ export class FailureReports {
     const failing = observers.map(observer => this.#reports.get(observer)?.failing)
     return failing.filter(ids => ids?.has(id) || ids?.has(checkId)).length
   }
-}
-
-/** Removes instances that fail. `failures` and `observers` are numbers for each instance. */
-export function withoutFailing<Kept extends Instance>(
-  instances: readonly Kept[],
-  failures: (instance: Kept) => number,
-  observers: (instance: Kept) => number,
-): Kept[] {
-  return [...Map.groupBy(instances, serviceOf).values()].flatMap(same =>
-    healthiest(same, failures, observers),
-  )
 }
 
 /** Returns those of the servers of one name that stay in answers. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isFault } from '../../base/fault.ts'
-import { createClientLimits } from './api-rate-limits.ts'
+import { isFault } from '../fault.ts'
+import { createClientLimits } from './client-limits.ts'
 
 const isLimited = (error: unknown): boolean => isFault(error, 'net/limited')
 
