@@ -5,16 +5,15 @@
 
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
-import { amountText } from '../base/text/token-amount.ts'
 import type { CostQuestion } from '../client/question.ts'
 import {
-  type CostSummary,
-  type Expense,
-  gasCostMax,
-  guessedPriceMax,
-  layer1Fee,
-  limitToShown,
-} from '../client/wallet/gas-cost.ts'
+  consentToCost,
+  consentToExpenses,
+  costQuestion,
+  requireBalance,
+  sendWithConsent,
+} from '../client/wallet/cost-consent.ts'
+import type { CostSummary, Expense } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { canAsk, currentCaller } from './command-caller.ts'
@@ -22,48 +21,19 @@ import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
 /** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
 export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: boolean): Promise<void> {
-  const { expenses, gasPrice, payer } = cost
-  const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
-  const inxt = expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
-  // Nothing costs anything on a private network.
-  if (gasPrice.max === 0n && inxt === 0n) return
-  const fee = layer1Fee(cost)
-  const wei = gas * gasPrice.now + fee
-  const row = (what: string, units: bigint | undefined, eth: bigint, amount = 0n): CostRow => ({
-    what,
-    gas: units?.toLocaleString('en') ?? '',
-    eth: amountText(eth),
-    inxt: amount === 0n ? '' : amountText(amount),
-  })
-  const rows = expenses.map(one => row(one.what, BigInt(one.gas), BigInt(one.gas) * gasPrice.now, one.inxt))
-  if (fee > 0n) rows.push(row('fee for layer 1', undefined, fee))
-  if (rows.length > 1) rows.push(row('total', gas, wei, inxt))
-  const priceMax = guessedPriceMax(cost)
-  const question: CostQuestion = {
-    kind: 'cost',
-    expenses: rows,
-    ethMax: amountText(gasCostMax(cost)),
-    gweiMax: priceMax === undefined ? undefined : amountText(priceMax * 10n ** 9n),
-    payer,
-    balance: {
-      eth: amountText(cost.eth, 'down'),
-      inxt: cost.inxt === undefined ? undefined : amountText(cost.inxt, 'down'),
-    },
-  }
-  if (currentCaller() === undefined) printCost(terminal, rows, question)
-  requireBalance(cost, wei, inxt)
+  const question = costQuestion(cost)
+  if (question === undefined) return
+  if (currentCaller() === undefined) printCost(terminal, question)
+  requireBalance(cost)
   if (!yes) await promptForConsent(question)
   terminal.line()
 }
 
-type CostRow = CostQuestion['expenses'][number] & { readonly gas: string }
-
-function printCost(terminal: Terminal, rows: readonly CostRow[], question: CostQuestion): void {
-  const { ethMax, gweiMax, payer, balance } = question
+function printCost(terminal: Terminal, { expenses, ethMax, gweiMax, payer, balance }: CostQuestion): void {
   terminal.line()
   terminal.table(
     ['', 'gas', 'ETH, about', 'INXT'],
-    rows.map(({ what, gas, eth, inxt }) => [what, gas, eth, inxt]),
+    expenses.map(({ what, gas, eth, inxt }) => [what, gas, eth, inxt]),
   )
   const tokens = balance.inxt === undefined ? '' : `, ${balance.inxt} INXT`
   terminal.line(`\n  At most ${ethMax} ETH for gas. ${payer} has ${balance.eth} ETH${tokens}.`)
@@ -85,9 +55,7 @@ export async function sendConfirmed(
   call: Call,
   options: SpendingOptions,
 ): Promise<Receipt> {
-  const expense = { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt: 0n }
-  await confirmExpenses(wallet, [expense], options)
-  return resultTerminal(options).step(what, () => wallet.send(call))
+  return sendWithConsent(payerOf(options), wallet, what, call)
 }
 
 /** `inxt` is the balance of the wallet, for expenses in INXT. Faults as above. */
@@ -97,9 +65,7 @@ export async function confirmExpenses(
   options: SpendingOptions,
   inxt?: bigint,
 ): Promise<void> {
-  const [gasPrice, eth] = await Promise.all([wallet.gasPrice(), wallet.balance()])
-  const cost = { expenses, gasPrice, eth, ...(inxt !== undefined && { inxt }), payer: wallet.address }
-  await confirmSpending(wallet, cost, noticeTerminal(options), options.yes)
+  await consentToExpenses(payerOf(options), wallet, expenses, inxt)
 }
 
 /** The wallet then spends no more on gas than the payer was shown. Faults as above. */
@@ -109,21 +75,14 @@ export async function confirmSpending(
   terminal: Terminal,
   yes: boolean,
 ): Promise<void> {
-  // Whoever sends a printed transaction pays its gas, and sees the cost then.
-  if (wallet.print !== undefined) return
-  await confirmCost(cost, terminal, yes)
-  limitToShown(wallet, cost)
+  await consentToCost({ confirm: shown => confirmCost(shown, terminal, yes) }, wallet, cost)
 }
 
-function requireBalance(cost: CostSummary, wei: bigint, inxt: bigint): void {
-  const fail = (currency: string, balance: bigint, needed: bigint): never => {
-    const has = `${cost.payer} has ${amountText(balance, 'down')} ${currency}`
-    throw new Fault('wallet/empty', `${has}; this costs ${amountText(needed)} ${currency}.`, {
-      hint: `Send ${currency} to ${cost.payer} and run the same command again.`,
-    })
+function payerOf(options: SpendingOptions) {
+  return {
+    confirm: (cost: CostSummary) => confirmCost(cost, noticeTerminal(options), options.yes),
+    onProgress: resultTerminal(options).onProgress,
   }
-  if (cost.eth < wei) fail('ETH', cost.eth, wei)
-  if (cost.inxt !== undefined && cost.inxt < inxt) fail('INXT', cost.inxt, inxt)
 }
 
 async function promptForConsent(question: CostQuestion): Promise<void> {

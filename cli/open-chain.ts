@@ -123,7 +123,7 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
 }
 
 /** The note goes to standard error, because standard output may be JSON. */
-function noteEarlier({ hash, sentAt }: SentTransaction): void {
+export function noteEarlier({ hash, sentAt }: SentTransaction): void {
   const time = new Date(sentAt).toISOString().slice(0, 16).replace('T', ' ')
   createTerminal(process.stderr).line(
     `\n  An earlier run sent this at ${time} UTC. It is not sent again: transaction ${hash}`,

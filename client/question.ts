@@ -3,7 +3,7 @@
 /** Amounts are decimal texts in ETH or INXT, rounded for people. */
 export interface CostQuestion {
   readonly kind: 'cost'
-  readonly expenses: readonly { readonly what: string; readonly eth: string; readonly inxt: string }[]
+  readonly expenses: readonly Readonly<Record<'what' | 'gas' | 'eth' | 'inxt', string>>[]
   /** The wallet spends no more ETH on gas, unless `gweiMax` is given. */
   readonly ethMax: string
   /** The highest price of the gas that cannot be estimated yet. */
@@ -12,4 +12,14 @@ export interface CostQuestion {
   readonly balance: { readonly eth: string; readonly inxt: string | undefined }
 }
 
-export type Question = CostQuestion | { readonly kind: 'consent'; readonly text: string }
+export interface ConsentQuestion {
+  readonly kind: 'consent'
+  /** Paragraphs that say what will happen. */
+  readonly details?: readonly string[]
+  readonly text: string
+}
+
+export type Question = CostQuestion | ConsentQuestion
+
+/** Resolves with true for yes. */
+export type Ask<Asked = Question> = (question: Asked) => Promise<boolean>

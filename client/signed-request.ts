@@ -2,11 +2,22 @@
 
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
+import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
+import type { Ask, ConsentQuestion } from './question.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 /** Without `openWallet`, the key in the network's `walletFile` signs: on a private network, that of the member. */
-export interface SignedRequest extends Pick<SessionOptions, 'network' | 'passphrase' | 'openWallet'> {}
+export interface SignedRequest
+  extends Pick<
+    SessionOptions,
+    'network' | 'passphrase' | 'openWallet' | 'onEarlier' | 'onProgress' | 'confirm'
+  > {
+  /** Receives what the caller must know although the operation goes on. */
+  readonly onWarning?: (text: string) => void
+  /** Called before a change that cannot be undone. Without it, the answer is no. */
+  readonly ask?: Ask<ConsentQuestion>
+}
 
 /** Faults: config/unreadable, chain/*, wallet/*. */
 export async function withWallet<T>(
@@ -15,6 +26,15 @@ export async function withWallet<T>(
 ): Promise<T> {
   await using chain = await openChainOf(request, request.network.edges)
   return await use(chain, await chain.openWallet())
+}
+
+/** Opens the encrypted channel to all edges, for grants of the signer. Faults as `withWallet`. */
+export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposableStack) {
+  const { network, onWarning = () => {} } = request
+  const chain = stack.use(await openChainOf(request, network.edges))
+  const wallet = await chain.openWallet()
+  const channel = stack.use(await PrivateEdges.open(chain))
+  return { wallet, ...(await channel.wayTo(network.edges, onWarning)) }
 }
 
 /** Faults: name/*. */

@@ -5,10 +5,11 @@
 
 import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
-import { isFault } from '../base/fault.ts'
+import { Fault, isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
 import { type Signer, signedGrant } from './signed-grant.ts'
+import { labelOf, openWayToEdges, type SignedRequest } from './signed-request.ts'
 
 export interface Traffic {
   readonly requests: number
@@ -62,6 +63,14 @@ export interface SiteStatistics {
   readonly details?: TrafficDetails
 }
 
+export interface TrafficRequest extends SignedRequest {
+  readonly sites: readonly string[]
+  /** The days end with today. There are at most 400. */
+  readonly days: number
+  /** Adds hours, statuses, cache results, countries and paths. */
+  readonly details?: boolean
+}
+
 export interface StatisticsRequest {
   readonly wallet: Signer
   readonly edges: readonly EdgeEndpoint[]
@@ -82,10 +91,23 @@ const dayMs = 86_400_000
 const timeoutMs = 5000
 const concurrentMax = 8
 const listedMax = 100
+export const statisticsDaysMax = 400
+
+/** Returns the traffic of each site, as its edges counted it. Faults: input/invalid, access/denied, net/*. */
+export async function readStatistics(request: TrafficRequest): Promise<SiteStatistics[]> {
+  const { days, details } = request
+  if (!Number.isInteger(days) || days < 1 || days > statisticsDaysMax)
+    throw new Fault('input/invalid', `days must be from 1 to ${statisticsDaysMax}, not ${days}`)
+  const names = await Promise.all(request.sites.map(labelOf))
+  await using stack = new AsyncDisposableStack()
+  const asked = { ...(await openWayToEdges(request, stack)), days, details, now: Date.now() }
+  if (names.length === 1) return [await siteStatistics({ ...asked, name: names[0]! })]
+  return await statisticsOfSites(asked, names)
+}
 
 /** Fault of the first edge if no edge gives figures. */
 export async function siteStatistics(request: StatisticsRequest): Promise<SiteStatistics> {
-  return readStatistics(request, await signGrant(request))
+  return askEdges(request, await signGrant(request))
 }
 
 /** Asks the wallet once, unless the edges are of an earlier release. Faults as `siteStatistics`. */
@@ -98,7 +120,7 @@ export async function statisticsOfSites(
   const waiting = names.entries()
   const work = async (): Promise<void> => {
     for (const [i, name] of waiting)
-      found[i] = await readStatistics({ ...request, name }, shared ?? (await signGrant({ ...request, name })))
+      found[i] = await askEdges({ ...request, name }, shared ?? (await signGrant({ ...request, name })))
   }
   await Promise.all(Array.from({ length: concurrentMax }, work))
   return found
@@ -108,7 +130,7 @@ function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<st
   return signedGrant(wallet, { name, root: statisticsRoot, untilAt: now + grantMs, holder })
 }
 
-async function readStatistics(request: StatisticsRequest, authorization: string): Promise<SiteStatistics> {
+async function askEdges(request: StatisticsRequest, authorization: string): Promise<SiteStatistics> {
   const { edges, name, days, now } = request
   const query = { days, details: request.details ? ('yes' as const) : undefined }
   const dates = Array.from({ length: days }, (_, i) => dateOf(now - (days - 1 - i) * dayMs))

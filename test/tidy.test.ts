@@ -58,6 +58,8 @@ const mayImport: Record<string, readonly string[]> = {
 /** These two services take parts of daemon/ in place of a `Host`, and read the real clock. */
 const withoutHost = /^services\/(domains|payments)\//
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
+/** The page imports types from the table of operations, and no code. */
+const operationTypes = /^import type \{[^}]*\} from '[./]+cli\/dashboard\/operations\/all-operations\.ts'$/m
 const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
@@ -79,7 +81,8 @@ describe('rules of the source', () => {
     for (const { path, text, folder } of sources) {
       const allowed = withoutHost.test(path) ? [...parts, 'daemon'] : mayImport[folder]
       if (allowed === undefined) continue
-      for (const [, target] of text.matchAll(relativeImports)) {
+      const code = folder === 'dashboard' ? text.replace(operationTypes, '') : text
+      for (const [, target] of code.matchAll(relativeImports)) {
         const other = normalize(join(dirname(path), target!))
         const isAllowed = [folder, ...allowed].some(start => other.startsWith(`${start}/`))
         if (!isAllowed && other !== 'package.json') findings.push(`${path} imports ${other}`)

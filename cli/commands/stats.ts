@@ -3,19 +3,18 @@
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import {
+  readStatistics,
   type SiteStatistics,
-  siteStatistics,
-  statisticsOfSites,
+  statisticsDaysMax,
   type Traffic,
   type TrafficDetails,
 } from '../../client/site-statistics.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
+import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../terminal.ts'
 import { counted, timeText } from './publication-options.ts'
 
-const daysMax = 400
 const barColumns = 30
 const rowsShown = 20
 
@@ -24,15 +23,11 @@ export async function stats(
   options: AccountOptions & { json: boolean; days: number; details: boolean },
 ): Promise<void> {
   const { days, details } = options
-  if (days < 1 || days > daysMax)
-    throw new Fault('input/invalid', `--days must be from 1 to ${daysMax}, not ${days}`)
+  if (days < 1 || days > statisticsDaysMax)
+    throw new Fault('input/invalid', `--days must be from 1 to ${statisticsDaysMax}, not ${days}`)
   const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
-  await using stack = new AsyncDisposableStack()
-  const request = { ...(await openPrivateWay(options, stack)), days, details, now: Date.now() }
+  const all = await readStatistics({ ...(await requestFor(options)), sites: names, days, details })
   const isOne = names.length === 1
-  const all = isOne
-    ? [await siteStatistics({ ...request, name: names[0]! })]
-    : await statisticsOfSites(request, names)
   if (options.json) return printJson(isOne ? all[0]! : all)
   const terminal = createTerminal()
   for (const found of all) {

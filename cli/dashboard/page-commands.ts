@@ -43,7 +43,6 @@ const invitationId = /^[0-9a-f]{8}$/
 const repeatedMax = 500
 
 export const pageCommands: Readonly<Record<string, PageCommand>> = {
-  stats: { arguments: [site], more: site, options: ['days', 'details'] },
   logs: { arguments: [site], options: ['follow', 'requests'] },
   doctor: { arguments: [site] },
   diff: { arguments: [cid, cid] },

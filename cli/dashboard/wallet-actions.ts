@@ -29,6 +29,7 @@ import { printWarning } from '../terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { runCommand } from './page-commands.ts'
 import { PaymentActions } from './payment-actions.ts'
+import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
 
 type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
@@ -37,6 +38,8 @@ const statisticsDays = 30
 
 export const actions: Readonly<Record<string, Action>> = {
   command: runCommand,
+
+  operation: runOperation,
 
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {

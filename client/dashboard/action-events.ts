@@ -44,6 +44,7 @@ export function commandWords({ command, arguments: given = [], options = {} }: C
 export type ActionEvent =
   | { readonly progress: ProgressEvent }
   | { readonly wallet: WalletRequest }
+  | { readonly warning: string }
   | { readonly output: string }
   | { readonly note: string }
   | { readonly result: unknown }

@@ -9,7 +9,8 @@ import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
-import { type OpenWallet, openChain } from '../wallet/chain-access.ts'
+import { type ChainOptions, type OpenWallet, openChain } from '../wallet/chain-access.ts'
+import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadBlock, type Resolution } from './confirm-by-dns.ts'
 import { edgesIgnoringRules } from './earlier-edges.ts'
 import {
@@ -37,6 +38,8 @@ export interface SessionOptions extends TrialOptions {
   readonly passphrase?: (walletFile: string) => Promise<string>
   /** Replaces the wallet of the network profile: one whose key is elsewhere. */
   readonly openWallet?: OpenWallet | undefined
+  /** Called for a transaction that an earlier run has sent, and that is not sent again. */
+  readonly onEarlier?: ChainOptions['onEarlier']
   /** Called before anything is spent, except on a devnet. Throw an error to cancel. */
   readonly confirm?: ConfirmCost
   /** A version that everybody can read may replace an encrypted site. */
@@ -69,7 +72,7 @@ const defaultDeadlineMs = 120_000
 
 /** Faults: config/unreadable, chain/*. */
 export async function openChainOf(options: SessionOptions, edges: readonly NetworkEdge[]) {
-  const { network, passphrase = noPassphrase, openWallet } = options
+  const { network, passphrase = noPassphrase, openWallet, onEarlier } = options
   const walletFile = network.walletFile || defaultWalletFile()
   return openChain({
     rpc: network.rpc,
@@ -78,6 +81,7 @@ export async function openChainOf(options: SessionOptions, edges: readonly Netwo
     walletFile,
     passphrase,
     openWallet,
+    onEarlier,
   })
 }
 
@@ -173,8 +177,4 @@ export class Session implements Delivery, AsyncDisposable {
 
 async function noPassphrase(walletFile: string): Promise<string> {
   throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no passphrase for it`)
-}
-
-async function noConsent(): Promise<void> {
-  throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
 }

@@ -1,150 +1,28 @@
-// The one way in which the page changes something: a button opens a dialog that says what will happen, and then runs a
-// command. The dialog shows that command, its steps, its questions and its warnings.
+// A button whose dialog runs commands.
 
-import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
-import { ActionSteps, useAction } from '../wallet/action.tsx'
-import { Dialog } from './dialog.tsx'
-import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
-import { Difference } from './lists.tsx'
-import { useOnChange } from './on-change.tsx'
-import { type SiteAction, useMay } from './site-rights.tsx'
-import { toast } from './toasts.tsx'
+import type { ActionState } from '../wallet/action.tsx'
+import type { FormValues } from './fields.tsx'
+import { ActionButton, type ButtonProps } from './operation-button.tsx'
 
-interface CommandButtonProps<Result> {
-  readonly label: string
-  readonly class?: string
-  readonly title: string
-  /** This is the label of the button that confirms. */
-  readonly confirm?: string
-  readonly isDangerous?: boolean
-  /** The button is not shown unless the visitor may do this with the site. */
-  readonly needs?: SiteAction
-  /** The dialog cannot be confirmed yet. */
-  readonly isWaiting?: boolean
-  /** The visitor must type this text to confirm. */
-  readonly typed?: string
-  /** Several commands run in order, until one fails. */
-  readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
+interface CommandButtonProps<Result> extends ButtonProps<Result> {
   /** The visitor sees a difference before anything is saved: that of `--dry-run`, or the lines of this function. */
   readonly review?: 'dry-run' | ((values: FormValues) => readonly string[])
-  /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
-  readonly done: string | ((result: Result) => ComponentChildren)
-  readonly children: ComponentChildren
 }
 
 export function CommandButton<Result>(props: CommandButtonProps<Result>) {
-  const [isOpen, setOpen] = useState(false)
-  const { label, title, class: kind, needs } = props
-  if (!useMay(needs)) return null
-  return (
-    <>
-      <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
-        {label}
-      </button>
-      {isOpen && <CommandDialog {...props} onClose={() => setOpen(false)} />}
-    </>
-  )
-}
-
-function lineOf(request: CommandRequest): string {
-  const quoted = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
-  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
-}
-
-function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly onClose: () => void }) {
-  const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
-  const action = useAction()
-  const { question } = action
-  const onChange = useOnChange()
-  const form = useRef<HTMLFormElement>(null)
-  const hasStarted = useRef(false)
-  const [values, setValues] = useState<FormValues>()
-  const [difference, setDifference] = useState<readonly string[]>()
-  const [outcome, setOutcome] = useState<{ readonly result: Result }>()
-  const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
-  const isToReview = review !== undefined && difference === undefined
-
-  const showDifference = async (given: FormValues): Promise<void> => {
-    if (typeof review === 'function') return setDifference(review(given))
-    const [request] = requestsOf(given)
-    const dryRun = { ...request, options: { ...request!.options, 'dry-run': true } }
-    setDifference((await action.run<{ difference: string[] }>('command', dryRun))?.difference)
+  const { command, review } = props
+  const dryRun = async (values: FormValues, action: ActionState) => {
+    const [request] = [command(values)].flat()
+    const options = { ...request!.options, 'dry-run': true }
+    return (await action.run<{ difference: string[] }>('command', { ...request, options }))?.difference
   }
-  const submit = async (given: FormValues, close: () => void): Promise<void> => {
-    if (isBlocked || outcome !== undefined) return
-    if (isToReview) return showDifference(given)
-    hasStarted.current = true
+  const run = async (values: FormValues, action: ActionState) => {
     let result: Result | undefined
-    for (const request of requestsOf(given)) {
+    for (const request of [command(values)].flat()) {
       result = await action.run<Result>('command', request)
-      if (result === undefined) return
+      if (result === undefined) break
     }
-    if (typeof done !== 'string' || action.hasWarned()) return setOutcome({ result: result! })
-    toast(done)
-    close()
+    return result
   }
-  const edited = (): void => {
-    setValues(valuesOf(form.current!))
-    setDifference(undefined)
-  }
-  // A link in the dialog, or a newer list behind it, also ends the dialog.
-  useEffect(() => () => void (hasStarted.current && onChange()), [])
-  const isBlocked =
-    props.isWaiting ||
-    action.isRunning ||
-    difference?.length === 0 ||
-    (typed !== undefined && values?.['typed'] !== typed)
-  return (
-    <Dialog title={title} onClose={onClose}>
-      {close => (
-        <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
-          {outcome ? (
-            <div class="stack" role="status">
-              {typeof done === 'string' ? <p>{done}</p> : done(outcome.result)}
-            </div>
-          ) : (
-            <fieldset class="stack" disabled={action.isRunning}>
-              {props.children}
-              {typed !== undefined && <Field name="typed" label={`Type ${typed} to confirm`} />}
-            </fieldset>
-          )}
-          <div aria-live="polite">{difference && !outcome && <Difference lines={difference} />}</div>
-          <ActionSteps action={action} />
-          {!outcome && (
-            <details onToggle={() => setValues(before => before ?? valuesOf(form.current!))}>
-              <summary>The same in a terminal</summary>
-              {values && <Copyable text={requestsOf(values).map(lineOf).join(' && ')} />}
-            </details>
-          )}
-          <div class="buttons">
-            <button type="button" onClick={close}>
-              {outcome || (hasStarted.current && !question) ? 'Close' : 'Cancel'}
-            </button>
-            {question && (
-              <button
-                type="button"
-                class={isDangerous ? 'main danger' : 'main'}
-                // The second click of a double click on the earlier button is no consent.
-                onClick={({ detail }) => detail < 2 && question.answer(true)}
-              >
-                {question.asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}
-              </button>
-            )}
-            {!outcome && !question && (
-              <button
-                type="submit"
-                class={isDangerous && !isToReview ? 'main danger' : 'main'}
-                disabled={isBlocked}
-              >
-                {isToReview ? 'Review' : confirm}
-              </button>
-            )}
-          </div>
-        </form>
-      )}
-    </Dialog>
-  )
+  return <ActionButton {...props} run={run} review={review === 'dry-run' ? dryRun : review} />
 }

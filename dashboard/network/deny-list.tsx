@@ -3,7 +3,8 @@
 import { CommandButton } from '../controls/command-button.tsx'
 import { Field } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
-import { ReadCard, useCommand } from '../wallet/use-command.tsx'
+import { useCommand } from '../wallet/use-command.tsx'
+import { ReadCard } from '../wallet/use-operation.tsx'
 
 /** This is the result of `inxt deny list`. */
 interface Rules {

@@ -18,7 +18,8 @@ import {
   shareText,
 } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useCommand } from '../wallet/use-command.tsx'
+import { Read } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { DenyList } from './deny-list.tsx'
 import { checksOf, type Reputation } from './edge-checks.ts'

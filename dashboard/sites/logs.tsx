@@ -8,7 +8,7 @@ import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { bytesText, msText, timeText } from '../format-text.ts'
 import { warningIn } from '../wallet/action.tsx'
-import { Locked } from '../wallet/use-command.tsx'
+import { Locked } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet, useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 

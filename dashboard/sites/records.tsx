@@ -9,7 +9,8 @@ import { OnChange } from '../controls/on-change.tsx'
 import { Badge, Empty, Problem } from '../controls/states.tsx'
 import { agoText, timeText } from '../format-text.ts'
 import { useAction } from '../wallet/action.tsx'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useCommand } from '../wallet/use-command.tsx'
+import { Read } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 /** This is an entry in the result of `inxt domain dns list`. */

@@ -12,7 +12,7 @@ import { agoText, countText, shortNumberText, timeText } from '../format-text.ts
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
+import { useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { isPublished, SiteState } from './site-state.tsx'
 
@@ -80,11 +80,9 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
   const counted = sites
     .filter(({ actions, expiresAt }) => actions.includes('statistics') && expiresAt > Date.now())
     .map(({ name }) => name)
-  const request = { command: 'stats', arguments: counted, options: { days: `${days}` } }
-  const traffic = useCommand<SiteStatistics | SiteStatistics[]>(counted.length > 0 ? request : undefined, {
-    signs: true,
-  })
-  const statistics = new Map([traffic.result ?? []].flat().map(one => [one.name, one]))
+  const input = counted.length > 0 ? { sites: counted, days } : undefined
+  const traffic = useOperation('site.statistics', input, { signs: true })
+  const statistics = new Map(traffic.result?.map(one => [one.name, one]))
   return (
     <>
       {traffic.isLocked && (

@@ -8,7 +8,7 @@ import { Shares } from '../controls/lists.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { bytesText, numberText, shareText } from '../format-text.ts'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const periods = [
@@ -39,10 +39,8 @@ const statusClasses = [
 const regions = new Intl.DisplayNames('en', { type: 'region' })
 
 export function useTraffic(name: string, days: number) {
-  return useCommand<SiteStatistics>(
-    { command: 'stats', arguments: [name], options: { days: `${days}`, details: true } },
-    { signs: true },
-  )
+  const reading = useOperation('site.statistics', { sites: [name], days, details: true }, { signs: true })
+  return { ...reading, result: reading.result?.[0] }
 }
 
 export function Traffic({ site: { name } }: SiteProps) {

@@ -9,7 +9,8 @@ import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { Empty } from '../controls/states.tsx'
 import { bytesText, timeText } from '../format-text.ts'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useCommand } from '../wallet/use-command.tsx'
+import { Read } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const pageSize = 50

@@ -6,7 +6,8 @@ import { submitting } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { countText, timeText, versionText } from '../format-text.ts'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useCommand } from '../wallet/use-command.tsx'
+import { Read } from '../wallet/use-operation.tsx'
 
 const [step, limitMax] = [50, 1000]
 const linesMax = 6

@@ -1,6 +1,7 @@
 // The state of an action with the visitor's wallet: its steps, questions and warnings, and the error that ended it.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import type { Question } from '../../client/question.ts'
 import { Problem, Warnings } from '../controls/states.tsx'
@@ -8,6 +9,12 @@ import { type OpenQuestion, QuestionView } from './question.tsx'
 import { hasBrowserWallet, useVisitor } from './visitor.tsx'
 
 export type ActionState = ReturnType<typeof useAction>
+
+/** Runs an operation. Resolves with undefined if it failed. */
+export type Perform = <Name extends OperationName>(
+  name: Name,
+  input: InputOf<Name>,
+) => Promise<ResultOf<Name> | undefined>
 
 /** Returns the text of a line of standard error that is a warning. */
 export const warningIn = (note: string): string | undefined =>
@@ -33,6 +40,10 @@ export function useAction() {
       setWarnings([])
       setQuestion((open.current = { asked, details: notes.current.splice(0), answer }))
     })
+  const onNote = (note: string): void => {
+    notes.current.push(note)
+    setWarnings(notes.current.flatMap(one => warningIn(one) ?? []))
+  }
   /** Resolves with undefined if the action failed. */
   const run = async <Result,>(name: string, fields: object): Promise<Result | undefined> => {
     notes.current = []
@@ -44,10 +55,8 @@ export function useAction() {
       return await act<Result>(name, fields, {
         ask,
         onProgress: event => setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
-        onNote(note) {
-          notes.current.push(note)
-          setWarnings(notes.current.flatMap(one => warningIn(one) ?? []))
-        },
+        onNote,
+        onWarning: text => onNote(`warning: ${text}`),
       })
     } catch (error) {
       setProblem((error as Error).message)
@@ -57,9 +66,10 @@ export function useAction() {
       refresh()
     }
   }
+  const perform: Perform = (name, input) => run('operation', { name, input })
   /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
   const hasWarned = (): boolean => notes.current.some(warningIn)
-  return { isRunning, steps, warnings, question, problem, run, hasWarned }
+  return { isRunning, steps, warnings, question, problem, run, perform, hasWarned }
 }
 
 const marks = { running: '', done: '✓', failed: '✕' } as const

@@ -11,7 +11,10 @@ export interface OpenQuestion {
 }
 
 export function QuestionView({ question: { asked, details } }: { readonly question: OpenQuestion }) {
-  const paragraphs = details
+  const paragraphs = [
+    ...details,
+    ...(asked.kind === 'consent' ? (asked.details ?? []) : []).map(text => `\n${text}`),
+  ]
     .join('\n')
     .split(/\n\s*\n/)
     .filter(text => text.trim() !== '')

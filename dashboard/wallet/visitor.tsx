@@ -12,9 +12,10 @@ import { isSite } from '../network-source.ts'
 import { useRound } from '../use-polling.tsx'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
 
-interface ActionListeners {
+export interface ActionListeners {
   readonly signal?: AbortSignal
   readonly onProgress?: (event: ProgressEvent) => void
+  readonly onWarning?: (text: string) => void
   readonly onOutput?: (line: string) => void
   readonly onNote?: (line: string) => void
   /** Without it, a question of a command is answered with no. */
@@ -196,6 +197,7 @@ export function useVisitorState() {
     for await (const line of linesOf(response.body!)) {
       const event = JSON.parse(line) as ActionEvent
       if ('progress' in event) listeners.onProgress?.(event.progress)
+      else if ('warning' in event) listeners.onWarning?.(event.warning)
       else if ('output' in event) listeners.onOutput?.(event.output)
       else if ('note' in event) listeners.onNote?.(event.note)
       else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})

@@ -1,0 +1,16 @@
+// Everything that the page can ask for. The page takes the types of inputs and results from here.
+
+import type { InferInput } from '../../../base/schema.ts'
+import type { Operation } from './operation.ts'
+import { siteOperations } from './sites.ts'
+
+export const operations = {
+  ...siteOperations,
+} satisfies Record<string, Operation>
+
+export type OperationName = keyof typeof operations
+export type InputOf<Name extends OperationName> = InferInput<(typeof operations)[Name]['input']>
+export type ResultOf<Name extends OperationName> = Sent<Awaited<ReturnType<(typeof operations)[Name]['run']>>>
+
+/** An operation without a result sends null. */
+type Sent<Result> = Result extends void ? null : Result

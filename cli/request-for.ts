@@ -1,0 +1,37 @@
+// Turns the options of a command into the request that an operation of `client/` takes.
+
+import type { Network } from '../client/network-profile.ts'
+import type { SignedRequest } from '../client/signed-request.ts'
+import { canAsk } from './command-caller.ts'
+import { askYesOrNo, confirmCost } from './cost-confirmation.ts'
+import { type AccountOptions, findEdges, noteEarlier, promptFor, walletFileOf } from './open-chain.ts'
+import { printingWallet } from './print-transactions.ts'
+import { noticeTerminal, printWarning, resultTerminal } from './terminal.ts'
+
+type RequestOptions = AccountOptions & { readonly json?: boolean; readonly yes?: boolean }
+
+/** Faults of `findEdges`. */
+export async function requestFor(options: RequestOptions): Promise<Required<SignedRequest>> {
+  return requestOn(await findEdges(options), options)
+}
+
+export function requestOn(network: Network, options: RequestOptions): Required<SignedRequest> {
+  const { json = false, yes = false } = options
+  const walletFile = walletFileOf(options, network)
+  // A command may open its wallet twice, as for migrations before a publication.
+  let typed: Promise<string> | undefined
+  const passphrase = (file: string): Promise<string> => (typed ??= promptFor(options)(file))
+  return {
+    network: { ...network, walletFile },
+    passphrase,
+    openWallet: printingWallet(options, walletFile, passphrase),
+    onEarlier: noteEarlier,
+    onProgress: resultTerminal({ json }).onProgress,
+    onWarning: printWarning,
+    confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes),
+    async ask({ text, details = [] }) {
+      for (const line of details) noticeTerminal({ json }).line(`  ${line}`)
+      return yes || (canAsk() && (await askYesOrNo(`  ${text}`)))
+    },
+  }
+}

@@ -1,0 +1,121 @@
+// Consent to the cost of transactions, before anything is spent.
+
+import { Fault } from '../../base/fault.ts'
+import { amountText } from '../../base/text/token-amount.ts'
+import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
+import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { createSteps, type OnProgress } from '../progress.ts'
+import type { Ask, CostQuestion } from '../question.ts'
+import {
+  type CostSummary,
+  type Expense,
+  gasCostMax,
+  guessedPriceMax,
+  layer1Fee,
+  limitToShown,
+} from './gas-cost.ts'
+
+interface Payer {
+  readonly confirm?: (cost: CostSummary) => Promise<void>
+  readonly onProgress?: OnProgress
+}
+
+function totalOf(cost: CostSummary) {
+  const gas = cost.expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
+  const inxt = cost.expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
+  return { gas, inxt, wei: gas * cost.gasPrice.now + layer1Fee(cost) }
+}
+
+/** Nothing costs anything on a private network. */
+const isFree = (cost: CostSummary): boolean => cost.gasPrice.max === 0n && totalOf(cost).inxt === 0n
+
+/** Returns undefined if there is nothing to pay. */
+export function costQuestion(cost: CostSummary): CostQuestion | undefined {
+  if (isFree(cost)) return undefined
+  const { expenses, gasPrice, payer } = cost
+  const { gas, inxt, wei } = totalOf(cost)
+  const fee = layer1Fee(cost)
+  const row = (what: string, units: bigint | undefined, eth: bigint, amount = 0n) => ({
+    what,
+    gas: units?.toLocaleString('en') ?? '',
+    eth: amountText(eth),
+    inxt: amount === 0n ? '' : amountText(amount),
+  })
+  const rows = expenses.map(one => row(one.what, BigInt(one.gas), BigInt(one.gas) * gasPrice.now, one.inxt))
+  if (fee > 0n) rows.push(row('fee for layer 1', undefined, fee))
+  if (rows.length > 1) rows.push(row('total', gas, wei, inxt))
+  const priceMax = guessedPriceMax(cost)
+  return {
+    kind: 'cost',
+    expenses: rows,
+    ethMax: amountText(gasCostMax(cost)),
+    gweiMax: priceMax === undefined ? undefined : amountText(priceMax * 10n ** 9n),
+    payer,
+    balance: {
+      eth: amountText(cost.eth, 'down'),
+      inxt: cost.inxt === undefined ? undefined : amountText(cost.inxt, 'down'),
+    },
+  }
+}
+
+/** Fault wallet/empty. */
+export function requireBalance(cost: CostSummary): void {
+  const { wei, inxt } = totalOf(cost)
+  const fail = (currency: string, balance: bigint, needed: bigint): never => {
+    const has = `${cost.payer} has ${amountText(balance, 'down')} ${currency}`
+    throw new Fault('wallet/empty', `${has}; this costs ${amountText(needed)} ${currency}.`, {
+      hint: `Send ${currency} to ${cost.payer} and run the same command again.`,
+    })
+  }
+  if (cost.eth < wei) fail('ETH', cost.eth, wei)
+  if (cost.inxt !== undefined && cost.inxt < inxt) fail('INXT', cost.inxt, inxt)
+}
+
+/** A `confirm` for a caller that answers questions. Faults: wallet/empty, wallet/refused. */
+export async function askForCost(cost: CostSummary, ask: Ask): Promise<void> {
+  const question = costQuestion(cost)
+  if (question === undefined) return
+  requireBalance(cost)
+  if (!(await ask(question)))
+    throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Try again, and accept the cost.' })
+}
+
+export async function noConsent(): Promise<void> {
+  throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
+}
+
+/** The wallet then spends no more on gas than the payer was shown. Faults: wallet/refused, and those of `confirm`. */
+export async function consentToCost(
+  { confirm = noConsent }: Payer,
+  wallet: Pick<Wallet, 'limitGasCost' | 'print'>,
+  cost: CostSummary,
+): Promise<void> {
+  // Whoever sends a printed transaction pays its gas, and sees the cost then.
+  if (wallet.print !== undefined) return
+  if (!isFree(cost)) await confirm(cost)
+  limitToShown(wallet, cost)
+}
+
+/** `inxt` is the balance of the wallet, for expenses in INXT. Faults as `consentToCost`. */
+export async function consentToExpenses(
+  payer: Payer,
+  wallet: Wallet,
+  expenses: readonly Expense[],
+  inxt?: bigint,
+): Promise<void> {
+  const [gasPrice, eth] = await Promise.all([wallet.gasPrice(), wallet.balance()])
+  const cost = { expenses, gasPrice, eth, ...(inxt !== undefined && { inxt }), payer: wallet.address }
+  await consentToCost(payer, wallet, cost)
+}
+
+/** Sends one call. `what` is its title in the cost and in the progress. Faults as `consentToCost`, and chain/*. */
+export async function sendWithConsent(
+  payer: Payer,
+  wallet: Wallet,
+  what: string,
+  call: Call,
+): Promise<Receipt> {
+  const expense = { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt: 0n }
+  await consentToExpenses(payer, wallet, [expense])
+  return createSteps(payer.onProgress).step(what, () => wallet.send(call))
+}

@@ -1,0 +1,176 @@
+// The one way in which the page changes something: a button opens a dialog that says what will happen, and then runs
+// an operation. The dialog shows its steps, questions and warnings, and the command that does the same.
+
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
+import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
+import { type ActionState, ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
+import { Dialog } from './dialog.tsx'
+import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
+import { Difference } from './lists.tsx'
+import { useOnChange } from './on-change.tsx'
+import { type SiteAction, useMay } from './site-rights.tsx'
+import { toast } from './toasts.tsx'
+
+export interface ButtonProps<Result> {
+  readonly label: string
+  readonly class?: string
+  readonly title: string
+  /** This is the label of the button that confirms. */
+  readonly confirm?: string
+  readonly isDangerous?: boolean
+  /** The button is not shown unless the visitor may do this with the site. */
+  readonly needs?: SiteAction
+  /** The dialog cannot be confirmed yet. */
+  readonly isWaiting?: boolean
+  /** The visitor must type this text to confirm. */
+  readonly typed?: string
+  /** The commands that do the same in a terminal. They are only shown. */
+  readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
+  /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
+  readonly done: string | ((result: Result) => ComponentChildren)
+  readonly children: ComponentChildren
+}
+
+type Lines = readonly string[] | undefined
+
+interface OperationButtonProps<Name extends OperationName> extends ButtonProps<ResultOf<Name>> {
+  readonly operation: Name
+  /** Several inputs run in order, until one fails. */
+  readonly input: (values: FormValues) => InputOf<Name> | InputOf<Name>[]
+  /** The visitor sees these lines of a difference before anything is saved. */
+  readonly review?: (values: FormValues, perform: Perform) => Lines | Promise<Lines>
+}
+
+interface ActionButtonProps<Result> extends ButtonProps<Result> {
+  /** Resolves with undefined after a failure. */
+  readonly run: (values: FormValues, action: ActionState) => Promise<Result | undefined>
+  readonly review: ((values: FormValues, action: ActionState) => Lines | Promise<Lines>) | undefined
+}
+
+export function OperationButton<Name extends OperationName>(props: OperationButtonProps<Name>) {
+  const { operation, input, review } = props
+  const run = async (values: FormValues, { perform }: ActionState) => {
+    const given = input(values)
+    let result: ResultOf<Name> | undefined
+    for (const one of Array.isArray(given) ? given : [given]) {
+      result = await perform(operation, one)
+      if (result === undefined) break
+    }
+    return result
+  }
+  return (
+    <ActionButton
+      {...props}
+      run={run}
+      review={review && ((values, { perform }) => review(values, perform))}
+    />
+  )
+}
+
+export function ActionButton<Result>(props: ActionButtonProps<Result>) {
+  const [isOpen, setOpen] = useState(false)
+  const { label, title, class: kind, needs } = props
+  if (!useMay(needs)) return null
+  return (
+    <>
+      <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && <ActionDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function lineOf(request: CommandRequest): string {
+  const quoted = (word: string): string =>
+    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
+}
+
+function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onClose: () => void }) {
+  const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
+  const action = useAction()
+  const { question } = action
+  const onChange = useOnChange()
+  const form = useRef<HTMLFormElement>(null)
+  const hasStarted = useRef(false)
+  const [values, setValues] = useState<FormValues>()
+  const [difference, setDifference] = useState<readonly string[]>()
+  const [outcome, setOutcome] = useState<{ readonly result: Result }>()
+  const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
+  const isToReview = review !== undefined && difference === undefined
+
+  const submit = async (given: FormValues, close: () => void): Promise<void> => {
+    if (isBlocked || outcome !== undefined) return
+    if (isToReview) return setDifference(await review(given, action))
+    hasStarted.current = true
+    const result = await props.run(given, action)
+    if (result === undefined) return
+    if (typeof done !== 'string' || action.hasWarned()) return setOutcome({ result })
+    toast(done)
+    close()
+  }
+  const edited = (): void => {
+    setValues(valuesOf(form.current!))
+    setDifference(undefined)
+  }
+  // A link in the dialog, or a newer list behind it, also ends the dialog.
+  useEffect(() => () => void (hasStarted.current && onChange()), [])
+  const isBlocked =
+    props.isWaiting ||
+    action.isRunning ||
+    difference?.length === 0 ||
+    (typed !== undefined && values?.['typed'] !== typed)
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {close => (
+        <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
+          {outcome ? (
+            <div class="stack" role="status">
+              {typeof done === 'string' ? <p>{done}</p> : done(outcome.result)}
+            </div>
+          ) : (
+            <fieldset class="stack" disabled={action.isRunning}>
+              {props.children}
+              {typed !== undefined && <Field name="typed" label={`Type ${typed} to confirm`} />}
+            </fieldset>
+          )}
+          <div aria-live="polite">{difference && !outcome && <Difference lines={difference} />}</div>
+          <ActionSteps action={action} />
+          {!outcome && (
+            <details onToggle={() => setValues(before => before ?? valuesOf(form.current!))}>
+              <summary>The same in a terminal</summary>
+              {values && <Copyable text={requestsOf(values).map(lineOf).join(' && ')} />}
+            </details>
+          )}
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              {outcome || (hasStarted.current && !question) ? 'Close' : 'Cancel'}
+            </button>
+            {question && (
+              <button
+                type="button"
+                class={isDangerous ? 'main danger' : 'main'}
+                // The second click of a double click on the earlier button is no consent.
+                onClick={({ detail }) => detail < 2 && question.answer(true)}
+              >
+                {question.asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}
+              </button>
+            )}
+            {!outcome && !question && (
+              <button
+                type="submit"
+                class={isDangerous && !isToReview ? 'main danger' : 'main'}
+                disabled={isBlocked}
+              >
+                {isToReview ? 'Review' : confirm}
+              </button>
+            )}
+          </div>
+        </form>
+      )}
+    </Dialog>
+  )
+}
