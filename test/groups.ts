@@ -7,12 +7,14 @@ import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..')
-/** This lists the files that failed in the last run. The next run starts with them. */
+/** The next run starts with the files that failed in the last one. */
 export const failedFile = join(root, 'node_modules', '.cache', 'inxt', 'failed-tests.json')
 
 export type Kind = 'unit' | 'e2e'
 
 const e2ePattern = /^test\/(e2e|conformance)\//
+/** End-to-end tests that need only Node.js. */
+const portable = ['three-uses', 'launcher'].map(e2eFile)
 /** These files share one devnet (test/e2e/suite-devnet.ts). */
 const sharing = [
   'main-path',
@@ -89,6 +91,11 @@ function e2eFile(name: string): string {
 
 export function kindOf(file: string): Kind {
   return e2ePattern.test(file) ? 'e2e' : 'unit'
+}
+
+/** Whether the file needs root, a compiler or programs of Debian, and so belongs to `npm run test:system`. */
+export function isSystemTest(file: string): boolean {
+  return kindOf(file) === 'e2e' ? !portable.includes(file) : file.endsWith('.system.test.ts')
 }
 
 /** One list of files for each process, in the order in which they start. */

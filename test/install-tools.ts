@@ -1,4 +1,4 @@
-// `npm run test:tools`: installs the programs that tests need and that are missing. `npm test` runs it first.
+// `npm run test:tools`: installs the missing programs of the system tests. `npm run test:system` runs it first.
 //
 // Debian starts and enables the server of a package when it installs it. Tests start their own servers, so here none
 // is started, and those that the installation has enabled are disabled again.

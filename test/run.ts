@@ -1,15 +1,15 @@
 // `npm test`: runs the tests and prints one line for each file, every failure in full, and the slowest tests.
 //
-//   npm test -- overlay edge/cache     folders or files
-//   npm test -- -t "an incomplete frame"      tests whose name contains or matches the text
-//   npm test -- unit | e2e             one of the two halves
+//   npm test                           the tests that need neither root nor further programs
+//   npm run test:system                the others; installs their programs first
+//   npm test -- overlay edge/cache     folders or files, of both sorts
+//   npm test -- -t "a lost frame"      tests whose name contains or matches the text
+//   npm test -- unit | e2e             only those beside the sources, or only those of the running program
 //   npm run test:watch -- overlay      runs a file again when it or one of its imports changes
 //   npm run test:coverage -- overlay   line, branch and function coverage of the TypeScript sources
 //
 // A file that fails beside others is run once more alone: the result tells a fault from a busy machine. A few such
 // files do not fail the run, but are named at its end.
-//
-// A run always ends: each test has a deadline, a process ends with its last test, and the whole run has a deadline.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,16 @@ import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
 import { commitOf } from '../base/io/version.ts'
 import { isBuildCurrent } from '../cli/current-build.mjs'
-import { failedFile, type Kind, kindOf, processesOf, root, slowFile, testFiles } from './groups.ts'
+import {
+  failedFile,
+  isSystemTest,
+  type Kind,
+  kindOf,
+  processesOf,
+  root,
+  slowFile,
+  testFiles,
+} from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { searchPath } from './tools.ts'
 
@@ -37,13 +46,16 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     name: { type: 'string', short: 't', multiple: true },
+    system: { type: 'boolean', default: false },
     watch: { type: 'boolean' },
     coverage: { type: 'boolean' },
   },
 })
 const kinds = positionals.filter((word): word is Kind => word === 'unit' || word === 'e2e')
 const paths = positionals.filter(word => !kinds.includes(word as Kind))
-const files = testFiles(paths).filter(file => kinds.length === 0 || kinds.includes(kindOf(file)))
+const files = testFiles(paths)
+  .filter(file => kinds.length === 0 || kinds.includes(kindOf(file)))
+  .filter(file => isSystemTest(file) === values.system || (paths.length > 0 && !values.system))
 
 process.env['PATH'] = searchPath
 
@@ -73,9 +85,10 @@ function runByNode(): number {
 
 async function runGroups(): Promise<number> {
   const signal = AbortSignal.timeout(runMs)
-  if (files.some(file => kindOf(file) === 'e2e')) {
-    // Unit tests use some of the programs too, so all tests wait. Those that still lack one are listed as skipped.
+  // Tests that still lack a program afterwards are listed as skipped.
+  if (values.system)
     spawnSync(process.execPath, [join(root, 'test', 'install-tools.ts')], { stdio: 'inherit' })
+  if (files.some(file => kindOf(file) === 'e2e')) {
     // The program as it is installed: an edge starts with three quarters of the CPU time.
     if (!isBuildCurrent(commitOf(root)))
       execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })

@@ -1,4 +1,4 @@
-# The commands of a publisher on three systems. `npm test` needs Linux, and does not run here.
+# The commands of a publisher on three systems.
 name: platforms
 on: [push, pull_request]
 permissions:

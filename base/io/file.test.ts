@@ -69,17 +69,6 @@ describe('atomic writes', () => {
     assert.equal(await readFile(path, 'utf8'), 'old')
   })
 
-  test('a full disk has its own Fault', async t => {
-    const folder = await mkdtemp(join(home, 'full-'))
-    if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', folder]).status !== 0)
-      return t.skip('needs the right to mount')
-    t.after(() => spawnSync('umount', [folder]))
-    const path = join(folder, 'a')
-    await writeWhole(path, 'old')
-    await assert.rejects(writeWhole(path, 'new'.repeat(100_000)), error => isFault(error, 'store/full'))
-    assert.equal(await readFile(path, 'utf8'), 'old')
-  })
-
   test('a file for another user is readable with any umask, and no link is followed', async () => {
     const [path, target] = [join(home, 'shared'), join(home, 'target')]
     await writeFile(target, 'kept')

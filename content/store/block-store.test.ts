@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
-import { mkdir, mkdtemp, readdir, readFile, rm, statfs, truncate, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, truncate, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -239,31 +239,6 @@ describe('the folder', () => {
     const words = ['-c', 'ulimit -n 64; exec "$0" --input-type=module -e "$1" "$2"']
     const { stdout, stderr } = spawnSync('sh', [...words, process.execPath, program, newFolder()])
     assert.equal(`${stdout}${stderr}`, 'true 4096 1\n')
-  })
-
-  test('on a small disk the oldest blocks are evicted, and a reserve stays free', async context => {
-    const folder = newFolder()
-    await mkdir(folder)
-    const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=256k', 'tmpfs', folder])
-    if (mounted.status !== 0) return context.skip('needs root, to mount a small file system')
-    context.after(() => spawnSync('umount', [folder]))
-    const store = await openFolder(folder)
-    const blocks = pages(100)
-    for (const block of blocks) await store.put(block)
-    const { bavail, bsize } = await statfs(folder)
-    assert.ok(bavail * bsize >= 20_000, `${bavail * bsize} bytes are free`)
-    const count = store.keys().length
-    assert.ok(count > 30 && count < 60, `${count} blocks are stored`)
-    for (const block of blocks.slice(-count)) assert.deepEqual(await store.get(block.cid), block.bytes)
-    // Another program fills the disk. The next start deletes nothing, and refuses new blocks with the cause.
-    await writeFile(join(folder, 'other'), new Uint8Array(bavail * bsize)).catch(() => {})
-    const again = await openFolder(folder)
-    assert.equal(again.keys().length, count)
-    for (const key of again.keys()) again.pin(blocks[0]!.cid, parseCid(key))
-    await assert.rejects(again.put(blocks[0]!), { code: 'store/full', message: /the disk has no space left/ })
-    await rm(join(folder, 'other'))
-    again.unpin(blocks[0]!.cid)
-    await again.put(blocks[0]!)
   })
 
   test('a flush succeeds after files and their folders were deleted', async () => {

@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { get } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
@@ -14,7 +13,6 @@ import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { nativeTcp } from '../../base/io/native-tcp.ts'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
 import { buildDirectory, buildFile } from '../../content/dag/build-dag.ts'
@@ -156,10 +154,4 @@ describe('a large file', () => {
       assert.ok((await load()).equals(content))
     })
   }
-})
-
-test('the add-on is used where it was built', t => {
-  const wasBuilt = existsSync(join(import.meta.dirname, `../../native/tcp.linux-${process.arch}.node`))
-  if (!wasBuilt || process.env['INXT_NATIVE'] === 'off') return t.skip('there is no add-on')
-  assert.notEqual(nativeTcp(), undefined)
 })

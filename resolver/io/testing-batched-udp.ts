@@ -1,4 +1,4 @@
-// Drives the add-on for UDP (batched-udp.test.ts): clients of both address families, answers that come at once, later
+// Drives the add-on for UDP in its test: clients of both address families, answers that come at once, later
 // or never, datagrams without content and too long ones, a thread that ends with an open socket, and queries to others.
 
 import assert from 'node:assert/strict'

@@ -222,22 +222,20 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     assert.equal((await json('follow', 'imported')).source, null)
   })
 
-  // Each of the five edges loads an EVM for it, so only `npm run ipfs` includes this test.
-  if (process.env['INXT_FOLLOW_ENS'] === 'on')
-    test('a site follows an ENS name', async t => {
-      const rpc = createRpc({ url: shared.network.rpc, timeoutMs: 60_000 })
-      t.after(() => rpc.close())
-      const ens = await deployEns(rpc)
-      const code = await rpc.call('eth_getCode', [ens.universalResolver, 'latest'])
-      await rpc.call('anvil_setCode', [settingDefinitions['ens.universalResolver'].default, code])
-      const point = async (text: string) =>
-        ens.setContent('shop.eth', contenthashOf(parseCid(await addPage(text))))
-      await point('third')
-      await json('follow', 'imported', 'shop.eth')
-      await allShow('imported', 'third')
-      await point('fourth')
-      await untilAllShow('imported', 'fourth')
-    })
+  test('a site follows an ENS name', async t => {
+    const rpc = createRpc({ url: shared.network.rpc, timeoutMs: 60_000 })
+    t.after(() => rpc.close())
+    const ens = await deployEns(rpc)
+    const code = await rpc.call('eth_getCode', [ens.universalResolver, 'latest'])
+    await rpc.call('anvil_setCode', [settingDefinitions['ens.universalResolver'].default, code])
+    const point = async (text: string) =>
+      ens.setContent('shop.eth', contenthashOf(parseCid(await addPage(text))))
+    await point('third')
+    await json('follow', 'imported', 'shop.eth')
+    await allShow('imported', 'third')
+    await point('fourth')
+    await untilAllShow('imported', 'fourth')
+  })
 
   test('`ipfs pin remote` publishes with the pinning key of a deploy key, until that is revoked', async () => {
     const [shown] = await textsAtEdges('imported')

@@ -21,7 +21,7 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
   let installed: string
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'inxt-package-'))
-    // `npm test` has built the program.
+    // `npm run test:system` has built the program.
     tarball = await pack(projectRoot, '--ignore-scripts')
     const home = join(folder, 'home')
     await mkdir(home)
@@ -39,7 +39,7 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
   })
   after(() => removeFolder(folder))
 
-  /** Runs npm as a user does, without the settings that `npm test` adds to the environment. */
+  /** Runs npm as a user does, without the settings that `npm run test:system` adds to the environment. */
   const npm = (cwd: string, ...words: string[]) => {
     const unset = Object.keys(process.env).flatMap(name => (/^npm_/i.test(name) ? ['-u', name] : []))
     return ran(...withRegistries('env', [...unset, 'npm', ...words]), { cwd })

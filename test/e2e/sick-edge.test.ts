@@ -10,7 +10,7 @@ describe('one sick edge hurts nobody', { skip: testbedMissing() }, () => {
   const stack = new AsyncDisposableStack()
   let trial: Trial
   before(async () => {
-    trial = await Trial.open({ preset: 'devnet', readers: 1, timeShare: 0 }, stack)
+    trial = await Trial.open({ preset: 'devnet', readers: 6, timeShare: 0 }, stack)
   })
   after(() => stack.disposeAsync())
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
-import { projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
+import { type Place, projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
 
 export interface TeamEdge {
   readonly address: string
@@ -43,8 +43,9 @@ export async function startTeamNetwork(
   count: number,
   stack: AsyncDisposableStack,
   own: readonly (readonly string[])[] = [],
+  place?: Place,
 ): Promise<TeamNetwork> {
-  const { folder, flags, remove } = await reservePlace()
+  const { folder, flags, remove } = place ?? (await reservePlace())
   stack.defer(remove)
   const flag = (name: string): number => Number(flags[flags.indexOf(`--${name}`) + 1])
   const edges = Array.from({ length: count }, (_, i) => ({

@@ -1,4 +1,4 @@
-// Small projects for Cloudflare, Netlify and Vercel. They need no packages, so `npm test` publishes them too.
+// Small projects for Cloudflare, Netlify and Vercel. They need no packages, so the system tests publish them too.
 
 import { type SampleProject, type SampleRequest, shows } from './sample-project.ts'
 

@@ -1,4 +1,4 @@
-// `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and the registries of
+// `npm run platforms`: checks the program on what is too large for CI. It needs root and the registries of
 // npm and conda-forge.
 //
 //   npm run platforms -- [--reuse] [--prepare-only] [CHECK…]

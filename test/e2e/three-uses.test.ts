@@ -1,0 +1,111 @@
+// The three uses of the README on a private network of one server: publishing, a domain, and the local resolver. It
+// needs neither root nor a compiler, so it runs without the add-ons, and all name servers listen on a high port.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { Resolver } from 'node:dns/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { projectRoot, reservePlace, until } from './devnet.ts'
+import { fetchSite } from './reader.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
+
+/** Preloaded into each process: queries for port 53 go to the port in `DNS_PORT`, as a router would forward them. */
+const forwardPort53 = `import { Socket } from 'node:dgram'
+const { connect } = Socket.prototype
+Socket.prototype.connect = function (port, ...rest) {
+  return connect.call(this, port === 53 ? Number(process.env.DNS_PORT) : port, ...rest)
+}`
+
+describe('the three uses', () => {
+  const stack = new AsyncDisposableStack()
+  let network: TeamNetwork
+  let edge: TeamEdge
+  const inxt = <T>(line: string): Promise<T> => network.json<T>('ada', line)
+  const page = async (host: string): Promise<string> => (await fetchSite(edge, host, '/')).body.toString()
+  const shows = (host: string, text: string): Promise<true> =>
+    until(`${host} shows ${text}`, 60_000, async () => (await page(host)) === text || undefined)
+
+  function dnsAt(address: string): Resolver {
+    const resolver = new Resolver({ timeout: 5000 })
+    resolver.setServers([`${address}:${edge.dnsPort}`])
+    return resolver
+  }
+
+  function start(line: string): void {
+    const { folder } = network
+    const home = join(folder, 'ada')
+    const child = spawn(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...line.split(' ')], {
+      cwd: folder,
+      env: { ...process.env, XDG_CONFIG_HOME: home, XDG_CACHE_HOME: home },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
+    stack.defer(() => void child.kill('SIGKILL'))
+  }
+
+  async function publish(text: string): Promise<void> {
+    await writeFile(join(network.folder, 'site', 'index.html'), text)
+    await inxt('publish site shop')
+  }
+
+  before(async () => {
+    const place = await reservePlace()
+    Object.assign(process.env, {
+      INXT_NATIVE: 'off',
+      DNS_PORT: place.flags[place.flags.indexOf('--dns-port') + 1],
+      NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(forwardPort53)}`,
+    })
+    network = await startTeamNetwork(1, stack, [['domains.retryMs=500']], place)
+    edge = network.edges[0]!
+    await mkdir(join(network.folder, 'site'))
+    await inxt(`network join ${network.invitation}`)
+  })
+  after(() => stack.disposeAsync())
+
+  test('a site is published, replaced and rolled back', async () => {
+    const host = `shop.${network.suffix}`
+    await publish('first')
+    assert.deepEqual(await dnsAt(edge.address).resolve4(host), [edge.address])
+    assert.equal(await page(host), 'first')
+    await publish('second')
+    assert.equal(await page(host), 'second')
+    await inxt('rollback shop --yes')
+    await shows(host, 'first')
+  })
+
+  test('a domain that is delegated to the edge has the site and its mail record', async () => {
+    const { folder, rootAddress } = network
+    const claimed = await network.run('ada', 'domain claim shop.test shop --yes')
+    const [host] = /ns1\.\w+\.shop\.test/.exec(claimed.stdout) ?? assert.fail(claimed.stderr)
+    const added = await network.run('ada', 'domain dns add shop.test @ MX 10 mail.example.org.')
+    assert.equal(added.code, 0, added.stderr)
+
+    const hints = `. 60 NS a.root.\na.root. 60 A ${rootAddress}\n`
+    const delegation = `shop.test. 60 NS ${host}.\n${host}. 60 A ${edge.address}\n`
+    await writeFile(join(folder, 'root.hints'), hints)
+    await writeFile(
+      join(folder, 'root.zone'),
+      `. 60 SOA a.root. h.root. 1 60 60 600 60\n${hints}${delegation}`,
+    )
+    start(`serve dns .=root.zone --dns ${rootAddress}:${edge.dnsPort}`)
+
+    const dns = dnsAt(edge.address)
+    const [mail] = await until('the mail record', 120_000, () => dns.resolveMx('shop.test'))
+    assert.deepEqual([mail!.priority, mail!.exchange], [10, 'mail.example.org'])
+    assert.deepEqual(await dns.resolve4('shop.test'), [edge.address])
+    await shows('shop.test', 'first')
+  })
+
+  test('the resolver finds the site in the network, and the domain from the root', async () => {
+    const address = network.rootAddress.replace(/\d+$/, '54')
+    const root = '--root-hints root.hints --negative-trust-anchor . --router never'
+    start(`resolver --listen ${address}:${edge.dnsPort} --page off ${root}`)
+    const dns = dnsAt(address)
+    const site = await until('the site', 60_000, () => dns.resolve4(`shop.${network.suffix}`))
+    assert.deepEqual(site, [edge.address])
+    await assert.rejects(dns.resolve4(`nothing.${network.suffix}`), { code: 'ENOTFOUND' })
+    const [mail] = await until('the domain', 60_000, () => dns.resolveMx('shop.test'))
+    assert.equal(mail!.exchange, 'mail.example.org')
+  })
+})
