@@ -2,8 +2,8 @@
 
 import { edgeApi } from '../base/api/edge.ts'
 import { withoutFault } from '../base/fault.ts'
-import { delay } from '../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import { poll } from '../base/io/poll.ts'
 import type { Steps } from './progress.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
@@ -18,16 +18,16 @@ export async function awaitAccessChange(
   block: number,
   deadlineMs = 120_000,
 ): Promise<string[]> {
-  const endsAt = performance.now() + deadlineMs
   const confirms = async (edge: EdgeEndpoint): Promise<boolean> => {
-    for (let failures = 0; failures < failuresMax && performance.now() < endsAt; await delay(pollMs)) {
+    let failures = 0
+    const outcome = await poll({ withinMs: deadlineMs, pauseMs: pollMs }, async () => {
       const chain = (await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault))?.chain
       failures = chain === undefined ? failures + 1 : 0
-      if (chain?.isOld) return false
-      // Edges of release 42b76520 have no rules.
-      if (chain !== undefined && Math.min(chain.height, chain.rulesHeight ?? block) >= block) return true
-    }
-    return false
+      if (failures === failuresMax || chain?.isOld) return 'failed'
+      // Edges of release 0.2.0 have no rules.
+      return chain !== undefined && Math.min(chain.height, chain.rulesHeight ?? block) >= block && 'applied'
+    })
+    return outcome === 'applied'
   }
   const confirmed = await Promise.all(edges.map(confirms))
   return edges.filter((_, i) => !confirmed[i]).map(({ address }) => address)

@@ -5,6 +5,7 @@ import { type Copy, listedMax, peerApi } from '../base/api/peers.ts'
 import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { delay, realClock } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import { poll } from '../base/io/poll.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 
 export interface StoringEdge {
@@ -75,22 +76,24 @@ export async function handOverCopies(options: HandOverOptions): Promise<void> {
  * release 0.3.0 is not waited for. Faults: content/missing, and those of a request.
  */
 export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
-  for (const endsAt = realClock.now() + patienceMs; ; await delay(roundMs)) {
-    const { sites } = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(async error => {
+  let sites: readonly string[] = []
+  const isShared = await poll({ withinMs: patienceMs, pauseMs: roundMs }, async () => {
+    const answer = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(async error => {
       if (await isReleased(leaving)) return { sites: [] }
       throw error
     })
-    if (sites.length === 0) return
-    if (realClock.now() < endsAt) continue
-    throw new Fault(
-      'content/missing',
-      `no other edge has the secrets or values of ${sites.slice(0, namedMax).join(', ')}`,
-      {
-        meaning: 'They would be lost with the edge, so it stays in the network.',
-        hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies gives the values up.',
-      },
-    )
-  }
+    sites = answer.sites
+    return sites.length === 0
+  })
+  if (isShared) return
+  throw new Fault(
+    'content/missing',
+    `no other edge has the secrets or values of ${sites.slice(0, namedMax).join(', ')}`,
+    {
+      meaning: 'They would be lost with the edge, so it stays in the network.',
+      hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies gives the values up.',
+    },
+  )
 }
 
 /** Whether the edge answers, but lacks the routes for copies, as those of release 0.3.0 do. */

@@ -1,6 +1,6 @@
 // Waiting for a condition in tests.
 
-import { delay, realClock } from './clock.ts'
+import { poll } from './poll.ts'
 
 /** Long enough for a busy machine. */
 const deadlineMs = 60_000
@@ -8,12 +8,7 @@ const deadlineMs = 60_000
 const pauseMsMax = 100
 
 /** Rejects with `what` if the condition does not become true. */
-export async function eventually(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const endAt = realClock.now() + deadlineMs
-  let pauseMs = 5
-  while (!(await isSo())) {
-    if (realClock.now() > endAt) throw new Error(`${what}: not the case within ${deadlineMs} ms`)
-    await delay(pauseMs)
-    pauseMs = Math.min(1.5 * pauseMs, pauseMsMax)
-  }
+export async function eventually(what: string, isSo: () => unknown): Promise<void> {
+  if (await poll({ withinMs: deadlineMs, pauseMs: 5, pauseMsMax }, async () => Boolean(await isSo()))) return
+  throw new Error(`${what}: not the case within ${deadlineMs} ms`)
 }

@@ -1,10 +1,10 @@
 // A file with the state that an edge served last, so that it answers from that state at once after a start. If the
-// file is unusable, the edge starts without it and finds the state again.
+// file is unusable, the edge starts without it and finds the state again, unless the file is essential.
 //
 // Only one write runs at a time. Changes during a write cause one more write, and a failed write is repeated.
 
 import { batchRuns } from '../concurrency/batched-runs.ts'
-import { isFault } from '../fault.ts'
+import { Fault, isFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { fileLimits, readJson, writeWhole } from './file.ts'
 import type { Log } from './log.ts'
@@ -36,18 +36,21 @@ export interface StateCodec<T> {
   text(): string
   /** Without it, the umask of the process decides. */
   readonly mode?: number
+  /** Nothing else has this state. An unusable file is then a Fault: state/broken, config/unreadable. */
+  readonly isEssential?: boolean
 }
 
 export async function openStateFile<T>(
   file: string,
-  { parse, text, mode }: StateCodec<T>,
+  { parse, text, mode, isEssential }: StateCodec<T>,
   log: Log,
 ): Promise<StateFile<T>> {
   const json = await readJson(file, fileLimits.large).catch(error => {
-    if (!isFault(error)) throw error
+    if (isEssential || !isFault(error)) throw error
     return 'broken'
   })
   const restored = json === undefined ? [] : parse(json)
+  if (restored === undefined && isEssential) throw new Fault('state/broken', `${file} has an unknown format.`)
   if (restored === undefined) log.warn({ file }, 'the saved state cannot be used')
   let writtenAt = realClock.now()
   let last = Promise.resolve()

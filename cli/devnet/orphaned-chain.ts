@@ -6,6 +6,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
+import { poll } from '../../base/io/poll.ts'
 import { startOf } from '../../daemon/io/folder-lock.ts'
 
 const fileIn = (folder: string): string => join(folder, 'chain.pid')
@@ -26,9 +27,8 @@ export async function endOrphan(folder: string): Promise<boolean> {
   const isRunning = async (): Promise<boolean> => start !== '-' && (await startOf(Number(pid))) === start
   if (start === undefined || !(await isRunning())) return false
   process.kill(Number(pid), 'SIGTERM')
-  const endsAt = performance.now() + exitDeadlineMs
-  while ((await isRunning()) && performance.now() < endsAt) await delay(20)
-  if (await isRunning()) process.kill(Number(pid), 'SIGKILL')
+  const hasEnded = await poll({ withinMs: exitDeadlineMs, pauseMs: 20 }, async () => !(await isRunning()))
+  if (!hasEnded) process.kill(Number(pid), 'SIGKILL')
   while (await isRunning()) await delay(20)
   await removeChainPid(folder)
   return true

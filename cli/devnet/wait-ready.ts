@@ -1,7 +1,7 @@
 // A devnet is ready when every edge knows every other edge, because DNS answers then name all of them.
 
 import { Fault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
+import { poll } from '../../base/io/poll.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
 
@@ -10,15 +10,14 @@ const pollMs = 100
 
 /** Throws Fault net/unreachable if some edges do not find all others in time. */
 export async function awaitMembership(edges: readonly NetworkEdge[]): Promise<void> {
-  const endsAt = performance.now() + deadlineMs
-  let incomplete: EdgeReport[]
-  do {
+  let incomplete: EdgeReport[] = []
+  const isComplete = await poll({ withinMs: deadlineMs, pauseMs: pollMs }, async () => {
     incomplete = (await edgeReports({ edges })).filter(
       ({ status }) => (status?.serving.length ?? 0) < edges.length,
     )
-    if (incomplete.length === 0) return
-    await delay(pollMs)
-  } while (performance.now() < endsAt)
+    return incomplete.length === 0
+  })
+  if (isComplete) return
   const names = incomplete.map(({ edge }) => edge.address).join(', ')
   throw new Fault(
     'net/unreachable',

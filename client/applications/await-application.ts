@@ -2,7 +2,7 @@
 
 import type { ApplicationResponse } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
+import { poll } from '../../base/io/poll.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { refuses } from '../../services/hosting/placement.ts'
 import { openFunctionLog } from '../function-log.ts'
@@ -30,8 +30,8 @@ export async function awaitApplication(
 ): Promise<RunningApplication> {
   const { network, deadlineMs = defaultDeadlineMs } = options
   const machines = await createSteps(options.onProgress).step('its machines run it', async () => {
-    const endsAt = performance.now() + deadlineMs + startMs
-    for (;;) {
+    let shortage = ''
+    const running = await poll({ withinMs: deadlineMs + startMs, pauseMs: pollMs }, async () => {
       const { count, root, machines } = await readApplication(network, name)
       const ready = machines.filter(one => one.state === 'running' && one.root === root)
       if (ready.length >= count) return ready.map(({ edge }) => edge)
@@ -39,20 +39,16 @@ export async function awaitApplication(
       if (failed !== undefined) throw await failureOf(name, failed, options)
       const refusals = machines.filter(one => refuses(one, root))
       const isLost = machines.length - refusals.length < count
-      if (isLost || performance.now() > endsAt) {
-        const reasons = (isLost ? refusals : machines).map(
-          ({ edge, state, why }) => `${edge}: ${why || state}`,
-        )
-        const what = `${ready.length} of ${machinesText(count)} run ${name}`
-        const message = [what, ...reasons].join('\n')
-        if (isLost) throw new Fault('app/failed', message)
-        throw new Fault('publish/timeout', message, {
-          meaning: 'The version is published. The machines go on starting it, without a time limit.',
-          hint: `Follow it with \`inxt app logs ${name}\`. To return to a previous version: inxt rollback ${name}`,
-        })
-      }
-      await delay(pollMs)
-    }
+      const reasons = (isLost ? refusals : machines).map(({ edge, state, why }) => `${edge}: ${why || state}`)
+      shortage = [`${ready.length} of ${machinesText(count)} run ${name}`, ...reasons].join('\n')
+      if (isLost) throw new Fault('app/failed', shortage)
+      return undefined
+    })
+    if (running !== undefined) return running
+    throw new Fault('publish/timeout', shortage, {
+      meaning: 'The version is published. The machines go on starting it, without a time limit.',
+      hint: `Follow it with \`inxt app logs ${name}\`. To return to a previous version: inxt rollback ${name}`,
+    })
   })
   return { name, url: urlOf(network, name), machines }
 }

@@ -3,8 +3,8 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { poll } from '../../base/io/poll.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -36,19 +36,17 @@ export function awaitEdges(
     let checkedAt = startedAt
     const current: Resolution[] = []
     const awaitEdge = async (edge: NetworkEdge): Promise<void> => {
-      const { address } = edge
-      const failed = monitor.signalOf(edge)
-      while (!failed.aborted && performance.now() < startedAt + deadlineMs) {
-        if (await isCurrent(edge).catch(withoutFault)) {
-          current.push({ address, resolvedMs: Math.round(performance.now() - startedAt) })
-          break
-        }
+      const rules = { withinMs: deadlineMs, pauseMs: 30, signal: monitor.signalOf(edge) }
+      const hasAnswered = await poll(rules, async () => {
+        if (await isCurrent(edge).catch(withoutFault)) return true
         if (performance.now() >= checkedAt + checkMs) {
           checkedAt = performance.now()
           await onWait?.()
         }
-        await delay(30)
-      }
+        return false
+      })
+      if (hasAnswered)
+        current.push({ address: edge.address, resolvedMs: Math.round(performance.now() - startedAt) })
       advance(1)
     }
     await Promise.all(edges.map(awaitEdge))

@@ -1,3 +1,5 @@
+// Publishes a folder under addresses of its own. The site of the name stays as it is.
+
 import { Fault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'

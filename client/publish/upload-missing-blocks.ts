@@ -5,8 +5,8 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { retry } from '../../base/io/poll.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -125,16 +125,9 @@ class Upload {
 }
 
 /** Repeats a request that needs a registered name until the edge has read the block with the registration. */
-export async function whenRegistered<T>(ask: () => Promise<T>): Promise<T> {
-  const endsAt = performance.now() + registrationDelayMaxMs
-  for (let pauseMs = 50; ; pauseMs = Math.min(1.5 * pauseMs, 1000)) {
-    try {
-      return await ask()
-    } catch (error) {
-      if (!isFault(error, 'name/invalid') || performance.now() > endsAt) throw error
-      await delay(pauseMs)
-    }
-  }
+export function whenRegistered<T>(ask: () => Promise<T>): Promise<T> {
+  const rules = { withinMs: registrationDelayMaxMs, pauseMs: 50, pauseMsMax: 1000 }
+  return retry(rules, ask, error => isFault(error, 'name/invalid'))
 }
 
 /** Authorizes the upload of `root` for a name of the wallet. */

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { poll } from '../../base/io/poll.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
@@ -77,14 +78,15 @@ export class DnsChallenges {
     const confirmed = new Set<string>()
     const waiting = (): readonly NameServer[] =>
       serversOf(hasAlias ? suffix : parentHost(host)).filter(({ address }) => !confirmed.has(address))
-    for (const deadline = now() + confirmMs; ; await pause(retryMs)) {
-      const confirm = async (server: NameServer): Promise<void> => {
-        if (await this.#confirm(server, host, name, value)) confirmed.add(server.address)
-      }
+    const confirm = async (server: NameServer): Promise<void> => {
+      if (await this.#confirm(server, host, name, value)) confirmed.add(server.address)
+    }
+    await poll({ withinMs: confirmMs, pauseMs: retryMs, time: { now, pause } }, async () => {
       await Promise.all(waiting().map(confirm))
-      const missing = waiting().map(({ address }) => address)
-      if (missing.length === 0) return
-      if (now() < deadline) continue
+      return waiting().length === 0
+    })
+    const missing = waiting().map(({ address }) => address)
+    if (missing.length > 0) {
       throw new Fault(
         'certificate/refused',
         `${host}: these name servers do not answer the DNS-01 challenge: ${missing.join(', ')}`,

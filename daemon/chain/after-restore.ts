@@ -3,8 +3,8 @@
 
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { delay, realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
+import { poll } from '../../base/io/poll.ts'
 import { restoreMarkIn } from '../io/folder-format.ts'
 
 const usualWaitMs = 30_000
@@ -19,13 +19,7 @@ export async function awaitNetworkAfterRestore(
   const mark = restoreMarkIn(folder)
   if (!existsSync(mark)) return
   log.info({ waitMs }, 'restored from a backup: looking for the other edges before serving')
-  const endsAt = realClock.now() + waitMs
-  while (!(await hasCaughtUp())) {
-    if (realClock.now() >= endsAt) {
-      log.warn('not caught up with another edge: serving what this edge has')
-      break
-    }
-    await delay(pollMs)
-  }
+  if (!(await poll({ withinMs: waitMs, pauseMs: pollMs }, hasCaughtUp)))
+    log.warn('not caught up with another edge: serving what this edge has')
   await rm(mark, { force: true }).catch(err => log.warn({ err }, 'the next start will wait again'))
 }

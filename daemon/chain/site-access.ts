@@ -10,8 +10,9 @@ import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { poll } from '../../base/io/poll.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
@@ -330,8 +331,7 @@ const pollMs = 10
 async function compareChain({ builtIn, follower }: ChainPart, access: SiteAccess, patienceMs: number) {
   const { isBehind = false, unheard = [], height = -1 } = (await builtIn?.compare(patienceMs)) ?? {}
   const isRead = (): boolean => (builtIn ? follower.status().height >= height : !isAbsent(follower.status()))
-  const endsAt = realClock.now() + patienceMs
-  while (!isBehind && !isRead() && realClock.now() < endsAt) await delay(pollMs)
+  if (!isBehind) await poll({ withinMs: patienceMs, pauseMs: pollMs }, isRead)
   if (access.height < height) await access.refresh().catch(withoutFault)
   return { isBehind: isBehind || !isRead(), unheard }
 }

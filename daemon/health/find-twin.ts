@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { poll } from '../../base/io/poll.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
@@ -58,12 +58,12 @@ export async function refuseTwin({ settings, folder, log }: EdgeContext, registr
   const entry = identity && entryElsewhere(settings, registry, identity.publicKey)
   if (entry === undefined) return
   const [from, to] = [entry.address, settings['edge.address']]
-  for (const endsAt = realClock.now() + witnessMs; ; await delay(1000)) {
+  const outcome = await poll({ withinMs: witnessMs, pauseMs: 1000 }, async () => {
     const found = await findRunning(entry, registry)
-    if (found === undefined) break
-    if (found === 'answers' || realClock.now() > endsAt)
-      throw new Fault('state/copied', `an edge with the identity of ${folder} is running at ${from}`)
-  }
+    return found === undefined ? 'gone' : found === 'answers' && found
+  })
+  if (outcome !== 'gone')
+    throw new Fault('state/copied', `an edge with the identity of ${folder} is running at ${from}`)
   log.warn(
     { from, to },
     'this edge has moved: nothing runs at its registered address, so it takes over the entry',

@@ -7,9 +7,9 @@
 import { link, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
 import { isDiskFull, makeFolder, unreadable, unwritten } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { poll } from '../../base/io/poll.ts'
 
 /** A service manager may start an edge again while the killed one still ends. */
 const endingMs = 2000
@@ -58,11 +58,12 @@ export async function lockFolder(folder: string): Promise<Unlock> {
 async function removeStaleLock(folder: string, file: string, inode: string): Promise<void> {
   const text = await readLock(file)
   if (text === undefined) return
-  const waitsUntil = realClock.now() + endingMs
-  for (let pid = await liveOwner(text, inode); pid !== undefined; pid = await liveOwner(text, inode)) {
-    if (realClock.now() > waitsUntil) throw new Fault('state/locked', `${folder} is in use by process ${pid}`)
-    await delay(50)
-  }
+  let pid: number | undefined
+  const hasEnded = await poll({ withinMs: endingMs, pauseMs: 50 }, async () => {
+    pid = await liveOwner(text, inode)
+    return pid === undefined
+  })
+  if (!hasEnded) throw new Fault('state/locked', `${folder} is in use by process ${pid}`)
   await rm(file, { force: true })
 }
 

@@ -10,6 +10,7 @@ import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { poll } from '../../base/io/poll.ts'
 import { inxtPath } from '../devnet.ts'
 import { stop } from '../server-process.ts'
 import type { Target } from './probe.ts'
@@ -37,8 +38,8 @@ const inBackground = ['nice', '-n', '5', 'taskset', '-c', '1', process.execPath]
 const onCore0 = ['taskset', '-c', '0', process.execPath]
 
 export async function until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
-  for (const endAt = performance.now() + 120_000; !(await isDone()); await delay(200))
-    if (performance.now() > endAt) throw new Error(`Gave up waiting until ${what}.`)
+  if (!(await poll({ withinMs: 120_000, pauseMs: 200 }, isDone)))
+    throw new Error(`Gave up waiting until ${what}.`)
 }
 
 export class PrivateNetwork implements AsyncDisposable {

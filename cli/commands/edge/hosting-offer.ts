@@ -6,8 +6,8 @@ import { availableParallelism, totalmem } from 'node:os'
 import { dirname } from 'node:path'
 import { hostingApi, type MachinesResponse } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
 import { runsNone } from '../../../services/hosting/placement.ts'
@@ -65,14 +65,12 @@ export async function ownOffer(settings: Settings): Promise<Offer | undefined> {
 
 /** Fault app/failed. */
 export async function awaitOffer(settings: Settings): Promise<Offer> {
-  let why: string | undefined
-  for (const endsAt = realClock.now() + offerMs; realClock.now() < endsAt; await delay(500)) {
-    why = await refusalOf(settings).catch(withoutFault)
-    if (why !== undefined) break
-    const offer = await ownOffer(settings)
-    if (offer !== undefined) return offer
-  }
-  throw new Fault('app/failed', why ?? 'the network does not list the offer of this machine', {
+  const found = await poll({ withinMs: offerMs, pauseMs: 500 }, async () => {
+    const refusal = await refusalOf(settings).catch(withoutFault)
+    return refusal ?? (await ownOffer(settings))
+  })
+  if (typeof found === 'object') return found
+  throw new Fault('app/failed', found ?? 'the network does not list the offer of this machine', {
     meaning: 'The edge serves, but takes no applications.',
     hint: '`journalctl -u inxt-edge -u inxt-hosting` has the cause. Then run `sudo inxt edge join --hosting`.',
   })

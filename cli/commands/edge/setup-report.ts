@@ -3,8 +3,8 @@
 import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { parseIpv6 } from '../../../base/ip-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
@@ -44,11 +44,11 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
     return address === settings['edge.address'] && isSameIpv6(ipv6, settings['edge.ipv6'])
   }
   let status: EdgeStatus | undefined
-  for (const endsAt = realClock.now() + servingMs; realClock.now() < endsAt; await delay(500)) {
+  const serving = await poll({ withinMs: servingMs, pauseMs: 500 }, async () => {
     status = await callEdge(own, edgeApi.status).catch(withoutFault)
-    if (status?.serving.includes(settings['edge.address']) && (await isRegistered()))
-      return warnOfSandbox(status)
-  }
+    return status?.serving.includes(settings['edge.address']) && (await isRegistered()) && status
+  })
+  if (serving !== undefined) return warnOfSandbox(serving)
   const problem = status?.problems?.find(isFailing)
   throw new Fault(
     'net/unreachable',

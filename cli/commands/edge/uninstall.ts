@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { forgetNetworksOf } from '../../../client/io/network-list.ts'
 import { listMembers } from '../../../client/team/members.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -171,8 +171,9 @@ async function stopProcess(data: string): Promise<void> {
   const pid = await lockOwner(data)
   if (pid === undefined) return
   process.kill(pid, 'SIGTERM')
-  for (const endsAt = realClock.now() + stopMs; (await lockOwner(data)) !== undefined; await delay(200))
-    if (realClock.now() > endsAt) throw new Fault('state/locked', `${data} is in use by process ${pid}`)
+  if (await poll({ withinMs: stopMs, pauseMs: 200 }, async () => (await lockOwner(data)) === undefined))
+    return
+  throw new Fault('state/locked', `${data} is in use by process ${pid}`)
 }
 
 /** The folder may be a mount point. With the file of its owner in place, an interrupted command can continue. */

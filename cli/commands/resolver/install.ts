@@ -3,10 +3,10 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { retry } from '../../../base/io/poll.ts'
 import { resolverApi } from '../../../base/resolver-api.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
@@ -52,19 +52,12 @@ export async function resolverInstall({ server, root, service }: InstallOptions)
 
 /** Without an answering server, the machine would lose its DNS. */
 async function requireAnswer(address: ListenAddress, waitMs: number): Promise<void> {
-  const endsAt = performance.now() + waitMs
   const query = { server: address.address, port: address.port, name: 'localhost', type: types.A }
-  for (;;) {
-    try {
-      await queryDns({ ...query, timeoutMs: 2000 })
-      return
-    } catch (cause) {
-      const what = `No resolver answers at ${listenAddressText(address)}, so nothing was changed.`
-      const hint = 'Start it first: `inxt resolver`.'
-      if (performance.now() >= endsAt) throw new Fault('net/unreachable', what, { hint, cause })
-    }
-    await delay(500)
-  }
+  const ask = () => queryDns({ ...query, timeoutMs: 2000 })
+  await retry({ withinMs: waitMs, pauseMs: 500 }, ask, () => true).catch(cause => {
+    const what = `No resolver answers at ${listenAddressText(address)}, so nothing was changed.`
+    throw new Fault('net/unreachable', what, { hint: 'Start it first: `inxt resolver`.', cause })
+  })
 }
 
 /** The address of the running resolver that most systems can use, as its page says. */

@@ -1,15 +1,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
-import { delay } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
-
-async function until(what: string, condition: () => unknown): Promise<void> {
-  const endsAt = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < endsAt, what)
-    await delay(10)
-  }
-}
 
 describe('the backup of a first edge from before the others joined', () => {
   let network: TestNetwork
@@ -38,14 +30,14 @@ describe('the backup of a first edge from before the others joined', () => {
     old.times.patienceMs = 100
     await old.start()
     await assert.rejects(change(old))
-    await until('it has the present chain', () => old.copy.tip.hash === present.copy.tip.hash)
+    await eventually('it has the present chain', () => old.copy.tip.hash === present.copy.tip.hash)
     assert.deepEqual([old.copy.isSequencer, old.copy.isEdge(old.peerKey)], [false, false])
   })
 
   test('takes the chain of an edge that finds it', async () => {
     await old.start()
     present.possibleEdges = [old]
-    await until('it has the present chain', () => old.copy.tip.hash === present.copy.tip.hash)
+    await eventually('it has the present chain', () => old.copy.tip.hash === present.copy.tip.hash)
   })
 
   test('loses the split if it has made a change, while the network goes on', async () => {
@@ -53,7 +45,7 @@ describe('the backup of a first edge from before the others joined', () => {
     await change(old)
     old.possibleEdges = [present]
     present.possibleEdges = [old]
-    await until('both report the split', () => old.replica.split() && present.replica.split())
+    await eventually('both report the split', () => old.replica.split() && present.replica.split())
     assert.deepEqual([old.replica.hasLostSplit(), present.replica.hasLostSplit()], [true, false])
     assert.match(present.replica.split()!.what, /outside this network.*192\.0\.2\.1/)
     old.times.patienceMs = 100
@@ -62,7 +54,7 @@ describe('the backup of a first edge from before the others joined', () => {
     await assert.rejects(present.replica.planRepair(), /not on the losing side/)
     await old.replica.repair((await old.replica.planRepair())!)
     assert.equal(old.copy.tip.hash, present.copy.tip.hash)
-    await until('the split is over', () => !old.replica.split() && !present.replica.split())
+    await eventually('the split is over', () => !old.replica.split() && !present.replica.split())
   })
 
   test('believes no chain whose block is forged', async () => {

@@ -2,17 +2,9 @@ import assert from 'node:assert/strict'
 import { cp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { delay } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { newInvitation } from './members.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
-
-async function until(what: string, condition: () => boolean): Promise<void> {
-  const endsAt = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < endsAt, what)
-    await delay(10)
-  }
-}
 
 describe('three copies of the built-in chain', () => {
   let network: TestNetwork
@@ -42,7 +34,7 @@ describe('three copies of the built-in chain', () => {
     network.isCut = (from, to) => edges.includes(from) || edges.includes(to)
   }
   const level = (edges = [a, b, c]) =>
-    until('the copies are equal', () =>
+    eventually('the copies are equal', () =>
       edges.every(({ copy, replica }) => copy.tip.hash === edges[0]!.copy.tip.hash && !replica.obstacle()),
     )
 
@@ -81,7 +73,7 @@ describe('three copies of the built-in chain', () => {
     await a.stop()
     await a.start()
     assert.equal(Number(await a.rpc.call('eth_blockNumber', [])), number)
-    await until(
+    await eventually(
       'the edges notice',
       () => /waits for 192.0.2.2, 192.0.2.3/.test(`${a.replica.obstacle()?.what}`) && !!b.replica.obstacle(),
     )
@@ -110,7 +102,7 @@ describe('three copies of the built-in chain', () => {
     // The old sequencer asks the other edges once it has not heard of them for a while.
     const { answerMs } = a.times
     a.times.answerMs = 0
-    await until('it learns of the take-over', () => !a.copy.isSequencer)
+    await eventually('it learns of the take-over', () => !a.copy.isSequencer)
     a.times.answerMs = answerMs
     await level()
     assert.deepEqual([a.copy.isSequencer, await has(a, next)], [false, true])

@@ -1,19 +1,11 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { afterEach, beforeEach, describe, test } from 'node:test'
-import { delay } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { unwritten } from '../../../base/io/file.ts'
 import { NameTransactions } from '../../io/wallet/name-transactions.ts'
 import { describeChanges } from './describe-changes.ts'
 import { newPrivateKey, type TestEdge, TestNetwork } from './testing-network.ts'
-
-async function until(what: string, condition: () => unknown): Promise<void> {
-  const endsAt = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < endsAt, what)
-    await delay(10)
-  }
-}
 
 describe('the built-in chain after the disk of one edge was rolled back', () => {
   let network: TestNetwork
@@ -27,14 +19,14 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   }
   async function waits(edge: TestEdge, cause: RegExp): Promise<void> {
     const text = (): string => `${edge.replica.obstacle()?.what} ${edge.replica.obstacle()?.hint}`
-    await until(`${edge.address} names the cause`, () => cause.test(text()))
+    await eventually(`${edge.address} names the cause`, () => cause.test(text()))
     const { patienceMs } = edge.times
     edge.times.patienceMs = 100
     await assert.rejects(change(edge), /Nothing was changed/)
     edge.times.patienceMs = patienceMs
   }
   const level = (edges = [a, b, c]) =>
-    until('the copies are equal', () =>
+    eventually('the copies are equal', () =>
       edges.every(
         ({ copy, replica }) =>
           copy.tip.hash === edges[0]!.copy.tip.hash && !replica.obstacle() && !replica.split(),
@@ -127,7 +119,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await rollBack()
     network.isCut = (from, to) => from === b || to === b
     await c.start()
-    await until('it has the block that was not confirmed', () => c.copy.tip.hash === a.copy.tip.hash)
+    await eventually('it has the block that was not confirmed', () => c.copy.tip.hash === a.copy.tip.hash)
     a.times.answerMs = 0
     await waits(a, /192.0.2.3 has started again.*heard from 192.0.2.2/)
     assert.equal(a.copy.confirmed.number, number)
@@ -173,7 +165,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   test('all edges name a sequencer that cannot write, until it can again', async t => {
     const failWith = (code: string) => () => Promise.reject(unwritten('file', { code, message: code }))
     const allName = (cause: RegExp) =>
-      until('all edges name the cause', () =>
+      eventually('all edges name the cause', () =>
         [a, b, c].every(({ replica }) => cause.test(`${replica.obstacle()?.what}`)),
       )
     const full = t.mock.method(a.copy, 'rewriteRole', failWith('ENOSPC'))
@@ -207,7 +199,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   async function assertRepairs(kept: string): Promise<void> {
     const { hash } = b.copy.tip
     await b.start()
-    await until('all report the split', () => [a, b].every(({ replica }) => replica.split()))
+    await eventually('all report the split', () => [a, b].every(({ replica }) => replica.split()))
     assert.deepEqual(
       [b.copy.tip.hash, b.replica.hasLostSplit(), a.replica.hasLostSplit()],
       [hash, true, false],
@@ -251,9 +243,9 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     const hash = await rollBackSequencer(() => change(a))
     await a.copy.seal([])
     await b.start()
-    await until('both report the split', () => a.replica.split() && b.replica.hasLostSplit())
+    await eventually('both report the split', () => a.replica.split() && b.replica.hasLostSplit())
     assert.deepEqual(a.copy.tip.terms, b.copy.tip.terms)
-    await until('the witness follows the sequencer', () => c.copy.tip.hash === a.copy.tip.hash)
+    await eventually('the witness follows the sequencer', () => c.copy.tip.hash === a.copy.tip.hash)
     await assert.rejects(b.replica.takeOver([]), /has split from this one/)
     await b.replica.takeOver([a.address, c.address])
     for (const edge of [a, c]) await edge.replica.repair((await edge.replica.planRepair())!)

@@ -1,15 +1,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
-import { delay } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
-
-async function until(what: string, condition: () => unknown): Promise<void> {
-  const endsAt = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < endsAt, what)
-    await delay(10)
-  }
-}
 
 describe('the built-in chain when a server is lost, moved or reinstalled', () => {
   let network: TestNetwork
@@ -22,11 +14,11 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     return (await (await through.wallet()).send({ to, data })).transaction
   }
   const level = (...edges: TestEdge[]) =>
-    until('the copies are equal', () =>
+    eventually('the copies are equal', () =>
       edges.every(({ copy, replica }) => copy.tip.hash === edges[0]!.copy.tip.hash && !replica.obstacle()),
     )
   const hasText = ({ replica }: TestEdge, text: RegExp) =>
-    until(`${text}`, () => text.test(`${replica.obstacle()?.what}: ${replica.obstacle()?.hint}`))
+    eventually(`${text}`, () => text.test(`${replica.obstacle()?.what}: ${replica.obstacle()?.hint}`))
   /** Lets the edges miss a sequencer at once, and returns when the first has asked the others several times. */
   async function assertNoTakeOver(...edges: TestEdge[]): Promise<void> {
     const [{ isCut }, { number }] = [network, edges[0]!.copy.promise]
@@ -36,7 +28,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
       return isCut(from, to)
     }
     for (const { times } of edges) times.goneMs = 1
-    await until('the edges have talked', () => asked > 20)
+    await eventually('the edges have talked', () => asked > 20)
     for (const { copy } of edges) assert.equal(copy.promise.number, number)
     for (const { times } of edges) times.goneMs = 600_000
     network.isCut = isCut
@@ -79,7 +71,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     await level(a, second)
     network.isCut = (from, to) => from === a || to === a
     first.times.goneMs = second.times.goneMs = 300
-    await until('an edge takes over', () => first.copy.isSequencer)
+    await eventually('an edge takes over', () => first.copy.isSequencer)
     first.times.goneMs = second.times.goneMs = 600_000
     await level(first, second)
     await change(second)
@@ -95,7 +87,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
 
     second.times.goneMs = 600
     await first.copy.promiseTo({ number: a.copy.term.number + 1, sequencer: second.peerKey })
-    await until('a take-over that was cut short is finished', () => second.copy.isSequencer)
+    await eventually('a take-over that was cut short is finished', () => second.copy.isSequencer)
   })
 
   test('a new address is recorded, and a blocked port is no reason to remove an edge', async () => {

@@ -12,8 +12,9 @@ import { AbiCoder, Interface } from 'ethers/abi'
 import { getCreateAddress } from 'ethers/address'
 import { TypedDataEncoder } from 'ethers/hash'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { poll } from '../../../base/io/poll.ts'
 import {
   type Addresses,
   type ContractName,
@@ -137,15 +138,9 @@ const pendingPauseMs = 1000
 
 /** Waits for transactions of the deployer that are not in a block yet. Fault `chain/unreachable` after five minutes. */
 async function awaitPending(rpc: Rpc, wallet: Wallet): Promise<void> {
-  const endsAt = realClock.now() + pendingMs
-  while ((await nonceOf(rpc, wallet.address, 'latest')) < (await wallet.nonce())) {
-    if (realClock.now() > endsAt)
-      throw new Fault(
-        'chain/unreachable',
-        'A transaction of the interrupted deployment is still not in a block.',
-      )
-    await delay(pendingPauseMs)
-  }
+  const areMined = async () => (await nonceOf(rpc, wallet.address, 'latest')) >= (await wallet.nonce())
+  if (await poll({ withinMs: pendingMs, pauseMs: pendingPauseMs }, areMined)) return
+  throw new Fault('chain/unreachable', 'A transaction of the interrupted deployment is still not in a block.')
 }
 
 /** The deployment in the file. Fault `chain/mismatch` if the chain does not have its contracts any more. */

@@ -7,7 +7,8 @@
 import { Interface } from 'ethers/abi'
 import { Signature } from 'ethers/crypto'
 import { Fault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { retry } from '../../../base/io/poll.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { tokenCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../contract-call.ts'
@@ -137,13 +138,6 @@ export async function retryOnRevert(
   { patienceMs, pauseMs }: typeof retries,
   send: () => Promise<Receipt>,
 ): Promise<Receipt> {
-  const endsAt = realClock.now() + patienceMs
-  for (; ; pauseMs = Math.min(1.5 * pauseMs, pauseMsMax)) {
-    try {
-      return await send()
-    } catch (error) {
-      if (revertOf(error)?.error !== errorName || realClock.now() > endsAt) throw error
-      await delay(pauseMs)
-    }
-  }
+  const rules = { withinMs: patienceMs, pauseMs, pauseMsMax }
+  return retry(rules, send, error => revertOf(error)?.error === errorName)
 }

@@ -6,6 +6,7 @@
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
 import type { Call, Reader } from './contract-reader.ts'
@@ -85,14 +86,12 @@ async function isReplaced({ rpc }: WaitOptions, sent: SentTransaction): Promise<
  * changed. Some may still not after this time: then the next request reports what it finds.
  */
 async function awaitBlock({ rpc }: Pick<WaitOptions, 'rpc'>, block: number): Promise<void> {
-  const endsAt = realClock.now() + blockMsMax
   const height = async (): Promise<number> =>
     parseQuantity((await unlessAway(rpc.call('eth_blockNumber', []))) ?? '0x0', 'block number')
-  while (realClock.now() < endsAt) {
+  await poll({ withinMs: blockMsMax, pauseMs: pollMsMax / 2 }, async () => {
     const heights = await Promise.all(Array.from({ length: nodesAsked }, height))
-    if (heights.every(known => known >= block)) return
-    await delay(pollMsMax / 2)
-  }
+    return heights.every(known => known >= block)
+  })
 }
 
 /**

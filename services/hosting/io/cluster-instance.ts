@@ -7,6 +7,7 @@ import type { V1Pod } from '@kubernetes/client-node/dist/gen/models/V1Pod.js'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import type { Instance } from '../deployment.ts'
 import type { Launch } from '../engine.ts'
 import { EntranceHealth } from '../entrance-health.ts'
@@ -139,14 +140,13 @@ export class ClusterInstance implements Instance {
       try {
         await namespace.endPods()
         this.#pods = []
-        const endsAt = performance.now() + volumePodMs
-        while (!containerOf((await namespace.pods())[0])?.state?.running) {
-          if (performance.now() > endsAt)
-            throw new Fault('app/failed', 'the pod for the volume does not start')
+        const isRunning = await poll({ withinMs: volumePodMs, pauseMs: intervalMs }, async () => {
+          if (containerOf((await namespace.pods())[0])?.state?.running) return true
           // The quota refuses the pod until the cluster has counted those that have ended.
           await api.apply(objects.volumePod(volume)).catch(this.#options.onFault)
-          await delay(intervalMs)
-        }
+          return false
+        })
+        if (!isRunning) throw new Fault('app/failed', 'the pod for the volume does not start')
         await action({ namespace: namespace.name, pod: volumePodName, container: volumePodName })
       } finally {
         // The reconciler starts the application anew if a pod may be left.
@@ -157,12 +157,11 @@ export class ClusterInstance implements Instance {
 
   /** Fault app/failed if the application does not answer again. */
   async untilRunning(): Promise<void> {
-    const endsAt = performance.now() + volumePodMs
-    for (; this.state() !== 'running'; await delay(intervalMs))
-      if (this.#failure !== '' || this.#stopped.signal.aborted || performance.now() > endsAt) {
-        this.#failure ||= this.problem() || 'it does not answer its health check'
-        throw new Fault('app/failed', `the application did not start again: ${this.#failure}`)
-      }
+    const rules = { withinMs: volumePodMs, pauseMs: intervalMs, signal: this.#stopped.signal }
+    await poll(rules, () => this.state() === 'running' || this.#failure !== '')
+    if (this.state() === 'running') return
+    this.#failure ||= this.problem() || 'it does not answer its health check'
+    throw new Fault('app/failed', `the application did not start again: ${this.#failure}`)
   }
 
   async #repeat(pauseMs: () => number, task: () => Promise<void>): Promise<void> {

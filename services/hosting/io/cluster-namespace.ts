@@ -3,6 +3,7 @@
 import type { V1Pod } from '@kubernetes/client-node/dist/gen/models/V1Pod.js'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import type { ApplicationObjects, Kind } from '../kubernetes/application-objects.ts'
 import { labelNames } from '../kubernetes/object-names.ts'
 import { type ClusterApi, ClusterFault, pathOf } from './cluster-api.ts'
@@ -49,11 +50,9 @@ export class ClusterNamespace {
     const endsAt = performance.now() + endMs
     for (const kind of workloadKinds) {
       await this.#removeAll(kind)
-      while ((await this.#api.list(kind, this.name, own)).length > 0) {
-        if (performance.now() > endsAt)
-          throw new Fault('app/failed', 'its earlier pods in the cluster have not ended')
-        await delay(pollMs)
-      }
+      const haveEnded = async () => (await this.#api.list(kind, this.name, own)).length === 0
+      if (!(await poll({ withinMs: endsAt - performance.now(), pauseMs: pollMs }, haveEnded)))
+        throw new Fault('app/failed', 'its earlier pods in the cluster have not ended')
     }
   }
 

@@ -8,9 +8,8 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { V1PersistentVolumeClaim } from '@kubernetes/client-node/dist/gen/models/V1PersistentVolumeClaim.js'
-import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { openStateFile, type StateFile } from '../../../base/io/state-file.ts'
 import type { Host } from '../../host.ts'
 import type { Running } from '../deployment.ts'
 import { type ApplicationObjects, volumePodFolder } from '../kubernetes/application-objects.ts'
@@ -45,7 +44,7 @@ export class ClusterVolumes {
   readonly #instanceOf: (running: Running) => ClusterInstance
   /** The keys are those of tenures. */
   readonly #kept = new Map<string, Kept>()
-  readonly #inTurn = createKeyedMutex()
+  #file!: StateFile<[string, Kept]>
 
   constructor(
     host: Host,
@@ -62,10 +61,17 @@ export class ClusterVolumes {
   async open(): Promise<void> {
     await rm(join(this.#folder, 'archives'), { recursive: true, force: true })
     await mkdir(join(this.#folder, 'archives'), { recursive: true, mode: 0o700 })
-    const state = (await readJson(join(this.#folder, stateFile))) as
-      | { tenures: Record<string, Kept> }
-      | undefined
-    for (const [tenure, kept] of Object.entries(state?.tenures ?? {})) this.#kept.set(tenure, kept)
+    const parse = (json: unknown) => {
+      const tenures = (json as { tenures?: Record<string, Kept> } | null)?.tenures
+      return tenures && Object.entries(tenures)
+    }
+    const text = () => `${JSON.stringify({ version: 1, tenures: Object.fromEntries(this.#kept) })}\n`
+    this.#file = await openStateFile(
+      join(this.#folder, stateFile),
+      { parse, text, isEssential: true },
+      this.#host.log,
+    )
+    for (const [tenure, kept] of this.#file.restored) this.#kept.set(tenure, kept)
   }
 
   /** Creates the claims of new volumes. Fault app/failed if a claim has vanished, because a new one would be empty. */
@@ -139,8 +145,8 @@ export class ClusterVolumes {
   }
 
   #save(): Promise<void> {
-    const state = { version: 1, tenures: Object.fromEntries(this.#kept) }
-    return this.#inTurn('', () => writeWhole(join(this.#folder, stateFile), `${JSON.stringify(state)}\n`))
+    this.#file.write()
+    return this.#file.saved()
   }
 
   #draft(): { readonly file: string } & AsyncDisposable {

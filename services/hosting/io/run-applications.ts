@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AppResponse, CommandResponse, SessionRequest } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { openStateFile } from '../../../base/io/state-file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
 import { needsOf, volumesOf } from '../application.ts'
@@ -56,13 +56,28 @@ export class Runner {
     // An edge that was killed during a start has left the decrypted files of the application.
     for (const name of await readdir(folder))
       if (name.startsWith(imagesPrefix)) await rm(join(folder, name), { recursive: true, force: true })
-    const kept = (await readJson(join(folder, 'applications.json'))) as Kept | undefined
-    const runner = new Runner(host, options)
+    let kept: Kept | undefined
+    const file = await openStateFile(
+      join(folder, 'applications.json'),
+      {
+        parse: json => [json as Kept | undefined],
+        text: () => `${JSON.stringify({ version: 1, ...kept })}\n`,
+        // Without the names, their volumes would count as unused.
+        isEssential: true,
+      },
+      host.log,
+    )
+    const runner = new Runner(host, options, next => {
+      kept = next
+      file.write()
+      return file.saved()
+    })
+    const [restored] = file.restored
     const adopted = (await engine.adopt?.(one => runner.#reportsOf(one))) ?? []
-    for (const name of kept?.names ?? [])
+    for (const name of restored?.names ?? [])
       runner.#reconciler.learn(
         name,
-        kept?.proven?.find(one => one.name === name),
+        restored?.proven?.find(one => one.name === name),
       )
     for (const running of adopted) runner.#reconciler.adopt(running)
     host.beforeLeaving(signal => runner.#reconciler.handOver(signal))
@@ -74,7 +89,7 @@ export class Runner {
     return runner
   }
 
-  private constructor(host: Host, options: RunnerOptions) {
+  private constructor(host: Host, options: RunnerOptions, save: (kept: Kept) => Promise<void>) {
     const { engine } = options
     this.#host = host
     this.#options = options
@@ -102,10 +117,7 @@ export class Runner {
           root,
           application,
         }))
-        await writeWhole(
-          join(options.folder, 'applications.json'),
-          `${JSON.stringify({ version: 1, names, proven })}\n`,
-        )
+        await save({ names, proven })
         options.onFree(free)
       },
     })

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { chown, readFile, stat } from 'node:fs/promises'
-import { delay } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 
 export interface KnownProcess {
   readonly pid: number
@@ -45,5 +45,5 @@ export async function handOverPipes({ pid }: KnownProcess): Promise<void> {
 
 export async function kill(known: KnownProcess | undefined): Promise<void> {
   if (isRunning(known)) process.kill(known!.pid, 'SIGKILL')
-  for (let tries = 0; tries < 500 && isRunning(known); tries++) await delay(10)
+  await poll({ withinMs: 5000, pauseMs: 10 }, () => !isRunning(known))
 }

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { retry } from '../../../base/io/poll.ts'
 import { runTool } from '../io/run-tool.ts'
 import { connectToSocket, createRuntimeClient, type Runtime } from './client.ts'
 import { runtimeOperations } from './own-operations.ts'
@@ -110,20 +110,14 @@ function startChild(folder: string, onEnd: () => void): ChildProcess {
   return child
 }
 
-async function connectWithin(path: string, timeoutMs: number, mayStart: () => boolean): Promise<Socket> {
-  const endAt = realClock.now() + timeoutMs
-  for (;;) {
-    try {
-      return await connectToSocket(path)
-    } catch (cause) {
-      const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES'
-      if (isDenied || !mayStart() || realClock.now() > endAt)
-        throw new Fault(
-          'net/unreachable',
-          isDenied ? 'the hosting runtime belongs to another user' : 'the hosting runtime is not running',
-          { hint: 'Run `sudo inxt edge join --hosting` on this server.', cause },
-        )
-      await delay(50)
-    }
-  }
+function connectWithin(path: string, timeoutMs: number, mayStart: () => boolean): Promise<Socket> {
+  const isDenied = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EACCES'
+  const mayPass = (error: unknown): boolean => !isDenied(error) && mayStart()
+  return retry({ withinMs: timeoutMs, pauseMs: 50 }, () => connectToSocket(path), mayPass).catch(cause => {
+    throw new Fault(
+      'net/unreachable',
+      isDenied(cause) ? 'the hosting runtime belongs to another user' : 'the hosting runtime is not running',
+      { hint: 'Run `sudo inxt edge join --hosting` on this server.', cause },
+    )
+  })
 }

@@ -3,18 +3,16 @@
 import { spawnSync } from 'node:child_process'
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { delay } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { isInstalled, runTool } from '../io/run-tool.ts'
 import { containerProblem } from './container-podman.ts'
 
 export const skip = (await containerProblem()) ?? (!isInstalled('busybox') && 'needs busybox')
 
 export async function until<T>(find: () => Promise<T | undefined | false>): Promise<T> {
-  for (const signal = AbortSignal.timeout(120_000); ; await delay(100)) {
-    signal.throwIfAborted()
-    const found = await find()
-    if (found) return found
-  }
+  const found = await poll({ withinMs: 120_000, pauseMs: 100 }, async () => (await find()) || undefined)
+  if (found === undefined) throw new Error('not the case within two minutes')
+  return found
 }
 
 /** Writes `image.tar` as `docker save` does, and returns its path. */

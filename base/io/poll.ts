@@ -1,0 +1,52 @@
+// Repeats a check until it succeeds or its time is over.
+
+import { delay, realClock } from './clock.ts'
+
+export interface PollRules {
+  /** The last attempt is the first one that ends after this time. An attempt is never interrupted. */
+  readonly withinMs: number
+  readonly pauseMs: number
+  /** With it, each pause is half as long again as the one before, up to this length. */
+  readonly pauseMsMax?: number
+  /** No attempt follows its abort. */
+  readonly signal?: AbortSignal | undefined
+  /** The default is the real time. */
+  readonly time?: { now(): number; pause(delayMs: number, signal?: AbortSignal): Promise<void> }
+}
+
+const realTime = { now: () => realClock.now(), pause: delay }
+
+/** Returns the first result other than undefined and false, or undefined if the time is over. Errors end the wait. */
+export async function poll<T>(
+  { withinMs, pauseMs, pauseMsMax = pauseMs, signal, time = realTime }: PollRules,
+  attempt: () => T | undefined | false | Promise<T | undefined | false>,
+): Promise<T | undefined> {
+  const endsAt = time.now() + withinMs
+  for (let nextMs = pauseMs; !signal?.aborted; nextMs = Math.min(1.5 * nextMs, pauseMsMax)) {
+    const result = await attempt()
+    if (result !== undefined && result !== false) return result
+    if (time.now() >= endsAt) break
+    await time.pause(nextMs, signal)
+  }
+  return undefined
+}
+
+/** Repeats `action` while it fails with an error that may pass. Throws the last error if the time is over. */
+export async function retry<T>(
+  rules: Omit<PollRules, 'signal'>,
+  action: () => Promise<T>,
+  mayPass: (error: unknown) => boolean,
+): Promise<T> {
+  let last: unknown
+  const done = await poll(rules, async () => {
+    try {
+      return { result: await action() }
+    } catch (error) {
+      if (!mayPass(error)) throw error
+      last = error
+      return undefined
+    }
+  })
+  if (done === undefined) throw last
+  return done.result
+}
