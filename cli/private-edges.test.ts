@@ -85,15 +85,14 @@ function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = o
   return callEdge(edge, publisherApi.logs, { params: { name: 'shop' }, authorization })
 }
 
-test('logs travel encrypted, and an earlier edge beside current ones is named instead of asked', async t => {
+test('logs travel encrypted, and an edge older than 0.3.0 is named instead of asked', async t => {
   const { add, readLogs, plainRequests } = createNetwork(t)
   const [current, earlier] = [await add(), await add(true)]
   const mixed = await readLogs([earlier, current])
   assert.deepEqual([mixed.from, plainRequests], [[current.address], []])
   assert.match(mixed.warnings.join(), /before 0\.3\.0/)
-  const old = await readLogs([earlier])
-  assert.deepEqual(old.from, [earlier.address])
-  assert.match(old.warnings.join(), /not encrypted/)
+  await assert.rejects(readLogs([earlier]), { hint: /Upgrade all edges to release 0\.3\.0 first/ })
+  assert.deepEqual(plainRequests, [])
 })
 
 test('nothing is sent to an address where the registered key does not answer', async t => {

@@ -5,7 +5,7 @@
 
 import type { Duplex } from 'node:stream'
 import { fromHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
 import { openClientNode } from '../../overlay/io/libp2p-host.ts'
 import { EarlierEdgeFault, PeerChannel } from '../../overlay/io/peer-channel.ts'
 import type { Address } from '../../overlay/peer-address.ts'
@@ -19,8 +19,8 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 /** The edge that has proved its key at an address. */
 export interface ProvenEdge {
   readonly peer: PeerId
-  /** The edge runs a version without the channel. */
-  readonly isEarlier: boolean
+  /** An edge without the channel proves nothing. */
+  readonly isEarlier: false
 }
 
 type Edge = { readonly address: string }
@@ -62,38 +62,20 @@ export class PrivateEdges implements AsyncDisposable {
   /** Finds the registered key that answers at the address of an edge. Fault net/unreachable. */
   async prove({ address }: Edge): Promise<ProvenEdge> {
     return this.#tryKeys(address, async peer => {
-      try {
-        ;(await this.#channel.connect(peer, 'api')).destroy()
-        return { peer, isEarlier: false }
-      } catch (error) {
-        if (error instanceof EarlierEdgeFault) return { peer, isEarlier: true }
-        throw error
-      }
+      ;(await this.#channel.connect(peer, 'api')).destroy()
+      return { peer, isEarlier: false }
     })
   }
 
-  /**
-   * Earlier edges are asked without encryption only if no edge has the channel, and `warn` is called first. Otherwise
-   * one edge could pretend to be old, to get a grant that is valid at all others.
-   */
+  /** A request to an edge older than 0.3.0 fails. If all are that old, `warn` says what to do. */
   async wayTo<E extends Edge>(edges: readonly E[], warn: (text: string) => void): Promise<PrivateWay<E>> {
-    const earlier = new Set<string>()
-    const requireChannel = async (edge: E): Promise<void> => {
-      if (!(await this.prove(edge)).isEarlier) return
-      earlier.add(edge.address)
-      throw new EarlierEdgeFault(edge.address)
-    }
-    const hasChannel = await Promise.any(edges.map(requireChannel)).then(
-      () => true,
-      () => false,
+    const errors: unknown[] = await Promise.any(edges.map(edge => this.prove(edge))).then(
+      () => [],
+      (all: AggregateError) => all.errors,
     )
-    const encrypted = (edge: E) => this.encrypted(edge)
-    if (hasChannel || earlier.size === 0) return { edges: edges.map(encrypted), holder: this.holder }
-    warn(`The edges run an earlier version, so this request is not encrypted: ${[...earlier].join(', ')}`)
-    return {
-      edges: edges.map(edge => (earlier.has(edge.address) ? edge : encrypted(edge))),
-      holder: undefined,
-    }
+    if (errors.some(error => error instanceof EarlierEdgeFault))
+      warn(`No edge has the encrypted channel. ${upgradeFirstHint}`)
+    return { edges: edges.map(edge => this.encrypted(edge)), holder: this.holder }
   }
 
   encrypted<E extends Edge>(edge: E): E & { readonly connect: () => Promise<Duplex> } {
