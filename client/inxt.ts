@@ -74,3 +74,27 @@ export const getObject = lazy(data, 'getObject')
 export const putObject = lazy(data, 'putObject')
 export const deleteObject = lazy(data, 'deleteObject')
 export type { DatabaseRequest, DataRequest, ObjectRequest, QueryRows, ValueRequest } from './site-data.ts'
+
+// ## Domains and their records
+
+const claims = () => import('./domains/claim-domain.ts')
+const changes = () => import('./domains/change-records.ts')
+const records = () => import('./domains/read-records.ts')
+export const claimDomain = lazy(claims, 'claimDomain')
+export const importDomain = lazy(() => import('./domains/import-domain.ts'), 'importDomain')
+export const checkDomain = lazy(() => import('./domains/check-domain.ts'), 'checkDomain')
+export const releaseDomain = lazy(claims, 'releaseDomain')
+export const listRecords = lazy(records, 'listRecords')
+export const exportRecords = lazy(records, 'exportRecords')
+export const listRecordChanges = lazy(records, 'listRecordChanges')
+export const addRecord = lazy(changes, 'addRecord')
+export const setRecord = lazy(changes, 'setRecord')
+export const removeRecord = lazy(changes, 'removeRecord')
+export const undoRecordChange = lazy(changes, 'undoRecordChange')
+export type { ChangeRequest, RecordRequest, UndoRequest } from './domains/change-records.ts'
+export type { RecordChange } from './domains/change-zone.ts'
+export type { DomainCheck } from './domains/check-domain.ts'
+export type { ClaimRequest, DomainClaim, DomainRelease, ReleaseRequest } from './domains/claim-domain.ts'
+export type { DomainRequest } from './domains/domain-session.ts'
+export type { DomainImport, ImportRequest } from './domains/import-domain.ts'
+export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains/read-records.ts'

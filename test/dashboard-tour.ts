@@ -11,7 +11,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
-import type { CommandRequest } from '../client/dashboard/action-events.ts'
 import { projectRoot, until } from './e2e/devnet.ts'
 import { confirm, errorCodeOf, expectAccessible, expectSmall, publishFrom, visit } from './e2e/owner-pages.ts'
 import { fetchSite } from './e2e/reader.ts'
@@ -95,14 +94,17 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   const textAt = async (site: string, path = '/'): Promise<string> =>
     (await fetchSite(edge, `${site}.cdn.test`, path)).body.toString()
 
-  const refusalOf = async (page: Page, request: CommandRequest): Promise<string | undefined> =>
+  const refusalOf = async (
+    page: Page,
+    request: Parameters<typeof errorCodeOf>[2],
+  ): Promise<string | undefined> =>
     errorCodeOf(page.url(), await page.evaluate<string>("sessionStorage['inxt-token']"), request)
 
-  /** With SCREENSHOTS=FOLDER, the tour leaves pictures of the pages of the team there. */
+  /** With SCREENSHOTS=FOLDER, the tour leaves pictures of all pages there. */
   async function inspect(page: Page, name: string): Promise<void> {
     await expectAccessible(page)
     const pictures = process.env['SCREENSHOTS']
-    if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`) })
+    if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true })
   }
 
   const rowOf = (page: Page, text: string) => page.getByRole('row').filter({ hasText: text })
@@ -113,12 +115,13 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await confirm(operator, 'Invite', {}, 'Make the invitation')
     const invitation = await operator.getByText(/^inxt1_/).textContent()
     await operator.getByRole('button', { name: 'Close' }).click()
+    await inspect(owner, 'sign-in')
     await owner.getByLabel('Invitation').fill(invitation!)
     await owner.getByLabel('Your name').fill('Ada')
     await owner.getByRole('button', { name: 'Join' }).click()
     await owner.getByRole('heading', { name: 'Publish your first site' }).waitFor()
     await expectSmall(owner)
-    await expectAccessible(owner)
+    await inspect(owner, 'first-steps')
     const site = join(folder, 'site')
     await mkdir(site)
     for (const text of ['one', 'two']) {
@@ -183,7 +186,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
     assert.equal(await refusalOf(operator, { command: 'kv get', arguments: ['--note', 'shop'] }), undefined)
-    assert.equal(await refusalOf(owner, { command: 'deny list', server: edge.address }), 'access/denied')
+    assert.equal(
+      await refusalOf(owner, { name: 'deny.list', input: { server: edge.address } }),
+      'access/denied',
+    )
   })
 
   test('puts a server behind the edge, changes its settings and purges', async t => {
@@ -224,6 +230,23 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       async () => (await fetchSite(edge, 'blog.cdn.test', '/')).status === 451 || undefined,
     )
     await expectAccessible(operator)
+  })
+
+  test('every page is accessible, and fits on a phone', async () => {
+    const parts = 'overview versions traffic logs domains dns secrets values services settings publish'
+    const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
+    const size = operator.viewportSize()!
+    for (const place of ['sites', 'sites/_new', ...ofSites, 'network', `network/${edge.address}`]) {
+      await visit(operator, place)
+      await operator.getByRole('heading', { level: 1 }).waitFor()
+      await operator.waitForFunction(
+        "![...document.querySelectorAll('.loading')].some(one => /^(Read|Load|Look)/.test(one.textContent))",
+      )
+      await inspect(operator, place.replaceAll('/', '-'))
+      await operator.setViewportSize({ width: 375, height: 720 })
+      assert.ok(await operator.evaluate('document.documentElement.scrollWidth <= innerWidth'), place)
+      await operator.setViewportSize(size)
+    }
   })
 
   test("an administrator invites a viewer on the edge's page, who sees one site and changes nothing", async () => {

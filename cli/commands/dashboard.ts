@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { withoutFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
+import { requireRoots } from '../../client/domains/domain-lookup.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../dashboard/start.ts'
@@ -10,7 +11,6 @@ import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal } from '../terminal.ts'
-import { requireRoots } from './domain/domain-lookup.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DashboardCommandOptions extends NetworkOptions {

@@ -1,24 +1,17 @@
 // `inxt doctor`: checks a network, the edge of this machine, a site or a resolver, and says what to do about problems.
 
-import { join } from 'node:path'
-import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import type { CheckResult } from '../../client/check-result.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
 import { checkSite } from '../../client/checks/check-site.ts'
-import { affecting, asWarning, causedBy, hasFailed, isAmong, verdictOf } from '../../client/checks/verdict.ts'
-import { readIdentity } from '../../overlay/io/identity.ts'
-import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { markFailed } from '../command-caller.ts'
-import { findEdges } from '../open-chain.ts'
 import { printChecks, printVerdict } from '../print-checks.ts'
 import { siteLabel } from '../project.ts'
-import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
+import type { EdgeOptions } from '../read-edge-settings.ts'
 import { createTerminal, printJson } from '../terminal.ts'
-import { endpointsFrom, openForChecks, tryChain, viewpointOf } from '../viewpoint.ts'
-import { MachineCheck } from './edge/check-machine.ts'
-import { checkEdgeServices } from './edge/check-services.ts'
+import { openForChecks } from '../viewpoint.ts'
+import { checkServer } from './edge/check-server.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
@@ -51,70 +44,4 @@ async function checksFor(site: string | undefined, options: DoctorOptions): Prom
   await using stack = new AsyncDisposableStack()
   const opened = await openForChecks(options, stack)
   return name === undefined ? (await checkNetwork(opened)).checks : await checkSite(opened, name)
-}
-
-/** Faults in these checks stop changes, and all others stop readers. */
-const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
-
-async function checkServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>): Promise<CheckResult[]> {
-  await using stack = new AsyncDisposableStack()
-  const { machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
-  const [ofMachine, services, network] = await Promise.all([
-    machine.run(),
-    checkServices(),
-    hasStarted ? checkNetwork(opened) : undefined,
-  ])
-  const own = [...ofMachine, ...services]
-  const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
-  // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
-  if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
-    const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
-    const lostAddress = own.find(({ name, state }) => name === 'address' && state === 'failed')
-    return lostAddress === undefined ? checks : causedBy(lostAddress, checks)
-  }
-  return [
-    ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
-    ...others,
-  ]
-}
-
-/** Checks only the machine. Faults: config/invalid, config/unreadable. */
-export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]> {
-  await using stack = new AsyncDisposableStack()
-  return await (await openServer(options, stack)).machine.run()
-}
-
-async function openServer(options: EdgeOptions & Pick<DoctorOptions, 'roots'>, stack: AsyncDisposableStack) {
-  const { data, settings } = await edgeSettings(options)
-  const viewpoint = viewpointOf(settings, options.roots)
-  const account = { ...edgeAccount(data, settings), rpc: endpointsFrom(viewpoint, settings['chain.rpc']) }
-  const address = settings['edge.address']
-  const own = {
-    number: 1,
-    address,
-    dnsPort: settings['dns.port'],
-    httpPort: settings['http.port'],
-    httpsPort: settings['http.tlsPort'],
-    overlayPort: settings['overlay.port'],
-    pid: 0,
-  }
-  // A running edge knows the others without the chain.
-  const [chain, network] = await Promise.all([
-    tryChain(account, stack),
-    findEdges({ ...account, knownEdges: [own] }),
-  ])
-  const operator = await readWalletAddress(account.wallet)
-    .then(async found => found ?? (isFault(chain) ? undefined : (await chain.openWallet()).address))
-    .catch(withoutFault)
-  const identity = await readIdentity(join(data, 'identity.pem'))
-  const machine = new MachineCheck({
-    settings,
-    folder: data,
-    chain,
-    operator,
-    peerKey: identity && `0x${toHex(identity.publicKey)}`,
-    others: network.edges.filter(edge => edge.address !== address),
-  })
-  const checkServices = () => checkEdgeServices(settings, data, isFault(chain) ? undefined : chain.addresses)
-  return { machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
 }

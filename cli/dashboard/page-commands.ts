@@ -37,8 +37,6 @@ const site = /^[a-z0-9][a-z0-9-]{0,62}$/
 const cid = { test: (word: string) => /^b[a-z2-7]{45,120}$/.test(word) && versionIn(word) !== undefined }
 /** The command must never take such an argument for a path. */
 const text = /^/
-const record = [text, text, text]
-const recordOptions = ['ttl', 'weight', 'check', 'backup', 'near', 'dry-run']
 const invitationId = /^[0-9a-f]{8}$/
 const repeatedMax = 500
 
@@ -52,14 +50,6 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
   'name renew': { arguments: [site], options: ['years'] },
   'name hand-over': { arguments: [site, text] },
   'name transfer': { arguments: [site, text], options: ['yes'] },
-  'domain claim': { arguments: [text, site] },
-  'domain release': { arguments: [text], options: ['drop-mx'] },
-  'dns list': { arguments: [text] },
-  'dns export': { arguments: [text] },
-  'dns history': { arguments: [text] },
-  'dns add': { arguments: [...record, text], options: [...recordOptions, 'instead-of'] },
-  'dns remove': { arguments: [...record, text], options: ['dry-run'] },
-  'dns undo': { arguments: [text, text], options: ['dry-run'] },
   proxy: { arguments: [site, text], options: ['host', 'replace'] },
   origin: { arguments: [site], options: ['url', 'rules=-'] },
   purge: { arguments: [site], more: text, options: ['prefix', 'tag', 'all'] },
@@ -93,10 +83,6 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
 
 /** These run with the data folder and the settings of an edge. Until a conversion, only it can change members. */
 export const serverCommands: Readonly<Record<string, PageCommand>> = {
-  doctor: {},
-  'deny list': {},
-  'deny add': { arguments: [text], options: ['reason'] },
-  'deny remove': { arguments: [text] },
   'network invite': { arguments: [text], options: ['hours', 'uses'] },
   'network revoke': { arguments: [invitationId] },
   'network remove': { arguments: [text], options: ['names-to', 'yes'] },

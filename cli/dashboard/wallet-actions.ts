@@ -4,6 +4,7 @@
 // `make-live`, `statistics` and `claim-domain` are routes of release 42b76520. The page runs commands instead.
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
+import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
@@ -21,7 +22,6 @@ import {
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { requireForeign } from '../commands/domain/domain-lookup.ts'
 import { localUrls, requireVersion } from '../commands/publication-options.ts'
 import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'

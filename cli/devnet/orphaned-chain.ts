@@ -6,8 +6,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
+import { startOf } from '../../base/io/folder-lock.ts'
 import { poll } from '../../base/io/poll.ts'
-import { startOf } from '../../daemon/io/folder-lock.ts'
 
 const fileIn = (folder: string): string => join(folder, 'chain.pid')
 const exitDeadlineMs = 3000

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { earlyCertificates } from './early-certificates.ts'
+import { earlyCertificates, judgeCertificates } from './early-certificates.ts'
 
 function wanted(...lines: string[]) {
   const sets = lines.map(line => {
@@ -44,4 +44,25 @@ test('a host shares its record with the wildcard below it, and with no other hos
 test('the hosts beside a wildcard need only its record', () => {
   const records = wanted('a SITE a', 'b SITE b', '* SITE a').map(({ record }) => record.split(' ')[0])
   assert.deepEqual(new Set(records), new Set(['_acme-challenge.example.com.']))
+})
+
+test('a missing certificate is a problem, unless no authority can issue it before the move', () => {
+  const edges = [{ addresses: ['192.0.2.1'], httpsPort: 443 }]
+  const judge = (missingAt: string[], suffix: string, isDelegated: boolean) => {
+    const checked = wanted().map(one => ({ ...one, missingAt }))
+    const { problems, notes } = judgeCertificates(checked, edges, { suffix, isDelegated })
+    return [problems.length, notes.length]
+  }
+  assert.deepEqual(judge([], 'cdn.example.org', false), [0, 0])
+  assert.deepEqual(judge(['192.0.2.1'], 'cdn.example.org', false), [2, 0])
+  assert.deepEqual(judge(['192.0.2.1'], 'cdn.example.org', true), [2, 0])
+  assert.deepEqual(judge(['192.0.2.1'], 'inxt', true), [2, 0])
+  assert.deepEqual(judge(['192.0.2.1'], 'inxt', false), [0, 2])
+})
+
+test('an edge without HTTPS is named', () => {
+  const checked = wanted().map(one => ({ ...one, missingAt: [] }))
+  const edges = [{ addresses: ['192.0.2.1'], httpsPort: 0 }]
+  const { notes } = judgeCertificates(checked, edges, { suffix: 'inxt', isDelegated: true })
+  assert.match(notes.join(), /^HTTPS is off at 192\.0\.2\.1/)
 })

@@ -89,3 +89,33 @@ export async function checkCertificates(
   })
   return checked
 }
+
+/** Browsers refuse a host without a certificate, so that is a problem wherever the owner can still get it in time. */
+export function judgeCertificates(
+  checked: readonly CheckedCertificate[],
+  edges: readonly Pick<RegisteredEdge, 'addresses' | 'httpsPort'>[],
+  { suffix, isDelegated }: { readonly suffix: string; readonly isDelegated: boolean },
+): { problems: string[]; notes: string[] } {
+  const isPossible = isDelegated || suffix.includes('.')
+  const adviceFor = (record: string): string => {
+    if (isDelegated)
+      return 'the edges order it now. If it stays missing, `inxt status` names an order that fails'
+    return isPossible
+      ? `add ${record} at the present provider. If it is there, \`inxt status\` names an order that fails`
+      : `a public authority issues it only after the move, because ${suffix} is not in the public DNS`
+  }
+  const missing = checked
+    .filter(({ missingAt }) => missingAt.length > 0)
+    .map(
+      ({ host, record, missingAt }) =>
+        `${host} has no certificate at ${missingAt.join(', ')} yet: ${adviceFor(record)}`,
+    )
+  const plain = edges.filter(({ httpsPort }) => httpsPort === 0).map(({ addresses }) => addresses[0])
+  const notes =
+    plain.length > 0 && checked.length > 0
+      ? [
+          `HTTPS is off at ${plain.join(', ')}, so browsers reach the sites of the domain there only with http://`,
+        ]
+      : []
+  return isPossible ? { problems: missing, notes } : { problems: [], notes: [...notes, ...missing] }
+}

@@ -1,26 +1,21 @@
 // The rules by which the operator of an edge refuses content.
 
-import { CommandButton } from '../controls/command-button.tsx'
 import { Field } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
-import { ReadCard } from '../wallet/use-operation.tsx'
-
-/** This is the result of `inxt deny list`. */
-interface Rules {
-  readonly rules: readonly { readonly rule: string; readonly reason: string }[]
-  readonly lists: readonly string[]
-}
+import { OperationButton } from '../controls/operation-button.tsx'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 
 export function DenyList({ server }: { readonly server: string }) {
-  const list = useCommand<Rules>({ command: 'deny list', server })
+  const list = useOperation('deny.list', { server })
   const others = list.result?.lists ?? []
   const add = (
-    <CommandButton
+    <OperationButton
       label="Refuse content"
       title="Refuse content at this edge"
       confirm="Refuse"
       isDangerous
+      operation="deny.add"
+      input={({ rule = '', reason }) => ({ server, rule: rule.trim(), reason })}
       command={({ rule = '', reason }) => ({
         command: 'deny add',
         arguments: [rule.trim()],
@@ -40,7 +35,7 @@ export function DenyList({ server }: { readonly server: string }) {
         required
       />
       <Field label="Reason" name="reason" hint="Only the operators of this edge see it." />
-    </CommandButton>
+    </OperationButton>
   )
   return (
     <ReadCard
@@ -57,15 +52,17 @@ export function DenyList({ server }: { readonly server: string }) {
               <td class="hash">{rule}</td>
               <td class="breaks">{reason}</td>
               <td class="actions">
-                <CommandButton
+                <OperationButton
                   label="Lift"
                   class="small"
                   title="Lift the rule"
+                  operation="deny.remove"
+                  input={() => ({ server, rule })}
                   command={() => ({ command: 'deny remove', arguments: [rule], server })}
                   done="The edge drops the rule within seconds."
                 >
                   <p class="breaks">The edge may store and serve {rule} again.</p>
-                </CommandButton>
+                </OperationButton>
               </td>
             </tr>
           ))}

@@ -18,8 +18,7 @@ import {
   shareText,
 } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { DenyList } from './deny-list.tsx'
 import { checksOf, type Reputation } from './edge-checks.ts'
@@ -118,9 +117,9 @@ function Machine({ report }: { readonly report: EdgeFigures }) {
   )
 }
 
-/** `known` are the checks from the reports of the edges, which are newer than the last run of the command. */
+/** `known` are the checks from the reports of the edges, which are newer than the checks of the machine. */
 function Doctor({ address, known }: { readonly address: string; readonly known: readonly CheckResult[] }) {
-  const doctor = useCommand<{ checks: CheckResult[] }>({ command: 'doctor', server: address })
+  const doctor = useOperation('edge.check', { server: address })
   const again = (
     <button type="button" onClick={doctor.reload}>
       Check again

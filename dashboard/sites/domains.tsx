@@ -3,9 +3,9 @@
 import { useState } from 'preact/hooks'
 import { secondServerHint } from '../../base/text/second-server-hint.ts'
 import type { DomainOverview } from '../../client/dashboard/network-overview.ts'
-import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, Field } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -18,12 +18,14 @@ const ways = [
 
 export function Domains({ site: { name, domains } }: SiteProps) {
   const add = (
-    <CommandButton
+    <OperationButton
       needs="manage"
       label="Add a domain"
       class="main"
       title={`Add a domain to ${name}`}
       confirm="Add"
+      operation="domain.claim"
+      input={({ domain = '' }) => ({ domain: domain.trim(), site: name })}
       command={({ domain = '' }) => ({ command: 'domain claim', arguments: [domain.trim(), name] })}
       done="The domain is added."
     >
@@ -32,7 +34,7 @@ export function Domains({ site: { name, domains } }: SiteProps) {
       </p>
       <p>If it shows another site of yours now, it shows {name} from then on.</p>
       <Field label="Domain" name="domain" placeholder="example.com" required />
-    </CommandButton>
+    </OperationButton>
   )
   return (
     <>
@@ -62,12 +64,14 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
       <button type="button" onClick={reload}>
         Check again
       </button>
-      <CommandButton
+      <OperationButton
         needs="dns"
         label="Remove"
         title={`Remove ${domain}`}
         isDangerous
         typed={domain}
+        operation="domain.release"
+        input={({ dropMx }) => ({ domain, dropMx: dropMx !== undefined })}
         command={({ dropMx }) => ({
           command: 'domain release',
           arguments: [domain],
@@ -80,7 +84,7 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
           and its mail stop working.
         </p>
         <Check name="dropMx" label="Remove it even if mail still depends on its MX records" />
-      </CommandButton>
+      </OperationButton>
     </>
   )
   const note = answer && (

@@ -1,38 +1,20 @@
 // The DNS records of a domain. Each change shows its difference before it is saved, and can be undone.
 
 import { useState } from 'preact/hooks'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import { Check, download, Field, type FormValues, Search } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Badge, Empty, Problem } from '../controls/states.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Empty, Problem, Warnings } from '../controls/states.tsx'
 import { agoText, timeText } from '../format-text.ts'
 import { useAction } from '../wallet/action.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
 
-/** This is an entry in the result of `inxt domain dns list`. */
-interface DnsRecord {
-  readonly name: string
-  readonly type: string
-  readonly ttlS: number
-  readonly data: string
-  readonly weight?: number
-  readonly check?: string
-  readonly isBackup?: boolean
-  readonly near?: string
-}
-
-/** This is an entry in the result of `inxt domain dns history`. */
-interface DnsChange {
-  readonly id: string
-  readonly at: number
-  readonly by: string
-  readonly note: string
-  readonly difference: readonly string[]
-}
+type DnsRecord = ResultOf<'dns.list'>['records'][number]
+type DnsChange = ResultOf<'dns.history'>['changes'][number]
 
 interface ZoneProps {
   readonly domain: string
@@ -74,18 +56,17 @@ export function Records({ site: { name, domains, actions }, below: [wanted] }: S
 }
 
 function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'name' | 'domains'>) {
-  const list = useCommand<{ records: DnsRecord[] }>({ command: 'dns list', arguments: [domain] })
-  const history = useCommand<{ changes: DnsChange[] }>({ command: 'dns history', arguments: [domain] })
+  const list = useOperation('dns.list', { domain })
+  const history = useOperation('dns.history', { domain })
   const exporting = useAction()
+  const [exportWarnings, setExportWarnings] = useState<readonly string[]>([])
   const reload = (): void => {
     list.reload()
     history.reload()
   }
   const save = async (): Promise<void> => {
-    const result = await exporting.run<{ zoneFile: string }>('command', {
-      command: 'dns export',
-      arguments: [domain],
-    })
+    const result = await exporting.perform('dns.export', { domain })
+    setExportWarnings(result?.warnings ?? [])
     // Each character of the result stands for one byte.
     if (result)
       download(
@@ -121,6 +102,7 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
         tools={tools}
       >
         <Problem text={exporting.problem} />
+        <Warnings texts={exportWarnings} />
         <Read of={list} what="records">
           {({ records }) =>
             records.length === 0 ? (
@@ -175,13 +157,15 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
               <td class="number soft">{ttlS} s</td>
               <td class="actions">
                 <RecordButton domain={domain} record={record} />
-                <CommandButton
+                <OperationButton
                   needs="dns"
                   label="Delete"
                   class="small"
                   title={`Delete ${name} ${type}`}
                   isDangerous
-                  command={() => ({ command: 'dns remove', arguments: [domain, name, type, data] })}
+                  operation="dns.remove"
+                  input={() => ({ domain, name, type, data })}
+                  command={() => ({ command: 'domain dns remove', arguments: [domain, name, type, data] })}
                   done="The record is deleted."
                 >
                   <p>
@@ -189,7 +173,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                     {type === 'MX' && ' Without an MX record, the domain may receive no mail.'}
                   </p>
                   <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
-                </CommandButton>
+                </OperationButton>
               </td>
             </tr>
           )
@@ -203,31 +187,41 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
 }
 
 function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRecord }) {
-  const command = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
-    command: 'dns add',
-    arguments: [domain, name.trim(), type, data.trim()],
-    options: {
-      ttl: ttl || undefined,
-      weight: weight || undefined,
-      check: check || undefined,
-      near: near || undefined,
-      backup: backup !== undefined,
-      'instead-of': record?.data,
-    },
+  const input = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
+    domain,
+    name: name.trim(),
+    type,
+    data: data.trim(),
+    ttlS: ttl ? Number(ttl) : undefined,
+    weight: weight ? Number(weight) : undefined,
+    check: check || undefined,
+    near: near || undefined,
+    isBackup: backup !== undefined,
+    insteadOf: record?.data,
   })
+  const command = (values: FormValues) => {
+    const { name, type, data, ttlS, weight, check, near, isBackup, insteadOf } = input(values)
+    const choice = { weight: weight?.toString(), check, near, backup: isBackup }
+    const options = { ttl: ttlS?.toString(), ...choice, 'instead-of': insteadOf }
+    return { command: 'domain dns add', arguments: [domain, name, type, data], options }
+  }
   return (
-    <CommandButton
+    <OperationButton
       needs="dns"
       label={record ? 'Edit' : 'Add a record'}
       class={record ? 'small' : 'main'}
       title={record ? `Edit ${record.name} ${record.type}` : `Add a record to ${domain}`}
       confirm="Save"
-      review="dry-run"
+      operation="dns.add"
+      input={input}
+      review={async (values, perform) =>
+        (await perform('dns.add', { ...input(values), dryRun: true }))?.difference
+      }
       command={command}
       done="The record is saved."
     >
       <RecordFields record={record} />
-    </CommandButton>
+    </OperationButton>
   )
 }
 
@@ -291,17 +285,21 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
             </td>
             <td class="actions">
               {lines.length > 0 && (
-                <CommandButton
+                <OperationButton
                   needs="dns"
                   label="Undo"
                   class="small"
                   title={`Undo the change ${id.slice(0, 8)}`}
-                  review="dry-run"
-                  command={() => ({ command: 'dns undo', arguments: [domain, id.slice(0, 16)] })}
+                  operation="dns.undo"
+                  input={() => ({ domain, change: id })}
+                  review={async (_, perform) =>
+                    (await perform('dns.undo', { domain, change: id, dryRun: true }))?.difference
+                  }
+                  command={() => ({ command: 'domain dns undo', arguments: [domain, id.slice(0, 16)] })}
                   done="The change is undone."
                 >
                   <p>A new change takes this one back. Later changes stay.</p>
-                </CommandButton>
+                </OperationButton>
               )}
             </td>
           </tr>

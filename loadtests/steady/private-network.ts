@@ -87,8 +87,8 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   /** Starts another server of `inxt`, which ends with the network. */
-  async startServer(words: readonly string[], ready: RegExp): Promise<void> {
-    await this.#serve(inBackground, words, ready)
+  startServer(words: readonly string[], ready: RegExp): Promise<{ child: ChildProcess; output: string }> {
+    return this.#serve(inBackground, words, ready)
   }
 
   /** Runs a command of the publisher, and returns its JSON output. */

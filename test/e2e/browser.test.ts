@@ -114,12 +114,12 @@ describe('a browser', { skip: missing }, () => {
     for (const command of ['logs', 'secret list', 'kv list'])
       assert.equal(await run(command, 'shop'), 'access/denied', command)
     const stranger = await ownerPage.evaluate<string>("sessionStorage['inxt-token']")
-    const request = { command: 'deny list', server: network.edges[0]!.address }
+    const request = { name: 'deny.list', input: { server: network.edges[0]!.address } } as const
     assert.equal(await errorCodeOf(dashboard, stranger, request), 'access/denied')
     assert.equal(
       await errorCodeOf(dashboard, stranger, {
         ...request,
-        server: network.edges[ownerAccount - 1]!.address,
+        input: { server: network.edges[ownerAccount - 1]!.address },
       }),
       undefined,
     )

@@ -216,6 +216,34 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const [, example] = /^## Who signs.*?^```js\n(.*?)^```/ms.exec(manual)!
     await runProgram('saver', example!.replace('mysite', 'scripted'))
     assert.match(await readFile(join(folder, 'saver', 'shop.sql'), 'utf8'), /INSERT INTO .*'tea'/s)
+    const withDomain = `import * as inxt from 'inxt'
+      import { writeFileSync } from 'node:fs'
+      const at = { network: await inxt.openNetwork('cdn.test'), domain: 'scripted.test' }
+      const { servers } = await inxt.claimDomain({ ...at, site: 'scripted' })
+      const note = { ...at, name: 'note', type: 'TXT' }
+      await inxt.addRecord({ ...note, data: 'one' })
+      await inxt.setRecord({ ...note, data: 'two' })
+      await inxt.undoRecordChange(at)
+      writeFileSync('zone', (await inxt.exportRecords(at)).zoneFile, 'latin1')
+      await inxt.removeRecord(note)
+      const left = (await inxt.listRecords(note)).records.length
+      await inxt.importDomain({ ...at, file: 'zone', unsigned: true })
+      console.log(JSON.stringify({
+        servers: servers.length,
+        left,
+        data: (await inxt.listRecords(note)).records.map(({ data }) => data),
+        last: (await inxt.listRecordChanges({ ...at, count: 2 })).changes.map(({ by, note }) => by + ' ' + note),
+        needsText: /TXT/.test((await inxt.checkDomain(at)).problems[0]),
+        isReleased: (await inxt.releaseDomain(at)).transaction !== undefined,
+      }))`
+    assert.deepEqual(JSON.parse(await runProgram('ada', withDomain)), {
+      servers: 1,
+      left: 0,
+      data: ['"one"'],
+      last: ['ada import', 'ada remove'],
+      needsText: true,
+      isReleased: true,
+    })
     const revoking = `import { openNetwork, revokeKey } from 'inxt'
       await revokeKey({ network: await openNetwork('cdn.test'), name: 'saver' })`
     await runProgram('ada', revoking)

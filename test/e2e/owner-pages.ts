@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
+import type { OperationName } from '../../cli/dashboard/operations/all-operations.ts'
 import type { ActionEvent, CommandRequest } from '../../client/dashboard/action-events.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
@@ -80,18 +81,20 @@ export async function confirm(
   await dialog.getByRole('button', { name: button, exact: true }).click()
 }
 
-/** Runs a command past the page, with the token of a sign-in, and returns the code of its error. */
+/** Runs an operation past the page, with the token of a sign-in, and returns the code of its error. */
 export async function errorCodeOf(
   dashboard: string,
   token: string,
-  request: CommandRequest,
+  request: CommandRequest | { readonly name: OperationName; readonly input: object },
 ): Promise<string | undefined> {
   const init = {
     method: 'POST',
     headers: { authorization: `Bearer ${token}` },
     body: JSON.stringify(request),
   }
-  const text = await (await fetch(new URL('/do/command', dashboard), init)).text()
+  const text = await (
+    await fetch(new URL('name' in request ? '/do/operation' : '/do/command', dashboard), init)
+  ).text()
   const last = JSON.parse(text.trim().split('\n').at(-1)!) as ActionEvent
   return 'error' in last ? (last.error.code ?? last.error.what) : undefined
 }

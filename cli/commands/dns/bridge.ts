@@ -5,13 +5,14 @@ import { startInterval } from '../../../base/io/interval.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
+import { recordChangeOf } from '../../../client/domains/change-zone.ts'
 import { createBridge } from '../../../client/domains/update-bridge.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { serveTcp } from '../../../resolver/io/tcp.ts'
 import { serveUdp } from '../../../resolver/io/udp.ts'
 import { findEdges } from '../../open-chain.ts'
-import { printFault, printWarning } from '../../terminal.ts'
-import { type DnsOptions, openSession, printResult, warnOfUnconfirmed } from './session.ts'
+import { printFault, printWarning, resultTerminal } from '../../terminal.ts'
+import { type DnsOptions, openSession, printResult } from './session.ts'
 
 /** Tools that list the zone see the changes of others after this time. */
 const readIntervalMs = 10_000
@@ -21,7 +22,7 @@ const edgesIntervalMs = 60_000
 export async function dnsBridge(domain: string, options: DnsOptions & { listen: string }): Promise<void> {
   const at = parseListenAddress('--listen', options.listen, 53)
   await using session = await openSession(domain, options)
-  const { zone, terminal } = session
+  const { zone } = session
   if (!zone.log.hasZone)
     throw new Fault('input/invalid', `the edges have no records of ${session.domain} to change`)
   const meter = createMeter()
@@ -29,10 +30,7 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     zone,
     key: session.key!,
     meter,
-    onChange(result) {
-      warnOfUnconfirmed(result)
-      printResult(session, result, options)
-    },
+    onChange: result => printResult(recordChangeOf(session.domain, result), options),
     onRefused: why => printWarning(`An update was refused: ${why}`),
   })
   await using stack = new AsyncDisposableStack()
@@ -45,7 +43,7 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     if (network !== undefined && network.edges.length > 0) zone.useEdges(network.edges)
   }
   stack.defer(startInterval(edgesIntervalMs, followEdges, printFault))
-  terminal.line(
+  resultTerminal(options).line(
     `  ready: updates of ${session.domain} are accepted at ${at.address} port ${port}. Ctrl-C stops.`,
   )
   await shutdownSignal()

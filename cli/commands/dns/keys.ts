@@ -4,25 +4,20 @@ import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { unwritten, writeNewSecret } from '../../../base/io/file.ts'
+import { admissionOf, admit } from '../../../client/domains/admit-edges.ts'
+import { changeZone } from '../../../client/domains/change-zone.ts'
 import { adoptKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from '../../../client/domains/domain-keys.ts'
+import { type DomainSession, keyFileText } from '../../../client/domains/domain-session.ts'
 import { recipientsOf, sealSecret } from '../../../client/domains/give-secrets.ts'
 import { teamOf } from '../../../client/domains/open-zone.ts'
+import { zoneOpener } from '../../../client/domains/served-records.ts'
 import { nameOf } from '../../../registry-contract/names/rights.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
 import { typedName, typedType } from '../../../resolver/changes/record-sets.ts'
-import { printJson } from '../../terminal.ts'
-import { admissionOf, admit } from './admit-edges.ts'
-import { zoneOpener } from './served-records.ts'
-import {
-  changeZone,
-  type DnsOptions,
-  keyFileText,
-  openSession,
-  printResult,
-  type Session,
-} from './session.ts'
+import { printJson, printWarning, resultTerminal } from '../../terminal.ts'
+import { type DnsOptions, openSession, printResult } from './session.ts'
 
 interface KeyOptions extends DnsOptions {
   readonly name: readonly string[]
@@ -39,11 +34,12 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name))
     throw new Fault('input/invalid', `the name of a key has a-z, 0-9 and "-", unlike ${JSON.stringify(name)}`)
   await using session = await openSession(domain, options)
-  const { zone, terminal } = session
+  const { zone } = session
+  const terminal = resultTerminal(options)
   await session.author()
   const scope = scopeOf(zone.log, options)
   requireNew(zone.log, name)
-  const edges = options.local ? undefined : await admissionOf(session, options.edges)
+  const edges = options.local ? undefined : await admissionOf(session, options.edges, printWarning)
   const recipients =
     edges === undefined ? [] : await recipientsOf(await session.chain(), session.domain, edges)
   const begin = await zoneOpener(session)
@@ -65,7 +61,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
     throw error
   })
   const tsig = { name: `${name}.${session.domain}`, algorithm: keyAlgorithm }
-  printResult(session, result, options, { ...keyJson(grant), file, tsig })
+  printResult(result, options, { ...keyJson(grant), file, tsig })
   terminal.line(`\n  ${file} holds the key. It may change ${scopeText(grant)}.`)
   terminal.line(`  Commands take it as --key ${file}, and need no wallet then.`)
   const server =
@@ -119,15 +115,15 @@ export async function keyList(domain: string, options: DnsOptions): Promise<void
     const way = key.boxes.length > 0 ? 'at the edges' : 'through a bridge'
     return [key.name, isValid ? scopeText(key) : 'nothing: its maker has no right to the domain', way, madeBy]
   })
-  if (rows.length > 0) session.terminal.table(['key', 'may change', 'RFC 2136', 'made by'], rows)
+  if (rows.length > 0) resultTerminal(options).table(['key', 'may change', 'RFC 2136', 'made by'], rows)
   else
-    session.terminal.line(
+    resultTerminal(options).line(
       `  ${session.domain} has no keys. Make one: inxt key dns add ${session.domain} NAME`,
     )
 }
 
 /** Returns one entry for each key of the log. */
-async function makersOf(session: Session): Promise<{ madeBy: string; isValid: boolean }[]> {
+async function makersOf(session: DomainSession): Promise<{ madeBy: string; isValid: boolean }[]> {
   const claimed = await session.claim()
   const team = await teamOf(await session.chain(), claimed.claim.owner)
   const roster = team.rosterOf(claimed.claim.owner) ?? team.people
@@ -142,16 +138,16 @@ export async function keyRevoke(domain: string, name: string, options: DnsOption
   const result = await changeZone(session, `revoke the key ${name}`, draft => revokeKey(draft, name))
   const servers = serversWith(log, id).join(', ')
   if (servers !== '')
-    session.terminal.line(`  Transfers with ${servers} use this key, and stop until they get another.`)
-  printResult(session, result, options)
+    resultTerminal(options).line(`  Transfers with ${servers} use this key, and stop until they get another.`)
+  printResult(result, options)
 }
 
 export async function keyAdopt(domain: string, name: string, options: DnsOptions): Promise<void> {
   await using session = await openSession(domain, options)
   const { address } = await session.wallet()
   const result = await changeZone(session, `adopt the key ${name}`, draft => adoptKey(draft, name, address))
-  printResult(session, result, options)
-  session.terminal.line(
+  printResult(result, options)
+  resultTerminal(options).line(
     '  The key is valid while you may change the domain. Its maker may still know the secret.',
   )
 }

@@ -4,6 +4,8 @@ import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { runToEnd } from '../../../base/work-in-steps.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
+import { changeZone } from '../../../client/domains/change-zone.ts'
+import { type DomainSession, readKeyFile } from '../../../client/domains/domain-session.ts'
 import { admissionHint } from '../../../client/domains/give-secrets.ts'
 import {
   keyOctets,
@@ -11,22 +13,14 @@ import {
   requireMailKept,
   requireStillValid,
 } from '../../../client/domains/guard-domain.ts'
+import { mailElsewhere, recordsOf, servedKeys } from '../../../client/domains/served-records.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAuthor } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
 import { isMadeByEdges, type RecordSet, setsOfRecords } from '../../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../../resolver/transfer/io/request-transfer.ts'
-import { printJson } from '../../terminal.ts'
-import { mailElsewhere, recordsOf } from './served-records.ts'
-import {
-  changeZone,
-  type DnsOptions,
-  openSession,
-  printResult,
-  readKeyFile,
-  type Session,
-} from './session.ts'
-import { servedKeys } from './sign.ts'
+import { printJson, resultTerminal } from '../../terminal.ts'
+import { type DnsOptions, openSession, printResult } from './session.ts'
 
 export async function secondaryAdd(domain: string, typed: string, options: DnsOptions & { keyName: string }) {
   const server = parseListenAddress('the secondary', typed, 53)
@@ -40,7 +34,7 @@ export async function secondaryAdd(domain: string, typed: string, options: DnsOp
     const others = (log.settings.secondaries ?? []).filter(({ address }) => address !== server.address)
     extras.secondaries = [...others, { ...server, key: id }]
   })
-  printResult(session, result, options)
+  printResult(result, options)
 }
 
 export async function secondaryRemove(domain: string, typed: string, options: DnsOptions): Promise<void> {
@@ -52,7 +46,7 @@ export async function secondaryRemove(domain: string, typed: string, options: Dn
     if (extras.secondaries.length === secondaries.length)
       throw new Fault('input/invalid', `${address} is no secondary of ${session.domain}`)
   })
-  printResult(session, result, options)
+  printResult(result, options)
 }
 
 export async function transfersList(domain: string, options: DnsOptions): Promise<void> {
@@ -74,8 +68,8 @@ export async function transfersList(domain: string, options: DnsOptions): Promis
   )
   if (options.json) return printJson({ domain: session.domain, servers })
   const rows = servers.map(({ role, address, port, key }) => [role, address, `${port}`, key ?? '(revoked)'])
-  if (rows.length > 0) session.terminal.table(['role', 'address', 'port', 'key'], rows)
-  else session.terminal.line(`  ${session.domain} has neither a primary nor secondaries.`)
+  if (rows.length > 0) resultTerminal(options).table(['role', 'address', 'port', 'key'], rows)
+  else resultTerminal(options).line(`  ${session.domain} has neither a primary nor secondaries.`)
 }
 
 function requireShared({ id }: ChangeLog, grant: Grant | undefined, name: string): Grant {
@@ -118,7 +112,7 @@ export async function primarySet(
     if (draft.log.settings.published) draft.extras.published = null
     runToEnd(draft.transfer(sets))
   })
-  printResult(session, result, options)
+  printResult(result, options)
 }
 
 export async function primaryRemove(domain: string, options: DnsOptions): Promise<void> {
@@ -130,11 +124,11 @@ export async function primaryRemove(domain: string, options: DnsOptions): Promis
     draft.extras.primary = null
     draft.replaceAll(draft.recordSets().filter(set => !isMadeByEdges(set)))
   })
-  printResult(session, result, options)
+  printResult(result, options)
 }
 
 /** A zone with `sets` is signed by the keys in them, or else by the edges if the owner has set that up. */
-async function requireValidWith(session: Session, sets: readonly RecordSet[]) {
+async function requireValidWith(session: DomainSession, sets: readonly RecordSet[]) {
   const { zone, domain } = session
   const { signing } = zone.log.settings
   const entryKeys = keysIn(sets) ?? keyOctets(signing?.keys ?? [])

@@ -3,7 +3,11 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { dsTextsOf, entryKeyTextsOf } from '../../../client/domains/check-move.ts'
 import { keyOctets } from '../../../client/domains/guard-domain.ts'
+import { zoneOf } from '../../../client/domains/keep-records.ts'
 import { teamOf } from '../../../client/domains/open-zone.ts'
+import { fileOnChain, servedRecords } from '../../../client/domains/served-records.ts'
+import { nowInS } from '../../../client/domains/zone-keys.ts'
+import type { Network } from '../../../client/network-profile.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { nameOf } from '../../../registry-contract/names/rights.ts'
@@ -11,10 +15,7 @@ import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import { keyRecords } from '../../../resolver/changes/build-served-zone.ts'
 import { isPresigned } from '../../../resolver/changes/zone-records.ts'
 import { lifetimeOf, spansOf } from '../../../resolver/dnssec/validate-zone.ts'
-import type { AccountOptions } from '../../open-chain.ts'
-import { fileOnChain, servedRecords } from '../dns/served-records.ts'
-import { nowInS, timeText } from '../zone/open-keyring.ts'
-import { zoneOf } from './keep-records.ts'
+import { timeText } from '../zone/open-keyring.ts'
 
 export interface Signer {
   readonly json: {
@@ -31,10 +32,10 @@ export interface Signer {
 export function signerOf(
   claimed: { readonly claim: ClaimEntry; readonly label: string | undefined },
   chain: OpenChain,
-  options: AccountOptions,
+  network: Network,
 ): Promise<Signer | undefined> {
   const describe = async (): Promise<Signer | undefined> => {
-    const zone = await zoneOf(claimed, chain, options)
+    const zone = await zoneOf(claimed, chain, network)
     if (zone === undefined) return undefined
     const { log, answering } = zone
     const { domain, owner } = log.id

@@ -1,6 +1,7 @@
 // Prints what the owner of a domain enters at its registrar, or at its DNS provider.
 
 import { secondServerHint } from '../../../base/text/second-server-hint.ts'
+import type { HostRecord } from '../../../client/domains/host-records.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../../registry-contract/names/name-servers.ts'
 import type { Terminal } from '../../terminal.ts'
@@ -33,26 +34,6 @@ export function printContested(terminal: Terminal, { name, token }: ClaimEntry):
     `  ${terminal.paint('yellow', 'warning')} Somebody else claims ${name} too. If its registry tests name servers ` +
       `first, give the domain to another DNS provider meanwhile, with ${confirmationHost(name)} TXT "${token}".`,
   )
-}
-
-interface HostRecord {
-  readonly name: string
-  readonly type: string
-  readonly data: string
-}
-
-/** Returns the records that point one host to a site. A suffix without a dot is not in the public DNS. */
-export function hostRecords(
-  { name, token }: ClaimEntry,
-  siteHost: string,
-  servers: readonly NameServer[],
-): HostRecord[] {
-  const addresses = servers.flatMap(server => server.addresses)
-  const pointing =
-    siteHost.split('.').length > 2
-      ? [{ name, type: 'CNAME', data: `${siteHost}.` }]
-      : addresses.map(data => ({ name, type: data.includes(':') ? 'AAAA' : 'A', data }))
-  return [{ name: confirmationHost(name), type: 'TXT', data: token }, ...pointing]
 }
 
 export function printHostRecords(terminal: Terminal, records: readonly HostRecord[]): void {

@@ -2,13 +2,13 @@
 
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { answersFor, delegationOf } from '../../../client/domains/domain-lookup.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
 import { evaluateClaims } from '../../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import type { Terminal } from '../../terminal.ts'
-import { answersFor, delegationOf } from './domain-lookup.ts'
 
 export interface WatchedDomain {
   readonly claim: ClaimEntry

@@ -28,7 +28,7 @@ import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { printChecks } from '../../print-checks.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { checkSettings } from '../doctor.ts'
+import { checkSettings } from './check-server.ts'
 import { ownAddresses } from './own-addresses.ts'
 import { readSettingsFile, writeSettings } from './settings-file.ts'
 

@@ -13,7 +13,7 @@ import {
   writeWhole,
 } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
-import { lockOwner } from '../../../daemon/io/folder-lock.ts'
+import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { runTool } from '../../../services/hosting/io/run-tool.ts'
 import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
 import { isFolderOfRoot, serviceFolder } from '../../../services/hosting/privileged/places.ts'

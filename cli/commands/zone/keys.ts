@@ -5,6 +5,8 @@
 // skipped.
 
 import { Fault } from '../../../base/fault.ts'
+import { requireNoOtherKeys } from '../../../client/domains/known-keys.ts'
+import { firstRing, parseAlgorithm, type ZoneKeys } from '../../../client/domains/zone-keys.ts'
 import { algorithmOf, type Keyring } from '../../../resolver/dnssec/keyring.ts'
 import {
   advance,
@@ -18,18 +20,14 @@ import {
 } from '../../../resolver/dnssec/rollover.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { requireNoOtherKeys } from './known-keys.ts'
 import {
-  firstRing,
   type KeyOptions,
   keyHead,
   keyRows,
   openZoneKeys,
   parentRecords,
-  parseAlgorithm,
   printParentRecords,
   ringOf,
-  type ZoneKeys,
 } from './open-keyring.ts'
 
 export interface KeysOptions extends KeyOptions {

@@ -1,29 +1,15 @@
-// Shared by the `inxt domain zone` commands: the zone's name, its key folder, and the key ring.
-//
-// By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
+// Shared by the `inxt domain zone` commands: opens the key folder with prompts, and prints its keys.
 
-import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { settingsFolder } from '../../../base/io/environment-variables.ts'
-import { makeFolder } from '../../../base/io/file.ts'
-import { lockFolder } from '../../../daemon/io/folder-lock.ts'
+import { type KeyPassphrases, openKeys, type ZoneKeys } from '../../../client/domains/zone-keys.ts'
 import { dnskeyText } from '../../../resolver/changes/change-key.ts'
-import { type Algorithm, algorithms } from '../../../resolver/dnssec/algorithms.ts'
 import { dataOf } from '../../../resolver/dnssec/canonical-form.ts'
 import { digestTypes, dsBytes, type PublicKey } from '../../../resolver/dnssec/dnskey.ts'
-import { type KeyFolder, openKeyFolder } from '../../../resolver/dnssec/io/key-folder.ts'
-import { fileNameOf } from '../../../resolver/dnssec/key-file.ts'
-import { algorithmOf, type Keyring, requireUsable } from '../../../resolver/dnssec/keyring.ts'
-import {
-  firstKey,
-  nextStateAtS,
-  type Role,
-  type Timing,
-  usesOf,
-  waitReason,
-} from '../../../resolver/dnssec/rollover.ts'
+import type { KeyFolder } from '../../../resolver/dnssec/io/key-folder.ts'
+import { algorithmOf, type Keyring } from '../../../resolver/dnssec/keyring.ts'
+import { nextStateAtS, usesOf, waitReason } from '../../../resolver/dnssec/rollover.ts'
 import { types } from '../../../resolver/wire/codes.ts'
-import { foldCase, type Name, nameText, parseName } from '../../../resolver/wire/name.ts'
+import { nameText } from '../../../resolver/wire/name.ts'
 import { dataText } from '../../../resolver/wire/presentation.ts'
 import { choosePassphrase, readPassphrase } from '../../passphrase-prompt.ts'
 import type { Terminal } from '../../terminal.ts'
@@ -37,46 +23,13 @@ export interface KeyOptions {
   readonly json: boolean
 }
 
-export interface ZoneKeys extends AsyncDisposable {
-  readonly apex: Name
-  readonly keys: KeyFolder
-  /** It is undefined if the zone has no keys yet. */
-  readonly ring: Keyring | undefined
-  readonly nowS: number
-}
-
-export function zoneOf(text: string): Name {
-  return foldCase(parseName(text))
-}
-
-export function nowInS(): number {
-  return Math.floor(Date.now() / 1000)
-}
-
-export function defaultKeyFolder(apex: Name): string {
-  return join(settingsFolder(), 'zones', fileNameOf(apex).replace(/\.$/, '') || 'root')
-}
-
-/** Opens and locks the folder. Faults: state/locked, state/broken, config/invalid, config/unreadable. */
-export async function openZoneKeys(options: KeyOptions): Promise<ZoneKeys> {
-  const apex = zoneOf(options.zone)
-  const folder = options.keys ?? defaultKeyFolder(apex)
-  await makeFolder(folder, 0o700)
-  const keys = openKeyFolder(folder, apex, passphrases(options))
-  const unlock = await lockFolder(folder)
-  try {
-    const ring = await keys.readRing()
-    const nowS = nowInS()
-    if (ring !== undefined && options.trustClock !== true) requireUsable(ring, apex, nowS)
-    return { apex, keys, ring, nowS, [Symbol.asyncDispose]: unlock }
-  } catch (error) {
-    await unlock()
-    throw error
-  }
+/** Faults: those of `openKeys`. */
+export function openZoneKeys(options: KeyOptions): Promise<ZoneKeys> {
+  return openKeys(options, passphrases(options))
 }
 
 /** Asks for each passphrase only once. */
-function passphrases({ passphraseFile, seal }: KeyOptions): Parameters<typeof openKeyFolder>[2] {
+function passphrases({ passphraseFile, seal }: KeyOptions): KeyPassphrases {
   const source = { file: passphraseFile }
   let known: Promise<string> | undefined
   return {
@@ -145,39 +98,3 @@ export function keyRows({ keys, timing }: Keyring): string[][] {
 }
 
 export const keyHead = ['key', 'role', 'state', 'since', ''] as const
-
-const algorithmsByName: ReadonlyMap<string, Algorithm> = new Map([
-  ['p256', algorithms.ECDSAP256SHA256],
-  ['p384', algorithms.ECDSAP384SHA384],
-  ['ed25519', algorithms.ED25519],
-  ['ed448', algorithms.ED448],
-  ['rsasha256', algorithms.RSASHA256],
-  ['rsasha512', algorithms.RSASHA512],
-])
-
-export function parseAlgorithm(text: string): Keyring['algorithm'] {
-  const algorithm = algorithmsByName.get(text.toLowerCase())
-  if (algorithm !== undefined) return algorithm
-  throw new Fault('input/invalid', `--algorithm ${text} is not supported`, {
-    hint: `Use ${[...algorithmsByName.keys()].join(', ')}.`,
-  })
-}
-
-/** The key ring is written at once, so that the keys are not lost if signing fails. */
-export async function firstRing(
-  { apex, keys, nowS }: ZoneKeys,
-  algorithm: Keyring['algorithm'],
-  isSplit: boolean,
-  timing: Timing,
-): Promise<Keyring> {
-  const roles: Role[] = isSplit ? ['ksk', 'zsk'] : ['csk']
-  const made: ReturnType<typeof firstKey>[] = []
-  for (const role of roles) {
-    const tags = made.map(({ tag }) => tag)
-    const { tag } = await keys.makeKey(algorithm, role, timing.dnskeyTtlS, tags)
-    made.push(firstKey(tag, role, nowS))
-  }
-  const ring = { zone: apex, algorithm, keys: made, timing, usedAtS: nowS }
-  await keys.writeRing(ring)
-  return ring
-}

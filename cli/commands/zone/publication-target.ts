@@ -5,11 +5,19 @@
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
+import { unconfirmedWarnings } from '../../../client/domains/change-zone.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
 import { keysIn, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { authorOf, openZone, teamOf } from '../../../client/domains/open-zone.ts'
 import type { PublishedFile } from '../../../client/domains/published-file.ts'
 import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import {
+  fileOnChain,
+  keepFileInLog,
+  mailElsewhere,
+  type ServedRecords,
+  servedRecords,
+} from '../../../client/domains/served-records.ts'
 import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
@@ -36,14 +44,7 @@ import { types } from '../../../resolver/wire/codes.ts'
 import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '../../../resolver/wire/name.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
 import { printWarning, type Terminal } from '../../terminal.ts'
-import {
-  fileOnChain,
-  keepFileInLog,
-  mailElsewhere,
-  type ServedRecords,
-  servedRecords,
-} from '../dns/served-records.ts'
-import { printDifference, warnOfUnconfirmed } from '../dns/session.ts'
+import { printDifference } from '../dns/session.ts'
 
 export interface TargetSite {
   readonly name: string
@@ -262,7 +263,7 @@ export class PublicationTarget {
       if (log.settings.published !== root) extras.published = root
       if (log.settings.primary) extras.primary = null
     })
-    warnOfUnconfirmed(result)
+    for (const text of unconfirmedWarnings(result)) printWarning(text)
     return false
   }
 }

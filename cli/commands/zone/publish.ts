@@ -13,6 +13,7 @@ import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { fileLimits, readTextFile, readWholeFile } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
+import { nowInS, zoneOf } from '../../../client/domains/zone-keys.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import {
@@ -40,7 +41,7 @@ import { canHaveAddresses } from '../../../resolver/zone/domain-zone.ts'
 import { readZoneFile } from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printFault, printJson, quiet, type Terminal } from '../../terminal.ts'
-import { nowInS, printParentRecords, timeText, zoneOf } from './open-keyring.ts'
+import { printParentRecords, timeText } from './open-keyring.ts'
 import {
   type AddressOptions,
   admit,

@@ -6,6 +6,14 @@
 import { assert, Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
+import {
+  otherKeys,
+  requireKeysAtHand,
+  requireKnownInput,
+  requireKnownOutput,
+  requireNoOtherKeys,
+} from '../../../client/domains/known-keys.ts'
+import { firstRing, nowInS, parseAlgorithm, zoneOf } from '../../../client/domains/zone-keys.ts'
 import { readKeys } from '../../../resolver/dnssec/io/key-folder.ts'
 import type { Keyring } from '../../../resolver/dnssec/keyring.ts'
 import { earlierMaxS, presignAddresses } from '../../../resolver/dnssec/presigned-addresses.ts'
@@ -27,25 +35,14 @@ import { diagnosticText, masterText } from '../../../resolver/zone/parse-zone-fi
 import { isLaterSerial } from '../../../resolver/zone/serial.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import {
-  otherKeys,
-  requireKeysAtHand,
-  requireKnownInput,
-  requireKnownOutput,
-  requireNoOtherKeys,
-} from './known-keys.ts'
-import {
-  firstRing,
   type KeyOptions,
   keyHead,
   keyRows,
-  nowInS,
   openZoneKeys,
   type ParentRecords,
   parentRecords,
-  parseAlgorithm,
   printParentRecords,
   timeText,
-  zoneOf,
 } from './open-keyring.ts'
 import {
   type AddressOptions,

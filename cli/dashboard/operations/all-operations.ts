@@ -1,11 +1,15 @@
 // Everything that the page can ask for. The page takes the types of inputs and results from here.
 
 import type { InferInput } from '../../../base/schema.ts'
+import { domainOperations } from './domains.ts'
+import { edgeOperations } from './edges.ts'
 import type { Operation } from './operation.ts'
 import { siteOperations } from './sites.ts'
 
 export const operations = {
   ...siteOperations,
+  ...domainOperations,
+  ...edgeOperations,
 } satisfies Record<string, Operation>
 
 export type OperationName = keyof typeof operations

@@ -1,23 +1,25 @@
 // Finds the records that a domain has now, wherever they are: in its log, in a published zone file, or at its
-// previous provider. Commands compare with them before they change anything.
+// previous provider. Operations compare with them before they change anything.
 
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import { otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
-import { type PublishedFile, readPublishedFile } from '../../../client/domains/published-file.ts'
-import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
-import { askServers } from '../../../client/domains/scan-zone.ts'
-import { cidOf } from '../../../client/publish/point-name.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { readName } from '../../../registry-contract/io/read-name.ts'
-import { beginZone } from '../../../resolver/changes/begin-zone.ts'
-import type { Author } from '../../../resolver/changes/change-key.ts'
-import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
-import type { Draft } from '../../../resolver/changes/draft.ts'
-import { type RecordSet, setsOfRecords } from '../../../resolver/changes/record-sets.ts'
-import { types } from '../../../resolver/wire/codes.ts'
-import { parseName } from '../../../resolver/wire/name.ts'
-import type { Session } from './session.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { beginZone } from '../../resolver/changes/begin-zone.ts'
+import type { Author } from '../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
+import { type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
+import { isPresigned } from '../../resolver/changes/zone-records.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { cidOf } from '../publish/point-name.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { otherServersOf, type Parent } from './ask-parent.ts'
+import type { DomainSession } from './domain-session.ts'
+import { keyOctets, keysIn } from './guard-domain.ts'
+import { type PublishedFile, readPublishedFile } from './published-file.ts'
+import type { RemoteZone } from './remote-zone.ts'
+import { askServers } from './scan-zone.ts'
 
 export interface ServedRecords {
   readonly sets: readonly RecordSet[]
@@ -49,7 +51,7 @@ export async function servedRecords(
   return { sets: file?.sets ?? [], file }
 }
 
-export function recordsOf(session: Session): Promise<ServedRecords> {
+export function recordsOf(session: DomainSession): Promise<ServedRecords> {
   const { domain, zone, network } = session
   const onChain = async () => fileOnChain(await session.chain(), network.edges, (await session.claim()).label)
   return servedRecords(domain, zone.log, network.edges, onChain)
@@ -66,7 +68,7 @@ export async function mailElsewhere(domain: string, parent: Parent): Promise<Rec
  * Returns the first step of an edit, which gives a domain without records its zone. Fault input/invalid if that would
  * replace a published zone file.
  */
-export async function zoneOpener(session: Session): Promise<(draft: Draft) => void> {
+export async function zoneOpener(session: DomainSession): Promise<(draft: Draft) => void> {
   const { domain, zone, key } = session
   if (zone.log.hasZone || key !== undefined) return () => {}
   if ((await recordsOf(session)).file === undefined) return beginZone
@@ -99,4 +101,11 @@ export async function keepFileInLog(
       hint: 'Run the command again when they are up to date. `inxt status` shows their versions.',
     },
   )
+}
+
+/** Returns the DNSKEY records of the owner that edges serve now. */
+export async function servedKeys(session: DomainSession): Promise<Uint8Array[]> {
+  const { log } = session.zone
+  if (log.hasZone && !isPresigned(log)) return keyOctets(log.settings.signing?.keys ?? [])
+  return keysIn((await recordsOf(session)).sets) ?? []
 }

@@ -1,23 +1,23 @@
 // The edges that the owner of a domain trusts with its secrets, and the name servers that follow from them.
 
-import { Fault } from '../../../base/fault.ts'
-import { askParent } from '../../../client/domains/ask-parent.ts'
-import { type Admission, parseAdmission } from '../../../client/domains/give-secrets.ts'
-import { addressesOf } from '../../../client/network-profile.ts'
-import { listEdges } from '../../../client/registry-from-edges.ts'
-import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
-import { type NameServer, nameServersOf } from '../../../registry-contract/names/name-servers.ts'
-import type { Draft } from '../../../resolver/changes/draft.ts'
-import { printWarning } from '../../terminal.ts'
-import type { Session } from './session.ts'
+import { Fault } from '../../base/fault.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
+import { addressesOf } from '../network-profile.ts'
+import { listEdges } from '../registry-from-edges.ts'
+import { askParent } from './ask-parent.ts'
+import type { DomainSession } from './domain-session.ts'
+import { type Admission, parseAdmission } from './give-secrets.ts'
 
 /**
  * Returns the edges of `--edges`, or those that the domain admits already. A private network admits all its edges.
  * Faults: input/invalid, dns/bogus.
  */
 export async function admissionOf(
-  session: Session,
+  session: DomainSession,
   typed: string | undefined,
+  onWarning: (text: string) => void,
 ): Promise<Admission | undefined> {
   const { edges: before } = session.zone.log.settings
   if (typed === undefined)
@@ -26,15 +26,13 @@ export async function admissionOf(
   if (addresses === 'all') return addresses
   await requireNameServers(session, addresses)
   if (before === 'all' || before?.some(address => !addresses.includes(address)))
-    printWarning(
-      'Edges that are no longer admitted know the present secrets. Replace the keys of the domain.',
-    )
+    onWarning('Edges that are no longer admitted know the present secrets. Replace the keys of the domain.')
   return addresses
 }
 
 /** A name server without the zone-signing key could not answer. */
 async function requireNameServers(
-  { zone, network, domain }: Session,
+  { zone, network, domain }: DomainSession,
   admitted: readonly string[],
 ): Promise<void> {
   const { hosts, ds, isDelegated } = await askParent(zone.answering, zone.log.id)
@@ -58,7 +56,7 @@ export function admit(draft: Draft, edges: Admission | undefined): void {
 }
 
 /** Returns the name servers to enter at the registrar. */
-export async function nameServersFor(session: Session): Promise<NameServer[]> {
+export async function nameServersFor(session: DomainSession): Promise<NameServer[]> {
   const { edges } = session.zone.log.settings
   const registered = await listEdges(await session.chain())
   const admitted = registered.filter(({ addresses }) => !Array.isArray(edges) || edges.includes(addresses[0]))

@@ -5,7 +5,7 @@ import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { isFault } from '../../base/fault.ts'
+import { isFault } from '../fault.ts'
 import { lockEdgeFolder, lockFolder, startOf } from './folder-lock.ts'
 
 test('a folder has one owner at a time; the lock of a dead process does not count', async t => {

@@ -6,10 +6,10 @@
 
 import { link, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { isDiskFull, makeFolder, unreadable, unwritten } from '../../base/io/file.ts'
-import { startInterval } from '../../base/io/interval.ts'
-import { poll } from '../../base/io/poll.ts'
+import { Fault, isFault, withoutFault } from '../fault.ts'
+import { isDiskFull, makeFolder, unreadable, unwritten } from './file.ts'
+import { startInterval } from './interval.ts'
+import { poll } from './poll.ts'
 
 /** A service manager may start an edge again while the killed one still ends. */
 const endingMs = 2000

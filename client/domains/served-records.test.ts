@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Edit, RemoteZone } from '../../../client/domains/remote-zone.ts'
-import type { Author } from '../../../resolver/changes/change-key.ts'
-import { ChangeLog } from '../../../resolver/changes/change-log.ts'
-import { edited } from '../../../resolver/changes/testing-changes.ts'
+import type { Author } from '../../resolver/changes/change-key.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { edited } from '../../resolver/changes/testing-changes.ts'
+import type { Edit, RemoteZone } from './remote-zone.ts'
 import { keepFileInLog } from './served-records.ts'
 
 test('keeping a zone file fails in every run until all edges have the change', async () => {

@@ -1,27 +1,27 @@
-// Looks a domain up at its parent and at the edges, for `inxt domain`.
+// Looks a domain up at its parent and at the edges.
 
-import type { RegisteredEdge } from '../../../base/api/edge.ts'
-import { toHex } from '../../../base/bytes.ts'
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { settingDefinitions } from '../../../config/all-settings.ts'
-import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
+import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { toHex } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import {
   type ClaimResult,
   type Delegation,
   evaluateClaims,
   type Security,
   securityOf,
-} from '../../../resolver/delegation/evaluate-claims.ts'
-import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
-import type { LookupResult } from '../../../resolver/delegation/iterative-lookup.ts'
-import { type DnsQuery, queryDns } from '../../../resolver/io/dns-client.ts'
-import { types } from '../../../resolver/wire/codes.ts'
-import { flagBits } from '../../../resolver/wire/header.ts'
-import { nameText, parseName } from '../../../resolver/wire/name.ts'
-import { dataOctets } from '../../../resolver/wire/rdata.ts'
+} from '../../resolver/delegation/evaluate-claims.ts'
+import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import { type DnsQuery, queryDns } from '../../resolver/io/dns-client.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { flagBits } from '../../resolver/wire/header.ts'
+import { nameText, parseName } from '../../resolver/wire/name.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { listClaims, listEdges } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** Edges that are asked for the keys of a domain. */
 const askedMax = 4

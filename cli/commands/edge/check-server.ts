@@ -1,0 +1,84 @@
+// The checks of the edge on this machine: its machine, its services, and the network as it sees it.
+
+import { join } from 'node:path'
+import { toHex } from '../../../base/bytes.ts'
+import { isFault, withoutFault } from '../../../base/fault.ts'
+import type { CheckResult } from '../../../client/check-result.ts'
+import { checkNetwork } from '../../../client/checks/check-network.ts'
+import { affecting, asWarning, causedBy, isAmong } from '../../../client/checks/verdict.ts'
+import { readIdentity } from '../../../overlay/io/identity.ts'
+import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
+import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
+import { findEdges } from '../../open-chain.ts'
+import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
+import { endpointsFrom, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { MachineCheck } from './check-machine.ts'
+import { checkEdgeServices } from './check-services.ts'
+
+type ServerOptions = EdgeOptions & { readonly roots?: string | undefined }
+
+/** Faults in these checks stop changes, and all others stop readers. */
+const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
+
+export async function checkServer(options: ServerOptions): Promise<CheckResult[]> {
+  await using stack = new AsyncDisposableStack()
+  const { machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
+  const [ofMachine, services, network] = await Promise.all([
+    machine.run(),
+    checkServices(),
+    hasStarted ? checkNetwork(opened) : undefined,
+  ])
+  const own = [...ofMachine, ...services]
+  const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
+  // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
+  if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
+    const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
+    const lostAddress = own.find(({ name, state }) => name === 'address' && state === 'failed')
+    return lostAddress === undefined ? checks : causedBy(lostAddress, checks)
+  }
+  return [
+    ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
+    ...others,
+  ]
+}
+
+/** Checks only the machine. Faults: config/invalid, config/unreadable. */
+export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]> {
+  await using stack = new AsyncDisposableStack()
+  return await (await openServer(options, stack)).machine.run()
+}
+
+async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
+  const { data, settings } = await edgeSettings(options)
+  const viewpoint = viewpointOf(settings, options.roots)
+  const account = { ...edgeAccount(data, settings), rpc: endpointsFrom(viewpoint, settings['chain.rpc']) }
+  const address = settings['edge.address']
+  const own = {
+    number: 1,
+    address,
+    dnsPort: settings['dns.port'],
+    httpPort: settings['http.port'],
+    httpsPort: settings['http.tlsPort'],
+    overlayPort: settings['overlay.port'],
+    pid: 0,
+  }
+  // A running edge knows the others without the chain.
+  const [chain, network] = await Promise.all([
+    tryChain(account, stack),
+    findEdges({ ...account, knownEdges: [own] }),
+  ])
+  const operator = await readWalletAddress(account.wallet)
+    .then(async found => found ?? (isFault(chain) ? undefined : (await chain.openWallet()).address))
+    .catch(withoutFault)
+  const identity = await readIdentity(join(data, 'identity.pem'))
+  const machine = new MachineCheck({
+    settings,
+    folder: data,
+    chain,
+    operator,
+    peerKey: identity && `0x${toHex(identity.publicKey)}`,
+    others: network.edges.filter(edge => edge.address !== address),
+  })
+  const checkServices = () => checkEdgeServices(settings, data, isFault(chain) ? undefined : chain.addresses)
+  return { machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
+}

@@ -1,0 +1,63 @@
+// Operations on a domain and its records.
+
+import * as v from 'valibot'
+import { addRecord, removeRecord, undoRecordChange } from '../../../client/domains/change-records.ts'
+import type { RecordChange } from '../../../client/domains/change-zone.ts'
+import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
+import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
+import { flag, type OperationContext, operation, site, text, whole } from './operation.ts'
+
+const domain = text(255)
+const data = text(65_535)
+const record = { domain, name: text(1024), type: text(32), data, dryRun: flag }
+
+/** A dialog stays open to show the warnings that it has received. */
+function withWarnings(change: RecordChange, { request }: OperationContext): RecordChange {
+  for (const warning of change.warnings) request.onWarning(warning)
+  return change
+}
+
+export const domainOperations = {
+  'domain.claim': operation({
+    input: { domain, site },
+    run: (input, { request }) => claimDomain({ ...input, ...request }),
+  }),
+  'domain.release': operation({
+    input: { domain, dropMx: flag },
+    run: (input, { request }) => releaseDomain({ ...input, ...request }),
+  }),
+  'dns.list': operation({
+    input: { domain },
+    run: (input, { request }) => listRecords({ ...input, ...request }),
+  }),
+  'dns.export': operation({
+    input: { domain },
+    run: (input, { request }) => exportRecords({ ...input, ...request }),
+  }),
+  'dns.history': operation({
+    input: { domain },
+    run: (input, { request }) => listRecordChanges({ ...input, ...request }),
+  }),
+  'dns.add': operation({
+    input: {
+      ...record,
+      ttlS: v.optional(whole(0, 2 ** 31 - 1)),
+      weight: v.optional(whole(0, 9999)),
+      check: v.optional(text(1024)),
+      isBackup: flag,
+      near: v.optional(text(64)),
+      insteadOf: v.optional(data),
+    },
+    run: async (input, context) => withWarnings(await addRecord({ ...input, ...context.request }), context),
+  }),
+  'dns.remove': operation({
+    input: record,
+    run: async (input, context) =>
+      withWarnings(await removeRecord({ ...input, ...context.request }), context),
+  }),
+  'dns.undo': operation({
+    input: { domain, change: text(64), dryRun: flag },
+    run: async (input, context) =>
+      withWarnings(await undoRecordChange({ ...input, ...context.request }), context),
+  }),
+}

@@ -1,0 +1,171 @@
+// Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
+
+import { Fault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import { checkPattern, type Entry } from '../../resolver/changes/change.ts'
+import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
+import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
+import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
+import { changeToUndo, removeRecords, setRecords, undoChange } from './edit-records.ts'
+import { requireMailKept } from './guard-domain.ts'
+import { teamOf } from './open-zone.ts'
+import type { Edit } from './remote-zone.ts'
+import { zoneOpener } from './served-records.ts'
+
+export interface ChangeRequest extends DomainRequest {
+  /** The result shows the difference and the warnings, and nothing is changed. */
+  readonly dryRun?: boolean | undefined
+}
+
+export interface RecordRequest extends ChangeRequest {
+  /** The name below the domain, such as `www`. `@` is the domain itself. */
+  readonly name: string
+  readonly type: string
+  /** The data as in a zone file. A list holds several addresses for A and AAAA, and else the words of one record. */
+  readonly data: string | readonly string[]
+  /** The default is 300, or 30 with one of the next fields. */
+  readonly ttlS?: number | undefined
+  /** The share of the answers that name this server. */
+  readonly weight?: number | undefined
+  /** Answers leave the server out while `tcp:PORT` or `http:PORT/PATH` fails. */
+  readonly check?: string | undefined
+  /** Answers name this server only while all others fail. */
+  readonly isBackup?: boolean | undefined
+  /** The address of the edge that is nearest to the server. */
+  readonly near?: string | undefined
+}
+
+const defaultTtlS = 300
+/** Resolvers must notice a failover soon. */
+const chosenTtlS = 30
+
+/**
+ * Adds a record beside those of its name and type. The record with the data `insteadOf` goes in the same change.
+ * Faults: input/invalid, access/denied, dns/*, net/unreachable, chain/*.
+ */
+export async function addRecord(
+  request: RecordRequest & { readonly insteadOf?: string | undefined },
+): Promise<RecordChange> {
+  await using session = await openDomain(request)
+  const { name, type, entries } = await typedSet(session, request)
+  const begin = await zoneOpener(session)
+  const { insteadOf } = request
+  return await carryOut(session, 'add', request, draft => {
+    begin(draft)
+    if (insteadOf !== undefined) removeRecords(draft, name, type, typedData(type, insteadOf, draft.log.apex))
+    // Without a TTL, a record joins its set as it is.
+    const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
+    for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
+  })
+}
+
+/** Replaces the records of a name and type. Faults as `addRecord`. */
+export async function setRecord(request: RecordRequest): Promise<RecordChange> {
+  await using session = await openDomain(request)
+  const set = await typedSet(session, request)
+  const begin = await zoneOpener(session)
+  return await carryOut(session, 'set', request, draft => {
+    begin(draft)
+    setRecords(draft, set)
+  })
+}
+
+/** Removes a record, or without `data` all records of the name and type. Faults as `addRecord`. */
+export async function removeRecord(
+  request: ChangeRequest & Pick<RecordRequest, 'name' | 'type'> & Partial<Pick<RecordRequest, 'data'>>,
+): Promise<RecordChange> {
+  await using session = await openDomain(request)
+  const { apex } = session.zone.log
+  const [name, type] = [typedName(request.name, apex), typedType(request.type)]
+  const { data } = request
+  const all =
+    data === undefined ? [undefined] : dataWords(type, data).map(text => typedData(type, text, apex))
+  await zoneOpener(session)
+  return await carryOut(session, 'remove', request, draft => {
+    for (const one of all) removeRecords(draft, name, type, one)
+  })
+}
+
+export interface UndoRequest extends ChangeRequest {
+  /** The id of a change, or its beginning. The default is the latest change that is not undone. */
+  readonly change?: string | undefined
+  /** The domain may lose its last MX record. */
+  readonly dropMx?: boolean | undefined
+}
+
+/** Takes a change of records back by a new one. Faults as `addRecord`. */
+export async function undoRecordChange(request: UndoRequest): Promise<RecordChange> {
+  await using session = await openDomain(request)
+  const change = changeToUndo(session.zone.log, request.change)
+  return await carryOut(session, `undo ${change.id.slice(0, 8)}`, request, draft => {
+    undoChange(draft, change)
+    if (!request.dropMx) requireMailKept(session.domain, draft.log.recordSets(), draft.recordSets())
+  })
+}
+
+function carryOut(
+  session: DomainSession,
+  note: string,
+  { dryRun }: ChangeRequest,
+  edit: Edit,
+): Promise<RecordChange> {
+  return dryRun ? tryChange(session, edit) : changeZone(session, note, edit)
+}
+
+/** Several addresses are several records. The data of every other type may have spaces. */
+function dataWords(type: string, data: RecordRequest['data']): readonly string[] {
+  const words = [data].flat()
+  return type === 'A' || type === 'AAAA' ? words : [words.join(' ')]
+}
+
+async function typedSet(session: DomainSession, request: RecordRequest): Promise<RecordSet> {
+  const { apex } = session.zone.log
+  const [name, type] = [typedName(request.name, apex), typedType(request.type)]
+  const choice = choiceOf(session, request)
+  const ttlS = request.ttlS ?? (Object.keys(choice).length > 0 ? chosenTtlS : defaultTtlS)
+  const texts = new Set(dataWords(type, request.data).map(text => typedData(type, text, apex)))
+  if (texts.size === 0) throw new Fault('input/invalid', `the ${type} record has no data`)
+  const entries = [...texts].map(data => ({ ttlS, data, ...choice }))
+  if (type === 'SITE') await requireOwnSite(session, entries[0]!.data)
+  return { name, type, entries }
+}
+
+function choiceOf({ network }: DomainSession, request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
+  const { weight, check, isBackup, near } = request
+  const [, tcp, http] = checkPattern.exec(check ?? '') ?? []
+  const port = Number(tcp ?? http)
+  if (check !== undefined && !(port >= 1 && port <= 65_535))
+    throw new Fault('input/invalid', `--check ${check}: must be tcp:PORT or http:PORT/PATH`)
+  if (weight !== undefined && weight > 9999) throw new Fault('input/invalid', '--weight must be at most 9999')
+  if (near !== undefined && !network.edges.some(({ address }) => address === near))
+    throw new Fault('input/invalid', `--near ${near}: no edge has this address`, {
+      hint: '`inxt status` lists the edges.',
+    })
+  return {
+    ...(weight !== undefined && { weight }),
+    ...(check !== undefined && { check }),
+    ...(isBackup && { isBackup }),
+    ...(near !== undefined && { near }),
+  }
+}
+
+/** Fault input/invalid for a site that edges would not show. */
+export async function requireOwnSite(session: DomainSession, label: string): Promise<void> {
+  const chain = await session.chain()
+  const { reader, addresses } = chain
+  const { owner, expiresAt } = await readName(reader, addresses, label)
+  const isRegistered = expiresAt > (await reader.now()) * 1000
+  const { claim, label: shown } = await session.claim()
+  const isOwn = owner === holderOf(claim) || label === shown
+  if (isRegistered && (isOwn || isOfSameTeam(await teamOf(chain, claim.owner), owner, claim))) return
+  throw new Fault(
+    'input/invalid',
+    `the site ${label} ${isRegistered ? `belongs to ${owner}` : 'is not registered'}`,
+    {
+      meaning: 'A domain shows the sites of the team or wallet that claimed it.',
+      hint: `Publish the site first: inxt publish FOLDER ${label}`,
+    },
+  )
+}

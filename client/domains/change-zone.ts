@@ -1,0 +1,74 @@
+// Changes the records of a domain, and reports the difference and the mistakes that the change brings.
+
+import type { Write } from '../../resolver/changes/change.ts'
+import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { entriesBeyond, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import type { DomainSession } from './domain-session.ts'
+import type { ChangeResult, Edit } from './remote-zone.ts'
+import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
+
+export interface RecordChange {
+  readonly domain: string
+  /** The id of the change in the history. It is null after a dry run, and if no change was necessary. */
+  readonly change: string | null
+  /** Lines of a zone file that begin with + or -. */
+  readonly difference: readonly string[]
+  /** The edges at these addresses have stored the change. */
+  readonly confirmed: readonly string[]
+  /** An edge that was down fetches the change when it is back. */
+  readonly unconfirmed: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+/** Returns the mistakes that `writes` bring to the records `before`, which become `after`. */
+async function newMistakes(
+  domain: string,
+  before: readonly RecordSet[],
+  after: readonly RecordSet[],
+  writes: readonly Write[],
+): Promise<string[]> {
+  const written = writes.map(({ name, type, after, before = after }) => ({
+    name,
+    type,
+    entries: entriesBeyond(after, before),
+  }))
+  const fresh = new Set(zoneWarnings(domain, after)).difference(new Set(zoneWarnings(domain, before)))
+  return [...fresh, ...(await aliasWarnings(domain, written))]
+}
+
+export async function changeZone(session: DomainSession, note: string, edit: Edit): Promise<RecordChange> {
+  const { zone, domain } = session
+  const before = zone.log.recordSets()
+  const result = await zone.change(await session.author(), note, edit)
+  const mistakes = await newMistakes(domain, before, zone.log.recordSets(), result.change?.writes ?? [])
+  return recordChangeOf(domain, result, mistakes)
+}
+
+/** Returns what `changeZone` would do, and changes nothing. */
+export async function tryChange({ zone, domain }: DomainSession, edit: Edit): Promise<RecordChange> {
+  const draft = new Draft(zone.log)
+  await edit(draft)
+  draft.requireValid()
+  const warnings = await newMistakes(domain, zone.log.recordSets(), draft.recordSets(), draft.writes())
+  const difference = differenceLines(draft.writes())
+  return { domain, change: null, difference, confirmed: [], unconfirmed: [], warnings }
+}
+
+export function recordChangeOf(
+  domain: string,
+  result: ChangeResult,
+  mistakes: readonly string[] = [],
+): RecordChange {
+  const { change, confirmed, unconfirmed } = result
+  const difference = differenceLines(change?.writes ?? [])
+  const warnings = [...mistakes, ...unconfirmedWarnings(result)]
+  return { domain, change: change?.id ?? null, difference, confirmed, unconfirmed, warnings }
+}
+
+export function unconfirmedWarnings({ unconfirmed }: ChangeResult): string[] {
+  if (unconfirmed.length === 0) return []
+  return [
+    `These edges did not confirm the change: ${unconfirmed.join(', ')}. ` +
+      'An edge that is down gets it when it is back. One of an earlier version never does.',
+  ]
+}

@@ -1,0 +1,100 @@
+// Compares the answers of the present name servers of a domain with those of the edges, and checks DNSSEC and HTTPS.
+
+import { parseListenAddress } from '../../base/io/listen-address.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
+import { listEdges } from '../registry-from-edges.ts'
+import { addedRecords } from './added-records.ts'
+import { nameServersFor } from './admit-edges.ts'
+import { askParent, otherServersOf } from './ask-parent.ts'
+import { checkMove } from './check-move.ts'
+import { reportCertificates } from './domain-certificates.ts'
+import { type DomainRequest, openDomain } from './domain-session.ts'
+import type { CheckedCertificate } from './early-certificates.ts'
+import { reviewZone } from './review-zone.ts'
+import { recordsOf, servedKeys } from './served-records.ts'
+
+export interface DomainCheck {
+  readonly claim: ClaimEntry
+  /** The number of record sets that were compared. */
+  readonly compared: number
+  /** The domain works at the edges only when there is none. */
+  readonly problems: readonly string[]
+  readonly notes: readonly string[]
+  readonly certificates: readonly CheckedCertificate[]
+  /** The name servers at the edges. The registrar has them already if `isDelegated`. */
+  readonly servers: readonly NameServer[]
+  readonly isDelegated: boolean
+  /** The parent zone has a DS record. */
+  readonly hasDs: boolean
+}
+
+/**
+ * Checks a domain before or after its name servers change. `from` is a name server of the other provider; the default
+ * is those at the parent. Faults: input/invalid, net/unreachable, chain/*.
+ */
+export async function checkDomain(
+  request: DomainRequest & { readonly from?: string | undefined },
+): Promise<DomainCheck> {
+  await using session = await openDomain(request)
+  const { zone } = session
+  const [parent, { sets }, edges, { claim, label }] = await Promise.all([
+    askParent(zone.answering, zone.log.id),
+    recordsOf(session),
+    listEdges(await session.chain()),
+    session.claim(),
+  ])
+  const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
+  const hosts = parent.isDelegated
+    ? parent.hosts.filter(({ host }) => host.includes(claim.token))
+    : await nameServersFor(session)
+  const newServers = hosts.flatMap(({ addresses }) =>
+    addresses
+      .filter(address => !address.includes(':'))
+      .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 })),
+  )
+  const report = await checkMove({
+    domain: session.domain,
+    parent,
+    sets,
+    ownKeys: await servedKeys(session),
+    oldServers:
+      request.from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', request.from, 53)],
+    newServers,
+    isEdge: address => edgeAt(address) !== undefined,
+  })
+  const record = `${confirmationHost(session.domain)} TXT "${claim.token}"`
+  const waits =
+    parent.isServed || parent.isDelegated
+      ? []
+      : [`add ${record} at the present provider; edges find it within a minute`]
+  // A domain that leaves may be going to the provider of these services.
+  const isLeaving = parent.isDelegated && request.from !== undefined
+  const review = await reviewZone(session.domain, sets)
+  const bound = Object.groupBy(review.bound, ({ loss }) =>
+    (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
+  )
+  const https =
+    parent.isServed && !isLeaving ? await reportCertificates(session, hosts, parent.isDelegated) : undefined
+  return {
+    claim,
+    compared: report.compared,
+    problems: [
+      ...waits,
+      ...report.problems,
+      ...(bound.problems ?? []).map(({ text }) => text),
+      ...(https?.problems ?? []),
+    ],
+    notes: [
+      ...report.notes,
+      ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
+      ...(bound.notes ?? []).map(({ text }) => text),
+      ...review.warnings,
+      ...(https?.notes ?? []),
+    ],
+    certificates: https?.certificates ?? [],
+    servers: hosts,
+    isDelegated: parent.isDelegated,
+    hasDs: parent.ds.length > 0,
+  }
+}

@@ -1,0 +1,111 @@
+// What the operations on the records of a domain share: the zone at the edges, and who signs.
+//
+// With a key file, an operation needs no wallet, and the chain only to check the signatures of a team.
+
+import { Fault } from '../../base/fault.ts'
+import { readTextFile } from '../../base/io/file.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { LogId } from '../../resolver/changes/change.ts'
+import { type Author, keyAuthor, keyStatement } from '../../resolver/changes/change-key.ts'
+import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
+import { addressesOf, type Network } from '../network-profile.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import { listClaims } from '../registry-from-edges.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { heldClaim } from './held-claim.ts'
+import { authorOf, readOwners, unclaimed } from './open-zone.ts'
+import { RemoteZone } from './remote-zone.ts'
+
+export interface DomainRequest extends SignedRequest {
+  readonly domain: string
+  /** A file of `inxt key dns add`, which signs in place of the wallet. */
+  readonly keyFile?: string | undefined
+  /** The number of edges that must store a change. The default is 2, or 1 with one edge. */
+  readonly copies?: number | undefined
+}
+
+export interface DomainSession extends AsyncDisposable {
+  readonly domain: string
+  readonly network: Network
+  readonly zone: RemoteZone
+  /** It is undefined unless the request has a key file. */
+  readonly key: TsigKey | undefined
+  chain(): Promise<OpenChain>
+  wallet(): Promise<Wallet>
+  author(): Promise<Author>
+  /** Returns the claim and the name of its site. Fault input/invalid after a release. */
+  claim(): Promise<{ claim: ClaimEntry; label: string | undefined }>
+}
+
+/** Edges see a claim with the next block. */
+const claimMs = 30_000
+
+/** Faults: input/invalid without a claim, config/*, chain/*, and those of `RemoteZone.open`. */
+export async function openDomain(request: DomainRequest): Promise<DomainSession> {
+  const domain = requireDomain(request.domain)
+  const file = request.keyFile === undefined ? undefined : await readKeyFile(request.keyFile, domain)
+  const { network } = request
+  await using stack = new AsyncDisposableStack()
+  let opened: Promise<OpenChain> | undefined
+  let unlocked: Promise<Wallet> | undefined
+  stack.defer(async () => (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]())
+  const chain = (): Promise<OpenChain> => (opened ??= openChainOf(request, network.edges))
+  const wallet = async (): Promise<Wallet> => (unlocked ??= (await chain()).openWallet())
+  const addresses = await addressesOf(network)
+  const claims = file === undefined ? await listClaims(await chain(), domain) : undefined
+  const claimant = async (): Promise<string> => {
+    if (claims!.length === 0) throw unclaimed(domain)
+    if (claims!.length === 1) return claims![0]!.claim.owner
+    // Anybody can claim a domain, so the wallet decides between several claims.
+    const { address } = await wallet()
+    const held = await heldClaim(await chain(), claims!, address, network.edges)
+    if (held === undefined) throw unclaimed(domain, address)
+    return held.claim.owner
+  }
+  const owner = file?.owner ?? (await claimant())
+  const id = { network: networkIdOf(addresses), domain, owner }
+  const zone = await RemoteZone.open(id, network.edges, {
+    claimMs: file === undefined ? claimMs : 0,
+    copies: request.copies,
+    readOwners: async () => readOwners(await chain(), { name: domain, owner }),
+  })
+  const claim: DomainSession['claim'] = async () => {
+    const found = (claims ?? (await listClaims(await chain(), domain))).find(one => one.claim.owner === owner)
+    if (found === undefined) throw unclaimed(domain, owner)
+    return found
+  }
+  let author: Author | undefined = file && keyAuthor(file.key.secret)
+  const closing = stack.move()
+  return {
+    domain,
+    network,
+    zone,
+    key: file?.key,
+    chain,
+    wallet,
+    author: async () => (author ??= await authorOf(await chain(), await wallet(), await claim())),
+    claim,
+    [Symbol.asyncDispose]: () => closing.disposeAsync(),
+  }
+}
+
+/** Returns a file that BIND and `nsupdate` read too. The comment tells commands whose domain it is. */
+export function keyFileText({ domain, owner }: LogId, name: string, secret: Uint8Array): string {
+  return `# inxt: ${domain} of ${owner}\n${keyStatement(`${name}.${domain}`, secret)}`
+}
+
+/** Faults: config/unreadable, config/invalid. */
+export async function readKeyFile(file: string, domain: string): Promise<{ key: TsigKey; owner: string }> {
+  const text = await readTextFile(file)
+  const [key] = parseTsigKeys(text, file)
+  const [, own, owner] = /^# inxt: (\S+) of (0x[0-9a-f]{40})/m.exec(text) ?? []
+  if (own === domain) return { key: key!, owner: owner! }
+  throw new Fault('config/invalid', `${file} is ${own ? `a key of ${own}` : 'not a key of inxt'}`, {
+    hint: `Make one with: inxt key dns add ${domain} NAME`,
+  })
+}

@@ -1,0 +1,248 @@
+// Moves the records of a domain to the edges, from a file or from the name servers of its provider.
+
+import { dirname, resolve } from 'node:path'
+import { Fault, isFault } from '../../base/fault.ts'
+import { readTextFile } from '../../base/io/file.ts'
+import { parseListenAddress } from '../../base/io/listen-address.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { typedName } from '../../resolver/changes/record-sets.ts'
+import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
+import { zoneFileContent } from '../../resolver/zone/io/zone-file-with-includes.ts'
+import { listEdges } from '../registry-from-edges.ts'
+import { readRights } from '../rights.ts'
+import { addedRecords } from './added-records.ts'
+import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
+import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
+import { requireOwnSite } from './change-records.ts'
+import { type RecordChange, recordChangeOf } from './change-zone.ts'
+import { certificatesOf, exposureOf } from './domain-certificates.ts'
+import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
+import type { EarlyCertificate } from './early-certificates.ts'
+import { admissionHint } from './give-secrets.ts'
+import { requireMailKept, requireStillValid } from './guard-domain.ts'
+import { type ImportChoices, planImport } from './plan-import.ts'
+import {
+  prepareSigning,
+  type SigningChoices,
+  type SigningRecords,
+  signingRecords,
+} from './prepare-signing.ts'
+import { requireOwnMail } from './provider-records.ts'
+import {
+  type PlacedSite,
+  placeOriginSite,
+  publishOriginSites,
+  requireShowable,
+  type SiteOwners,
+} from './publish-origin-sites.ts'
+import { type ImportedZone, importRecords, readExport } from './read-export.ts'
+import { reviewZone } from './review-zone.ts'
+import { scanZone } from './scan-zone.ts'
+import { mailElsewhere, recordsOf, servedKeys } from './served-records.ts'
+
+export interface ImportRequest extends DomainRequest, SigningChoices {
+  /** A zone file, or an export of a provider. Without it, name servers are asked. */
+  readonly file?: string | undefined
+  /** The name server to ask. The default is those at the parent. */
+  readonly from?: string | undefined
+  /** The file of a TSIG key for a zone transfer. */
+  readonly tsigFile?: string | undefined
+  /** These names are asked for beside the common ones. */
+  readonly names?: readonly string[]
+  /** These hosts show the site of the claim. */
+  readonly sites?: readonly string[]
+  /** What becomes of the hosts behind the proxy of the provider. */
+  readonly proxied?: ImportChoices['proxied']
+  /** The file of the authority that has signed the certificates of the origins. */
+  readonly caFile?: string | undefined
+  /** The edges that get the signing key: addresses with commas, or `all`. */
+  readonly edges?: string | undefined
+  readonly unsigned?: boolean | undefined
+  /** The domain may lose its mail. */
+  readonly dropMx?: boolean | undefined
+  readonly dryRun?: boolean | undefined
+  /** Receives the plan before anything is changed or refused. */
+  readonly onPlan?: (plan: ImportPlan) => void
+}
+
+export interface ImportPlan {
+  readonly domain: string
+  /** Lines of a zone file that begin with + or -. */
+  readonly difference: readonly string[]
+  /** These say where the edges will answer differently from the provider. */
+  readonly changed: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+export interface StoredImport extends RecordChange {
+  readonly claim: ClaimEntry
+  /** The owner enters these at the registrar, unless `isDelegated`. */
+  readonly servers: readonly NameServer[]
+  readonly isDelegated: boolean
+  /** With this TXT record at the provider, the edges answer before the move. They do already if `isServed`. */
+  readonly confirmation: { readonly host: string; readonly text: string }
+  readonly isServed: boolean
+  readonly certificates: readonly EarlyCertificate[]
+  /** These name the risk of adding the records of `certificates`. */
+  readonly certificateWarnings: readonly string[]
+  readonly signing: SigningRecords | undefined
+}
+
+export interface DomainImport extends ImportPlan {
+  /** It is undefined after a dry run. */
+  readonly stored: StoredImport | undefined
+}
+
+/** Imports the records of a claimed domain. Faults: input/invalid, dns/*, config/*, and those of `addRecord`. */
+export async function importDomain(request: ImportRequest): Promise<DomainImport> {
+  const { file } = request
+  if (file !== undefined && request.from !== undefined)
+    throw new Fault('input/invalid', 'the records come from a file or from --from, not from both')
+  if (request.caFile !== undefined && request.proxied !== 'origin')
+    throw new Fault('input/invalid', '--ca needs --proxied origin')
+  await using session = await openDomain(request)
+  const { zone, domain } = session
+  const author = request.dryRun ? undefined : await session.author()
+  const parent = await askParent(zone.answering, zone.log.id)
+  const imported = await (file === undefined ? askFor(session, parent, request) : readFile(session, file))
+  const plan = await planFor(session, imported, request)
+  const served = await recordsOf(session)
+  const draft = new Draft(zone.log)
+  plan.edit(draft)
+  draft.requireValid()
+  zone.requireRoom(draft)
+  const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
+  const { apex, settings } = zone.log
+  const entriesOf = draft.entriesOf.bind(draft)
+  const { claim, label } = await session.claim()
+  const changed = [...plan.changed, ...addedRecords(domain, { apex, settings, entriesOf }, label)]
+  const { bound, warnings: mistakes } = await reviewZone(domain, draft.recordSets())
+  const warnings = [...new Set([...plan.warnings, ...bound.map(({ text }) => text), ...mistakes])]
+  const shown = { domain, difference, changed, warnings }
+  request.onPlan?.(shown)
+  if (!request.dropMx) {
+    requireMailKept(domain, [...served.sets, ...(await mailElsewhere(domain, parent))], draft.recordSets())
+    requireOwnMail(domain, bound)
+  }
+  const later: string[] = []
+  const edges = await admissionOf(session, request.edges, text => later.push(text))
+  const isToSign =
+    !zone.log.settings.signing || !zone.log.hasZone
+      ? await wantsSigning(session, parent, edges !== undefined, request)
+      : false
+  if (author === undefined) return { ...shown, warnings: [...warnings, ...later], stored: undefined }
+  later.push(...(await publishOrigins(session, plan.origins, request)))
+  const prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined
+  const result = await zone.change(author, 'import', next => {
+    plan.edit(next)
+    if (prepared !== undefined || request.edges !== undefined) admit(next, edges)
+    if (prepared !== undefined) next.extras.signing = prepared.signing
+    else if (next.log.settings.signing && !next.log.hasZone) next.extras.signing = null
+  })
+  await prepared?.commit()
+  // A repeated import shows the records that the move still needs.
+  const signing = prepared?.signing ?? (parent.isDelegated ? undefined : zone.log.settings.signing)
+  const stored: StoredImport = {
+    ...recordChangeOf(domain, result, later),
+    claim,
+    servers: await nameServersFor(session),
+    isDelegated: parent.isDelegated,
+    confirmation: { host: confirmationHost(domain), text: claim.token },
+    isServed: parent.isServed,
+    certificates: parent.isDelegated ? [] : await certificatesOf(session),
+    certificateWarnings: await exposureOf(session),
+    signing: signing ? signingRecords(session, parent, signing) : undefined,
+  }
+  return { ...shown, warnings: [...warnings, ...stored.warnings], stored }
+}
+
+function siteOwners(session: DomainSession): SiteOwners {
+  return {
+    read: async label => readRights(await session.chain(), label),
+    mayShow: label =>
+      requireOwnSite(session, label).then(
+        () => true,
+        error => (isFault(error, 'input/invalid') ? false : Promise.reject(error)),
+      ),
+    importer: async () => (await session.wallet()).address.toLowerCase(),
+  }
+}
+
+async function planFor(session: DomainSession, imported: ImportedZone, request: ImportRequest) {
+  const { domain, zone, network } = session
+  const { label, claim } = await session.claim()
+  const named = imported.sets.flatMap(({ type, entries }) => (type === 'SITE' ? entries[0]!.data : []))
+  for (const site of new Set(named)) await requireOwnSite(session, site)
+  const addresses = (await listEdges(await session.chain())).flatMap(edge => edge.addresses)
+  return planImport(imported, {
+    domain,
+    token: claim.token,
+    label,
+    sites: (request.sites ?? []).map(text => typedName(text, zone.log.apex)),
+    proxied: request.proxied,
+    ca: request.caFile === undefined ? undefined : await readTextFile(request.caFile),
+    isEdge: server => addresses.includes(server) || server.endsWith(`.${network.suffix}`),
+    place: site => placeOriginSite(site, siteOwners(session)),
+  })
+}
+
+async function publishOrigins(session: DomainSession, sites: readonly PlacedSite[], request: ImportRequest) {
+  if (sites.length === 0) return []
+  const warnings = await publishOriginSites(sites, request)
+  await requireShowable(sites, holderOf((await session.claim()).claim), siteOwners(session))
+  return warnings
+}
+
+async function readFile({ zone }: DomainSession, file: string): Promise<ImportedZone> {
+  const read = (path: string) => ({ file: path, text: zoneFileContent(path).toString('latin1') })
+  return readExport(read(file), zone.log.apex, (path, from) => read(resolve(dirname(from ?? file), path)))
+}
+
+async function askFor(
+  { zone, domain }: DomainSession,
+  parent: Parent,
+  request: ImportRequest,
+): Promise<ImportedZone> {
+  const { apex } = zone.log
+  const servers =
+    request.from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', request.from, 53)]
+  if (servers.length === 0) {
+    throw new Fault('input/invalid', `no name server of another provider is found for ${domain}`, {
+      hint: 'Name a file with its records, or a server with --from ADDRESS.',
+    })
+  }
+  const { tsigFile } = request
+  const key = tsigFile === undefined ? undefined : parseTsigKeys(await readTextFile(tsigFile), tsigFile)[0]
+  const names = (request.names ?? []).map(text => typedName(text, apex))
+  const { records, isComplete } = await scanZone(servers, apex, { key, names })
+  const imported = importRecords(records, apex)
+  if (isComplete) return imported
+  const warning =
+    'the name servers do not list the zone, so only common names were asked for: other names are missing. ' +
+    'Add them with --name, or import an export of the provider'
+  return { ...imported, warnings: [...imported.warnings, warning] }
+}
+
+/** Decides for a zone that the edges do not sign yet. Faults: dns/bogus. */
+async function wantsSigning(
+  session: DomainSession,
+  parent: Parent,
+  hasEdges: boolean,
+  { unsigned }: ImportRequest,
+) {
+  if (hasEdges && !unsigned) return true
+  if (parent.ds.length > 0 && !unsigned) {
+    throw new Fault('dns/bogus', `${session.domain} has a DS record, so its zone must stay signed`, {
+      hint: `${admissionHint} Or use \`inxt domain zone publish\`, or remove the DS record and use --unsigned.`,
+    })
+  }
+  requireStillValid(session.domain, parent, {
+    served: await servedKeys(session),
+    entryKeys: [],
+    zoneKeys: [],
+  })
+  return false
+}

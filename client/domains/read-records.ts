@@ -1,0 +1,102 @@
+// Reads the records of a domain and their history from the edges.
+
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
+import type { Entry } from '../../resolver/changes/change.ts'
+import { isMadeByEdges, type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
+import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
+import { nameServersFor } from './admit-edges.ts'
+import { type DnsChange, dnsChangesOf } from './domain-history.ts'
+import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
+import { exportWarnings, sortedSets, zoneFileOf } from './export-zone.ts'
+import { teamOf } from './open-zone.ts'
+import { recordsOf, type ServedRecords } from './served-records.ts'
+
+export interface DnsRecord extends Entry {
+  /** The name below the domain. `@` is the domain itself. */
+  readonly name: string
+  readonly type: string
+}
+
+export interface RecordList {
+  readonly domain: string
+  /** The name that was asked for, in the spelling of the records. */
+  readonly name: string | undefined
+  readonly records: readonly DnsRecord[]
+  /** These names show the site of the claim, because they have no address records. */
+  readonly siteAt: readonly string[]
+  /** The CID of the published zone file from which the records are. */
+  readonly zoneFile: string | undefined
+}
+
+const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set) || set.type === 'NS'
+
+function namesOfSite({ zone }: DomainSession, { file }: ServedRecords): string[] {
+  return file ? [] : ['@', 'www'].filter(name => showsClaimedSite(zone.log, name))
+}
+
+/** Lists the records of a domain, or those of one name. Faults: input/invalid, net/unreachable, chain/*. */
+export async function listRecords(
+  request: DomainRequest & { readonly name?: string | undefined },
+): Promise<RecordList> {
+  await using session = await openDomain(request)
+  const { log } = session.zone
+  const served = await recordsOf(session)
+  const wanted = request.name === undefined ? undefined : typedName(request.name, log.apex)
+  const isWanted = (name: string): boolean => name === (wanted ?? name)
+  const sets = served.sets.filter(set => set.type !== 'SOA' && isOwn(set) && isWanted(set.name))
+  const records = sortedSets(log, sets).flatMap(({ name, type, entries }) =>
+    entries.map(entry => ({ name, type, ...entry })),
+  )
+  const siteAt = namesOfSite(session, served).filter(isWanted)
+  return { domain: session.domain, name: wanted, records, siteAt, zoneFile: served.file?.root }
+}
+
+export interface ZoneExport {
+  readonly domain: string
+  /** Each character stands for one byte, so write it as latin1. */
+  readonly zoneFile: string
+  /** These name the records that another provider cannot serve. */
+  readonly warnings: readonly string[]
+}
+
+/** Returns the records of a domain as a zone file. Faults: content/missing, and those of `listRecords`. */
+export async function exportRecords(request: DomainRequest): Promise<ZoneExport> {
+  await using session = await openDomain(request)
+  const { domain, zone } = session
+  const served = await recordsOf(session)
+  if (served.sets.length === 0)
+    throw new Fault('content/missing', `no records of ${domain} can be read from the edges`)
+  const own = served.sets.filter(isOwn)
+  const zoneFile = zoneFileOf(zone.log, own, await nameServersFor(session))
+  return { domain, zoneFile, warnings: exportWarnings(own, namesOfSite(session, served)) }
+}
+
+export interface RecordHistory {
+  readonly domain: string
+  /** `by` is the name of a member or key for people, and `account` its address. */
+  readonly changes: readonly Pick<
+    DnsChange & { account: string },
+    'id' | 'at' | 'by' | 'account' | 'note' | 'difference'
+  >[]
+}
+
+/** Lists the last `count` changes of records, or 20, the newest first. Faults as `listRecords`. */
+export async function listRecordChanges(
+  request: DomainRequest & { readonly count?: number },
+): Promise<RecordHistory> {
+  await using session = await openDomain(request)
+  const { log } = session.zone
+  const { owner } = log.id
+  // With a key file, this also works without the chain.
+  const team = await session
+    .chain()
+    .then(chain => teamOf(chain, owner))
+    .catch(withoutFault)
+  const roster = team?.rosterOf(owner)
+  const describe = ({ id, at, by: account, keyName, note, difference }: DnsChange) => {
+    const by = keyName === undefined ? (roster ? nameOf(roster, account) : 'owner') : `key ${keyName}`
+    return { id, at, by, account, note, difference }
+  }
+  return { domain: session.domain, changes: dnsChangesOf(log, request.count ?? 20).map(describe) }
+}

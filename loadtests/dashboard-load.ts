@@ -1,0 +1,85 @@
+// `npm run load -- dashboard`: how long the dashboard takes to list many sites, in Chromium.
+//
+//   npm run load -- dashboard [--json] [--sites 1000] [--rounds 5]
+//
+// A private network has three edges. One site is published, and the other names are registered with its content.
+// `inxt dashboard` runs as their publisher. Each round loads the page without the browser's cache, turns to the second
+// page, and searches. Times end when the cards are in the page. The first round also pays for a cold server.
+
+import { parseArgs } from 'node:util'
+import { chromium } from 'playwright-core'
+import { openChainFor } from '../cli/open-chain.ts'
+import { cpuTimeUs } from './server-process.ts'
+import { PrivateNetwork } from './steady/private-network.ts'
+
+const { values: flags } = parseArgs({
+  allowPositionals: true,
+  options: {
+    json: { type: 'boolean', default: false },
+    sites: { type: 'string', default: '1000' },
+    rounds: { type: 'string', default: '5' },
+  },
+})
+const [sites, rounds] = [Number(flags.sites), Number(flags.rounds)]
+if (!(sites >= 24 && rounds >= 1)) {
+  console.error('--sites must be at least 24, and --rounds at least 1')
+  process.exit(2)
+}
+const nameOf = (i: number): string => `site-${String(i).padStart(6, '0')}`
+
+await using stack = new AsyncDisposableStack()
+const network = stack.use(new PrivateNetwork(undefined))
+await network.start()
+await network.publishPage(nameOf(0))
+const { registrar } = await stack.use(await openChainFor({})).openRegistrar()
+const { contenthash } = await registrar.record(nameOf(0))
+for (let i = 1; i < sites; i++) await registrar.register(nameOf(i), { contenthash })
+await network.settle()
+
+const address = /http:\S+code=\S+(?=\s)/
+const server = await network.startServer(['dashboard', '--listen', '127.0.96.1:5496'], address)
+const launching = chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })
+const page = await stack.adopt(await launching, browser => browser.close()).newPage()
+const session = await page.context().newCDPSession(page)
+await session.send('Network.enable')
+await session.send('Network.setCacheDisabled', { cacheDisabled: true })
+let requests = 0
+page.on('request', () => requests++)
+
+async function measure(round: number, action: string, act: () => Promise<unknown>, first: string) {
+  const counts = () => [
+    performance.now(),
+    cpuTimeUs(server.child) / 1000,
+    cpuTimeUs(network.sequencer) / 1000,
+    requests,
+  ]
+  const before = counts()
+  await act()
+  await page.waitForFunction(`document.querySelector('.sites h2')?.textContent === '${first}'`)
+  const shownMs = Math.round(performance.now() - before[0]!)
+  await page
+    .getByText(/requests? in 14 days/)
+    .first()
+    .waitFor()
+  const [withTrafficMs, dashboardCpuMs, sequencerCpuMs, sent] = counts().map((now, i) =>
+    Math.round(now - before[i]!),
+  )
+  return { round, action, shownMs, withTrafficMs, dashboardCpuMs, sequencerCpuMs, requests: sent }
+}
+
+const rows = []
+for (let round = 1; round <= rounds; round++) {
+  const open = () => (round === 1 ? page.goto(address.exec(server.output)![0]) : page.reload())
+  rows.push(await measure(round, 'open', open, nameOf(0)))
+  await page
+    .getByText(/^[\d,]+ sites$/)
+    .filter({ hasText: new RegExp(`^${sites.toLocaleString('en').replace(',', ',?')} `) })
+    .waitFor()
+  rows.push(
+    await measure(round, 'next page', () => page.getByRole('button', { name: 'Next' }).click(), nameOf(12)),
+  )
+  const last = nameOf(sites - 1)
+  rows.push(await measure(round, 'search', () => page.getByRole('searchbox').fill(last), last))
+}
+if (flags.json) console.log(JSON.stringify({ sites, rows }))
+else console.table(rows)
