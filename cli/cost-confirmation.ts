@@ -78,7 +78,7 @@ export async function confirmSpending(
   await consentToCost({ confirm: shown => confirmCost(shown, terminal, yes) }, wallet, cost)
 }
 
-function payerOf(options: SpendingOptions) {
+export function payerOf(options: SpendingOptions) {
   return {
     confirm: (cost: CostSummary) => confirmCost(cost, noticeTerminal(options), options.yes),
     onProgress: resultTerminal(options).onProgress,

@@ -6,10 +6,9 @@ import { Writable } from 'node:stream'
 import { Fault } from '../base/fault.ts'
 import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
+import { passphraseLengthMin as lengthMin } from '../registry-contract/io/wallet/keystore.ts'
 import { currentCaller } from './command-caller.ts'
 
-/** With fewer characters, scrypt does not protect the key. */
-const lengthMin = 8
 const otherSources = `Name a file with --passphrase-file, or set ${passphraseVariable}.`
 
 /** The passphrase of an existing wallet. Faults: config/unreadable, wallet/locked without a terminal. */

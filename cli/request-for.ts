@@ -4,7 +4,14 @@ import type { Network } from '../client/network-profile.ts'
 import type { SignedRequest } from '../client/signed-request.ts'
 import { canAsk } from './command-caller.ts'
 import { askYesOrNo, confirmCost } from './cost-confirmation.ts'
-import { type AccountOptions, findEdges, noteEarlier, promptFor, walletFileOf } from './open-chain.ts'
+import {
+  type AccountOptions,
+  findEdges,
+  findNetwork,
+  noteEarlier,
+  promptFor,
+  walletFileOf,
+} from './open-chain.ts'
 import { printingWallet } from './print-transactions.ts'
 import { noticeTerminal, printWarning, resultTerminal } from './terminal.ts'
 
@@ -13,6 +20,15 @@ type RequestOptions = AccountOptions & { readonly json?: boolean; readonly yes?:
 /** Faults of `findEdges`. */
 export async function requestFor(options: RequestOptions): Promise<Required<SignedRequest>> {
   return requestOn(await findEdges(options), options)
+}
+
+/** For an operation that needs only the chain. Faults of `findNetwork`. */
+export async function chainRequestFor(options: RequestOptions): Promise<Required<SignedRequest>> {
+  return requestOn(await findNetwork(options), options)
+}
+
+export function printerFor({ json = false }: RequestOptions) {
+  return { onProgress: resultTerminal({ json }).onProgress, onWarning: printWarning }
 }
 
 export function requestOn(network: Network, options: RequestOptions): Required<SignedRequest> {
@@ -26,8 +42,7 @@ export function requestOn(network: Network, options: RequestOptions): Required<S
     passphrase,
     openWallet: printingWallet(options, walletFile, passphrase),
     onEarlier: noteEarlier,
-    onProgress: resultTerminal({ json }).onProgress,
-    onWarning: printWarning,
+    ...printerFor(options),
     confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes),
     async ask({ text, details = [] }) {
       for (const line of details) noticeTerminal({ json }).line(`  ${line}`)

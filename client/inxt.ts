@@ -51,29 +51,74 @@ export type { EdgeReport } from './status.ts'
 export const listMembers = lazy(team, 'listMembers')
 export const inviteMember = lazy(team, 'inviteMember')
 export const revokeInvitation = lazy(team, 'revokeInvitation')
-export const listKeys = lazy(team, 'listKeys')
-export const createKey = lazy(team, 'createKey')
-export const revokeKey = lazy(team, 'revokeKey')
-export type { KeyList } from './keys/list-keys.ts'
+export const setRole = lazy(team, 'setRole')
+export const listChanges = lazy(team, 'listChanges')
+const removal = () => import('./team/removal-requests.ts')
+export const previewRemoval = lazy(removal, 'previewRemoval')
+export const removeMember = lazy(removal, 'removeMember')
+const keys = () => import('./keys/key-requests.ts')
+export const listKeys = lazy(keys, 'listKeys')
+export const createKey = lazy(keys, 'createKey')
+export const revokeKey = lazy(keys, 'revokeKey')
+const deployKeys = () => import('./keys/deploy-keys.ts')
+export const listDeployKeys = lazy(deployKeys, 'listDeployKeys')
+export const createDeployKey = lazy(deployKeys, 'createDeployKey')
+export const revokeDeployKey = lazy(deployKeys, 'revokeDeployKey')
+export type { DeployKey, DeployKeyRequest, NewDeployKey, RevokedDeployKey } from './keys/deploy-keys.ts'
+export type { KeyRequest, KeysRequest } from './keys/key-requests.ts'
+export type { KeyFilter, KeyList } from './keys/list-keys.ts'
 export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
+export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
-export type { MemberList } from './team/members.ts'
-export type { InviteRequest, KeyRequest } from './team/team-requests.ts'
+export type {
+  OwnerRemoval,
+  Removal,
+  RemovalRequest,
+  RemovedMember,
+  TeamRemoval,
+} from './team/removal-requests.ts'
+export type {
+  ChangedRole,
+  ChangesRequest,
+  InviteRequest,
+  RoleRequest,
+  TeamList,
+} from './team/team-requests.ts'
 
 // ## Values, databases and buckets
 
 const data = () => import('./site-data.ts')
+export const listValues = lazy(data, 'listValues')
 export const getValue = lazy(data, 'getValue')
 export const putValue = lazy(data, 'putValue')
 export const deleteValue = lazy(data, 'deleteValue')
 export const queryDatabase = lazy(data, 'queryDatabase')
 export const exportDatabase = lazy(data, 'exportDatabase')
 export const importDatabase = lazy(data, 'importDatabase')
+export const listObjects = lazy(data, 'listObjects')
+export const downloadObject = lazy(data, 'downloadObject')
 export const getObject = lazy(data, 'getObject')
 export const putObject = lazy(data, 'putObject')
 export const deleteObject = lazy(data, 'deleteObject')
-export type { DatabaseRequest, DataRequest, ObjectRequest, QueryRows, ValueRequest } from './site-data.ts'
+export type { ListedObjects } from './site-bucket.ts'
+export type {
+  DatabaseRequest,
+  DataRequest,
+  KeyRange,
+  ObjectRequest,
+  QueryRows,
+  ValueRequest,
+} from './site-data.ts'
+export type { ListedValues } from './site-values.ts'
+
+// ## Secrets
+
+const secrets = () => import('./site-secrets.ts')
+export const listSecrets = lazy(secrets, 'listSecrets')
+export const setSecrets = lazy(secrets, 'setSecrets')
+export const deleteSecret = lazy(secrets, 'deleteSecret')
+export type { ListedSecret, SecretRequest, SetSecretsRequest } from './site-secrets.ts'
 
 // ## Domains and their records
 

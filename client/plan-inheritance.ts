@@ -1,6 +1,7 @@
 // Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
 
-import { withoutFault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
+import { listed } from '../base/text/counted.ts'
 import type { LabelledName } from '../registry-contract/io/read-names.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../registry-contract/io/wallet/contract-reader.ts'
@@ -119,4 +120,33 @@ async function readZones(
   }
   const expiring = await expiringZones(files, servedByLog, root => readPublishedFile(edges, root))
   return { dnsKeys, signedDomains, unreadDomains, expiringZones: expiring }
+}
+
+/** Throws Fault edge/failed if an edge would drop what the plan moves. */
+export function requireInheritable(
+  { earlierEdges, domains }: InheritancePlan,
+  names: readonly string[],
+): void {
+  const lost = [...names, ...domains.map(({ domain }) => domain)]
+  if (earlierEdges.length === 0 || lost.length === 0) return
+  throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
+    meaning:
+      'Edges of release 0.3.0 would stop the domains and functions, and drop secrets and values. Nothing was changed.',
+    hint: 'Upgrade and restart these edges first.',
+  })
+}
+
+/** Throws Fault input/invalid if a removal would end zone transfers. */
+export function requireTransfersKept(
+  { dnsKeys }: InheritancePlan,
+  leaver: string,
+  isAccepted: boolean,
+): void {
+  const used = dnsKeys.filter(({ servers }) => servers.length > 0)
+  if (used.length === 0 || isAccepted) return
+  const transfers = used.map(({ domain, servers }) => `${domain} with ${servers.join(', ')}`)
+  throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
+    meaning: `They use keys that ${leaver} made, which end with the removal. Nothing was changed.`,
+    hint: 'Assign the sites first, and let the heir set up new keys. To remove the member now, add --stop-transfers.',
+  })
 }

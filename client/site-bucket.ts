@@ -9,6 +9,8 @@ import { callEdge, type EdgeCall } from '../base/io/edge-client.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import type { ValueAccess } from './site-values.ts'
 
+export type ListedObjects = ResponseOf<typeof objectsApi.list>
+
 const timeoutMs = 45_000
 /** An upload may be as slow as 100 kB/s. */
 const bytesPerMsMin = 100
@@ -23,11 +25,7 @@ export class SiteBucket {
     this.#bucket = { bucket, isPreview }
   }
 
-  list(range: {
-    prefix: string
-    after: string
-    countMax: number
-  }): Promise<ResponseOf<typeof objectsApi.list>> {
+  list(range: { prefix: string; after: string; countMax: number }): Promise<ListedObjects> {
     return this.#ask(objectsApi.list, { body: { ...this.#bucket, ...range } })
   }
 

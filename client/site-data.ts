@@ -1,14 +1,19 @@
-// The stored values, databases and buckets of a site, for a caller that has no open chain.
+// The stored values, databases and buckets of a site.
 
+import { rename, rm, writeFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
+import { listedKeysMax } from '../base/api/values.ts'
 import type { SqlValue } from '../base/databases/operations.ts'
+import type { DatabaseAccess } from '../base/databases/requests.ts'
+import { Fault, isFault } from '../base/fault.ts'
+import { unwritten } from '../base/io/file.ts'
 import { remoteDatabases } from './databases/remote-databases.ts'
 import { SiteDatabase } from './databases/site-database.ts'
 import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf } from './publish/publication-session.ts'
 import { labelOf, type SignedRequest } from './signed-request.ts'
-import { SiteBucket } from './site-bucket.ts'
-import { openValueAccess, SiteValues, type ValueAccess } from './site-values.ts'
+import { type ListedObjects, SiteBucket } from './site-bucket.ts'
+import { type ListedValues, openValueAccess, SiteValues, type ValueAccess } from './site-values.ts'
 
 export interface DataRequest extends SignedRequest {
   readonly site: string
@@ -30,6 +35,15 @@ export interface ValueRequest extends SignedRequest {
   readonly key: string
 }
 
+export interface KeyRange {
+  /** Only keys that begin with this text are listed. */
+  readonly prefix?: string | undefined
+  /** The list begins after this key, which is usually `next` of the previous list. */
+  readonly after?: string | undefined
+  /** It is 100 by default, and 1000 at most. */
+  readonly limit?: number | undefined
+}
+
 export interface QueryRows {
   readonly columns: readonly string[]
   readonly rows: readonly (readonly SqlValue[])[]
@@ -45,18 +59,41 @@ async function withAccess<T>(request: DataRequest, use: (access: ValueAccess) =>
   return await use(await openValueAccess(chain, channel, edges, label))
 }
 
-function withDatabase<T>(request: DatabaseRequest, use: (database: SiteDatabase) => Promise<T>): Promise<T> {
-  return withAccess(request, async access =>
-    use(new SiteDatabase(await remoteDatabases(access, request.isPreview ?? false), request.database)),
-  )
+/** Faults as those of `openValueAccess`. */
+export function withDatabases<T>(
+  request: DataRequest,
+  use: (access: DatabaseAccess) => Promise<T>,
+): Promise<T> {
+  return withAccess(request, async access => use(await remoteDatabases(access, request.isPreview ?? false)))
 }
 
-function withBucket<T>(request: ObjectRequest, use: (bucket: SiteBucket) => Promise<T>): Promise<T> {
+function withDatabase<T>(request: DatabaseRequest, use: (database: SiteDatabase) => Promise<T>): Promise<T> {
+  return withDatabases(request, access => use(new SiteDatabase(access, request.database)))
+}
+
+function withBucket<T>(
+  request: Omit<ObjectRequest, 'key'>,
+  use: (bucket: SiteBucket) => Promise<T>,
+): Promise<T> {
   return withAccess(request, access => use(new SiteBucket(access, request.bucket, request.isPreview)))
 }
 
-function withValues<T>(request: ValueRequest, use: (values: SiteValues) => Promise<T>): Promise<T> {
+function withValues<T>(
+  request: Omit<ValueRequest, 'key'>,
+  use: (values: SiteValues) => Promise<T>,
+): Promise<T> {
   return withAccess(request, access => use(new SiteValues(access)))
+}
+
+function rangeOf({ prefix = '', after = '', limit = 100 }: KeyRange, limitMax: number) {
+  if (limit >= 1 && limit <= limitMax) return { prefix, after, countMax: limit }
+  throw new Fault('input/invalid', `--limit must be from 1 to ${limitMax}, not ${limit}`)
+}
+
+/** Lists keys of the key-value store, in their order. Faults: input/invalid, access/denied. */
+export async function listValues(request: Omit<ValueRequest, 'key'> & KeyRange): Promise<ListedValues> {
+  const range = rangeOf(request, listedKeysMax)
+  return await withValues(request, values => values.list(range))
 }
 
 /** Reads a value of the key-value store. Throws a Fault if the key has none. */
@@ -95,6 +132,27 @@ export function importDatabase(
   return withDatabase(request, database => database.import(request.sql, request))
 }
 
+/** Lists objects of a bucket, in the order of their keys. Faults: input/invalid, access/denied. */
+export async function listObjects(request: Omit<ObjectRequest, 'key'> & KeyRange): Promise<ListedObjects> {
+  const range = rangeOf(request, 1000)
+  return await withBucket(request, bucket => bucket.list(range))
+}
+
+/** Writes an object to a file. An incomplete download does not replace the file. Faults as `getObject`. */
+export async function downloadObject(request: ObjectRequest & { readonly file: string }): Promise<void> {
+  const { key, file } = request
+  const draft = `${file}.half`
+  try {
+    await withBucket(request, bucket =>
+      writeFile(draft, bucket.get(key))
+        .then(() => rename(draft, file))
+        .catch(cause => Promise.reject(isFault(cause) ? cause : unwritten(file, cause))),
+    )
+  } finally {
+    await rm(draft, { force: true }).catch(() => {})
+  }
+}
+
 /** Reads a whole object into memory. Faults: content/*, access/denied. */
 export function getObject(request: ObjectRequest): Promise<Uint8Array> {
   return withBucket(request, bucket => buffer(bucket.get(request.key)))
@@ -102,7 +160,7 @@ export function getObject(request: ObjectRequest): Promise<Uint8Array> {
 
 /** Stores an object. Faults: bytes/too-large, access/denied. */
 export function putObject(
-  request: ObjectRequest & { readonly bytes: Uint8Array; readonly contentType?: string },
+  request: ObjectRequest & { readonly bytes: Uint8Array; readonly contentType?: string | undefined },
 ): Promise<void> {
   return withBucket(request, bucket => bucket.put(request.key, request.bytes, request.contentType))
 }

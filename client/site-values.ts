@@ -59,11 +59,6 @@ export class SiteValues {
     this.#access = access
   }
 
-  /** Faults as those of `openValueAccess`. */
-  static async open(chain: OpenChain, channel: PrivateEdges, live: readonly NetworkEdge[], name: string) {
-    return new SiteValues(await openValueAccess(chain, channel, live, name))
-  }
-
   list(range: { prefix: string; after: string; countMax: number }): Promise<ListedValues> {
     return this.#ask(valuesApi.list, range)
   }

@@ -20,6 +20,7 @@ import type { KeyScope, TeamChange } from '../registry-contract/names/team-chang
 import { formatKeyToken, readKeyToken } from '../registry-contract/signed/key-token.ts'
 import { pinSource, signerOfPin } from '../registry-contract/signed/pinning-key.ts'
 import { encodePurgeKey, purgeKeyText } from '../registry-contract/signed/purge-key.ts'
+import { type SiteSecret, secretText } from '../registry-contract/signed/site-secret.ts'
 import {
   commandRoot,
   encodeGrant,
@@ -29,7 +30,6 @@ import {
   valuesRoot,
 } from '../registry-contract/signed/upload-grant.ts'
 import { secretRoutes } from '../services/functions/secret-routes.ts'
-import { type SiteSecret, secretText } from '../services/functions/site-secret.ts'
 import { createSecretCheck, type SiteSecrets } from '../services/functions/site-secrets.ts'
 import type { Host } from '../services/host.ts'
 import { sessionRoutes } from '../services/hosting/io/sessions.ts'

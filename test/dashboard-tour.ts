@@ -185,7 +185,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('button', { name: 'Open' }).click()
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
-    assert.equal(await refusalOf(operator, { command: 'kv get', arguments: ['--note', 'shop'] }), undefined)
+    assert.equal(
+      await refusalOf(operator, { name: 'value.get', input: { site: 'shop', key: '--note' } }),
+      undefined,
+    )
     assert.equal(
       await refusalOf(owner, { name: 'deny.list', input: { server: edge.address } }),
       'access/denied',
@@ -251,7 +254,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   test("an administrator invites a viewer on the edge's page, who sees one site and changes nothing", async () => {
     assert.equal(
-      await refusalOf(owner, { command: 'network invite', arguments: ['viewer'] }),
+      await refusalOf(owner, { name: 'member.invite', input: { role: 'viewer' } }),
       'access/denied',
     )
     await visit(operator, 'members')
@@ -315,7 +318,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       [1, 0, 0],
     )
     assert.equal((await send(viewer, 'POST', '/folder')).status, 403)
-    assert.equal(await refusalOf(viewer, { command: 'kv list', arguments: ['shop'] }), 'access/denied')
+    assert.equal(await refusalOf(viewer, { name: 'value.list', input: { site: 'shop' } }), 'access/denied')
   })
 
   /** Sends a request to the edge's dashboard past the page, as its visitor or as a stranger. */
@@ -326,7 +329,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   async function setRoleOfBen(role: string, site: string): Promise<void> {
-    const request = { command: 'network role', arguments: ['Ben', role], options: { site } }
+    const request = { name: 'member.setRole', input: { member: 'Ben', role, sites: [site] } } as const
     assert.equal(await refusalOf(owner, request), undefined)
   }
 

@@ -10,14 +10,14 @@ import { askForEdgeDefaults, noEdgeDefaults } from '../registry-contract/built-i
 import { noteOfAccount, permitText, pinSource } from '../registry-contract/signed/pinning-key.ts'
 import { linkText } from '../registry-contract/signed/preview-link.ts'
 import { purgeKeyText } from '../registry-contract/signed/purge-key.ts'
+import { passwordText } from '../registry-contract/signed/redis-password.ts'
+import { secretText } from '../registry-contract/signed/site-secret.ts'
 import { grantText } from '../registry-contract/signed/upload-grant.ts'
 import { noteText } from '../registry-contract/signed/version-note.ts'
 import { certificateText, changeText } from '../resolver/changes/change.ts'
 import { admissionText } from '../services/discovery/discovery-admission.ts'
-import { secretText } from '../services/functions/site-secret.ts'
 import { offerText } from '../services/handover/api.ts'
 import { recoveryText } from '../services/key-value/api.ts'
-import { passwordText } from '../services/key-value/redis-password.ts'
 
 const [network, name, at] = ['1:0xaa', 'shop', 1_700_000_000_000]
 const grant = (root: string): string => grantText({ name, root, untilAt: at })

@@ -50,6 +50,7 @@ const mayImport: Record<string, readonly string[]> = {
     'overlay',
     'registry-contract',
     'resolver',
+    'services/discovery',
     'services/hosting',
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client'],

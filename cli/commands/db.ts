@@ -10,16 +10,14 @@ import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
 import { readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
-import { remoteDatabases } from '../../client/databases/remote-databases.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
-import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readWrangler } from '../../client/project/wrangler-config.ts'
 import { databaseOptionsOf, migrationsIn } from '../../client/project/wrangler-databases.ts'
-import { openValueAccess } from '../../client/site-values.ts'
-import { currentCaller } from '../command-caller.ts'
+import { withDatabases } from '../../client/site-data.ts'
 import { openLocal } from '../local-databases.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
+import { requestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
 import { counted } from './publication-options.ts'
 
@@ -38,11 +36,8 @@ async function withAccess<T>(typed: Typed, options: Options, use: (access: Datab
     using local = openLocal()
     return await use(local)
   }
-  const name = await siteLabel(typed)
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  await using channel = await PrivateEdges.open(chain)
-  return await use(await remoteDatabases(await openValueAccess(chain, channel, edges, name), options.preview))
+  const site = await siteLabel(typed)
+  return await withDatabases({ ...(await requestFor(options)), site, isPreview: options.preview }, use)
 }
 
 /** Returns the databases of the project that --database means, by the name of a binding or of a database. */
@@ -82,7 +77,7 @@ export async function dbList(typed: Typed, options: Options): Promise<void> {
 }
 
 export async function dbQuery(words: string, typed: Typed, options: Options): Promise<void> {
-  const sql = words === '-' ? (currentCaller()?.input ?? (await text(process.stdin))) : words
+  const sql = words === '-' ? await text(process.stdin) : words
   const { results, meta } = await withDatabase(typed, options, database => database.query(sql))
   if (options.json) return printJson({ ...results, changes: meta.changes })
   const { line, table } = createTerminal()

@@ -4,6 +4,9 @@ import { stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { openMachineKey } from '../../client/discovery/machine-key.ts'
+import { admitKey } from '../../client/discovery/owner-permission.ts'
+import { serviceFolder } from '../../client/discovery/settings-folder.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { liveEdges } from '../../client/status.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
@@ -17,10 +20,7 @@ import {
 import { findEdges } from '../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'
-import { openMachineKey } from './service/machine-key.ts'
-import { admitKey } from './service/owner-permission.ts'
 import { networkOf } from './service/register.ts'
-import { serviceFolder } from './service/settings-folder.ts'
 
 interface DiscoveryOptions extends PublishingOptions {
   /** This is the data folder of an edge on this machine. */

@@ -4,22 +4,22 @@ import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
 import { parseAdmission } from '../../client/domains/give-secrets.ts'
-import type { KeySession } from '../../client/keys/key-team.ts'
-import { type ListedKey, listKeys } from '../../client/keys/list-keys.ts'
 import {
-  type KeyTerms,
-  type NewKey,
-  newKey,
-  parseKeyScopes,
-  requireTerms,
-} from '../../client/keys/new-key.ts'
-import { revokeKey } from '../../client/keys/revoke-key.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
+  createKey,
+  type KeyRequest,
+  type KeysRequest,
+  listKeys,
+  revokeKey,
+} from '../../client/keys/key-requests.ts'
+import type { ListedKey } from '../../client/keys/list-keys.ts'
+import type { NewKey } from '../../client/keys/new-key.ts'
+import { addressesOf } from '../../client/network-profile.ts'
+import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyScopeTexts } from '../../registry-contract/names/team-change.ts'
-import { sendConfirmed } from '../cost-confirmation.ts'
-import { type AccountOptions, openChainFor } from '../open-chain.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
-import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
+import { chainRequestFor } from '../request-for.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { warnOfLateEdges } from './confirm-access-change.ts'
 import { counted, listed, timeText } from './publication-options.ts'
 import type { SendingOptions } from './wallet/send-steps.ts'
@@ -34,31 +34,19 @@ interface NewOptions extends SendingOptions {
   readonly eth?: string
 }
 
-async function sessionOf(
-  chain: OpenChain,
-  options: SendingOptions & { readonly team?: string },
-): Promise<KeySession> {
-  const wallet = await chain.openWallet()
-  const { onProgress } = resultTerminal(options)
-  return {
-    chain,
-    wallet,
-    onProgress,
-    team: options.team,
-    send: (what, call) => sendConfirmed(wallet, what, call, options),
-  }
+async function keysRequest(
+  options: AccountOptions & { readonly json: boolean; readonly team?: string },
+): Promise<KeysRequest> {
+  return { ...(await chainRequestFor(options)), team: options.team }
 }
 
 export async function keyNew(name: string, options: NewOptions): Promise<void> {
-  const terms = requireTerms(await termsOf(name, options))
-  const { eth = terms.scopes.includes('publish') ? '0.01' : '0' } = options
-  const gasWei = eth === '0' ? 0n : parseAmount(eth)
-  if (gasWei === undefined) throw new Fault('input/invalid', `--eth: ${JSON.stringify(eth)} is not an amount`)
+  const terms = await termsOf(options)
+  const gasWei = options.eth === undefined ? undefined : requireAmount(options.eth)
   const edges = options.edges === undefined ? undefined : parseAdmission(options.edges)
-  if (edges !== undefined && !terms.scopes.includes('dns'))
-    throw new Fault('input/invalid', '--edges is for a key with the scope dns')
-  await using chain = await openChainFor(options)
-  const made = await newKey(await sessionOf(chain, options), terms, gasWei, edges)
+  const request = await keysRequest(options)
+  const addresses = await addressesOf(request.network)
+  const made = await createKey({ ...request, name, ...terms, gasWei, edges })
   warnOfLateEdges(made)
   for (const warning of made.warnings) printWarning(warning)
   if (options.json) return printJson(made)
@@ -69,13 +57,21 @@ export async function keyNew(name: string, options: NewOptions): Promise<void> {
   line(`  For ${reachText(made)}, ${until}, the key ${name} can:`)
   for (const scope of made.scopes) line(`  - ${keyScopeTexts[scope]}`)
   line()
-  if (chain.addresses.builtIn === undefined) line(`  It pays its gas from ${made.account}.`)
-  for (const text of usesOf(made, chain)) line(`  ${text}`)
+  if (addresses.builtIn === undefined) line(`  It pays its gas from ${made.account}.`)
+  for (const text of usesOf(made, addresses)) line(`  ${text}`)
   line(`  \`inxt key revoke ${name}\` ends it.\n`)
 }
 
-async function termsOf(name: string, options: NewOptions): Promise<KeyTerms> {
-  const { allSites, scope, expires: untilAt = null } = options
+function requireAmount(eth: string): bigint {
+  const wei = eth === '0' ? 0n : parseAmount(eth)
+  if (wei !== undefined) return wei
+  throw new Fault('input/invalid', `--eth: ${JSON.stringify(eth)} is not an amount`)
+}
+
+async function termsOf(
+  options: NewOptions,
+): Promise<Pick<KeyRequest, 'sites' | 'domains' | 'scopes' | 'untilAt'>> {
+  const { allSites, scope, expires: untilAt } = options
   const [typed, domains] = [options.site, options.domain].map(list =>
     list.flatMap(text => text.split(',')),
   ) as [string[], string[]]
@@ -86,11 +82,10 @@ async function termsOf(name: string, options: NewOptions): Promise<KeyTerms> {
     ...(allSites || labels.length > 0 || domains.length === 0 ? ['publish'] : []),
     ...(domains.length > 0 ? ['dns'] : []),
   ]
-  const scopes = parseKeyScopes(scope.length > 0 ? scope : usual)
-  return { name, sites: allSites ? 'all' : labels, domains, scopes, untilAt }
+  return { sites: allSites ? 'all' : labels, domains, scopes: scope.length > 0 ? scope : usual, untilAt }
 }
 
-function usesOf({ sites, domains, scopes, tsig }: NewKey, { addresses }: OpenChain): string[] {
+function usesOf({ sites, domains, scopes, tsig }: NewKey, addresses: Addresses): string[] {
   const site = (sites === 'all' ? undefined : sites[0]) ?? 'SITE'
   const purgeUrl = `https://${site}.${addresses.suffix}/.well-known/inxt/purge/${site}`
   // The edges of an open network are strangers, who must never get the token.
@@ -134,11 +129,7 @@ export async function keyList(
   },
 ): Promise<void> {
   const site = options.site === undefined ? undefined : await siteLabel(options.site)
-  await using chain = await openChainFor(options)
-  const list = await listKeys(
-    { chain, wallet: await chain.openWallet(), team: options.team },
-    { site, hasEnded: options.all },
-  )
+  const list = await listKeys({ ...(await keysRequest(options)), site, hasEnded: options.all })
   for (const warning of list.warnings) printWarning(warning)
   if (options.json) return printJson(list)
   const { line, table } = createTerminal()
@@ -170,8 +161,7 @@ function rowOf(key: ListedKey): string[] {
 }
 
 export async function keyRevoke(name: string, options: SendingOptions): Promise<void> {
-  await using chain = await openChainFor(options)
-  const revoked = await revokeKey(await sessionOf(chain, options), name)
+  const revoked = await revokeKey({ ...(await keysRequest(options)), name })
   warnOfLateEdges(revoked)
   for (const { site, cid, follows } of revoked.liveVersions)
     printWarning(

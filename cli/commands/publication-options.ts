@@ -1,6 +1,7 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
 import { Fault, withoutFault } from '../../base/fault.ts'
+import * as words from '../../base/text/counted.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
@@ -67,15 +68,7 @@ export function requireVersion(text: string): string {
   })
 }
 
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
-}
-
-/** The first names, and the number of the others. */
-export function listed(names: readonly string[]): string {
-  const shown = names.slice(0, 5).join(', ')
-  return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown
-}
+export const { counted, listed } = words
 
 /**
  * Browsers do not know the names of a devnet, but find it below `localhost`. Encrypted sites work there without HTTPS,

@@ -52,7 +52,6 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
       JSON.stringify(request),
     )
   requireAllowed({ command: 'origin', arguments: ['mysite'], options: { rules: '-' } })
-  requireAllowed({ command: 'secret remove', arguments: ['KEY', 'mysite'], options: { copies: '1' } })
 })
 
 test('no argument becomes an option', () => {

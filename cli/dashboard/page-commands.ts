@@ -37,7 +37,6 @@ const site = /^[a-z0-9][a-z0-9-]{0,62}$/
 const cid = { test: (word: string) => /^b[a-z2-7]{45,120}$/.test(word) && versionIn(word) !== undefined }
 /** The command must never take such an argument for a path. */
 const text = /^/
-const invitationId = /^[0-9a-f]{8}$/
 const repeatedMax = 500
 
 export const pageCommands: Readonly<Record<string, PageCommand>> = {
@@ -55,38 +54,10 @@ export const pageCommands: Readonly<Record<string, PageCommand>> = {
   purge: { arguments: [site], more: text, options: ['prefix', 'tag', 'all'] },
   'preview-link': { arguments: [site], options: ['revoke'] },
   'purge-key': { arguments: [site], options: ['revoke'] },
-  'secret list': { arguments: [site] },
-  'secret set': { arguments: [text, site], options: ['preview', 'yes', 'copies'] },
-  'secret remove': { arguments: [text, site], options: ['preview', 'copies'] },
-  'deploy-key list': { arguments: [site] },
-  'deploy-key new': { arguments: [site], options: ['scope'], writes: 'out' },
-  'deploy-key revoke': { arguments: [site] },
-  'kv list': { arguments: [site], options: ['prefix', 'after', 'limit'] },
-  'kv get': { arguments: [text, site] },
-  'kv put': { arguments: [text, site] },
-  'kv delete': { arguments: [text, site] },
-  redis: { arguments: [site], options: ['tls', 'revoke'] },
-  'app status': { arguments: [site] },
-  'app scale': { arguments: [site, text] },
-  'service list': { arguments: [site], needs: 'owner' },
-  'service remove': { arguments: [text], options: ['under', 'type', 'host'], needs: 'local' },
-  'network members': {},
-  'network history': { more: text, options: ['limit'] },
-  'network invite': { arguments: [text], options: ['site', 'hours', 'uses'] },
-  'network revoke': { arguments: [invitationId] },
-  'network role': { arguments: [text, text], options: ['site'] },
-  'network remove': { arguments: [text], options: ['keep-keys', 'names-to', 'stop-transfers', 'yes'] },
-  'key new': { arguments: [text], options: ['site', 'all-sites', 'domain', 'scope', 'expires'] },
-  'key list': { options: ['all'] },
-  'key revoke': { arguments: [text] },
 }
 
 /** These run with the data folder and the settings of an edge. Until a conversion, only it can change members. */
-export const serverCommands: Readonly<Record<string, PageCommand>> = {
-  'network invite': { arguments: [text], options: ['hours', 'uses'] },
-  'network revoke': { arguments: [invitationId] },
-  'network remove': { arguments: [text], options: ['names-to', 'yes'] },
-}
+export const serverCommands: Readonly<Record<string, PageCommand>> = {}
 
 const word = v.pipe(v.string(), v.maxLength(65_535))
 const requestSchema = v.object({

@@ -9,8 +9,6 @@ import type { PlanOverview, TeamRights, VisitorOverview } from '../../client/das
 import type { Network } from '../../client/network-profile.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { deniedByTeam } from '../../client/rights.ts'
-import { findMember, requireAdministrator, requireRoles } from '../../client/team/members.ts'
-import { planRemoval, type RemovalPlan } from '../../client/team/remove-member.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { ignoreFile } from '../../content/io/excluded-files.ts'
 import { json } from '../../edge/json-response.ts'
@@ -109,8 +107,6 @@ export class VisitorRoutes implements AsyncDisposable {
         return json(200, await this.#visitor(await signedIn(), await rights(sharedMs)))
       case 'GET /rights':
         return json(200, await rights(sharedMs))
-      case 'GET /removal':
-        return json(200, await this.#removal(await signedIn(), searchParams.get('member') ?? ''))
       case 'POST /sign-out':
         this.#signIn.visitorOf(authorization, now)
         return json(200, this.#signIn.signOut(authorization))
@@ -151,13 +147,6 @@ export class VisitorRoutes implements AsyncDisposable {
       watch[Symbol.dispose]()
       throw error
     }
-  }
-
-  async #removal({ address }: Visitor, member: string): Promise<RemovalPlan> {
-    await using chain = await openChainFor(this.#options, noWallet)
-    const list = await requireAdministrator(chain, address)
-    requireRoles(list)
-    return await planRemoval(chain, findMember(list.members, member))
   }
 
   /** Each check takes 128 MiB and half a second, so there is one at a time. */

@@ -23,7 +23,7 @@ export interface KeySession {
   readonly wallet: Wallet
   /** Replaces `wallet.send`, for example to ask for consent to the cost. `what` is the title of the call. */
   readonly send?: (what: string, call: Call) => Promise<Receipt>
-  readonly onProgress?: OnProgress
+  readonly onProgress?: OnProgress | undefined
   /** It chooses between the teams of an open network, like `findTeam`. */
   readonly team?: string | undefined
 }

@@ -29,9 +29,11 @@ export interface InvitationRequest {
   readonly role: MemberRole
   /** Without any, the role is for all sites. */
   readonly sites?: readonly string[]
+  /** The invitation is valid for 24 hours by default. */
   readonly hours?: number | undefined
+  /** The number of guests. The default is 20, and 1 for an administrator. */
   readonly uses?: number | undefined
-  /** Without them, an edge of the network is asked for its own. */
+  /** The settings that a new edge starts with. By default, an edge of the network is asked for its own. */
   readonly edgeDefaults?: EdgeDefaults | undefined
 }
 

@@ -1,6 +1,7 @@
 // Removes a member from a team. Sites, domains and their data stay, and the keys that the member made end.
 
 import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -144,6 +145,18 @@ async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
     else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, by) })
   }
   return { liveVersions, followedKeys }
+}
+
+/** Fault input/invalid if zone transfers use a key that would end. */
+export function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
+  const transfers = dnsKeys.flatMap(({ domain, servers }) =>
+    servers.length === 0 ? [] : `${domain} with ${servers.join(', ')}`,
+  )
+  if (transfers.length === 0) return
+  throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
+    meaning: `They use keys that ${member.name} made, which end with the removal. Nothing was changed.`,
+    hint: 'Keep each key with `inxt key dns adopt`, or give `inxt network remove` --keep-keys or --stop-transfers.',
+  })
 }
 
 /** Refuses the choices that `removeMember` would refuse. Faults: input/invalid, net/unreachable. */

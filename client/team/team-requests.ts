@@ -1,25 +1,62 @@
-// Members, invitations and keys for a caller that has no open chain.
+// Lists and changes the members and invitations of a private network.
 
-import { Fault } from '../../base/fault.ts'
-import type { KeySession } from '../keys/key-team.ts'
-import * as listing from '../keys/list-keys.ts'
-import { type KeyTerms, type NewKey, newKey, parseKeyScopes, requireTerms } from '../keys/new-key.ts'
-import * as revoking from '../keys/revoke-key.ts'
+import type { TeamRole } from '../../registry-contract/names/team-change.ts'
+import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { type OwnSite, ownSites } from '../own-sites.ts'
+import { createSteps } from '../progress.ts'
+import { openChainOf } from '../publish/publication-session.ts'
 import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
+import { answeringEdges } from './ghosts.ts'
+import { type History, readHistory } from './history.ts'
 import * as invitations from './invitations.ts'
 import * as members from './members.ts'
+import * as roles from './roles.ts'
 
-export interface InviteRequest extends SignedRequest, Omit<invitations.InvitationRequest, 'edgeDefaults'> {}
+export interface InviteRequest extends SignedRequest, invitations.InvitationRequest {}
 
-export interface KeyRequest extends SignedRequest, Pick<KeyTerms, 'name' | 'sites' | 'scopes'> {
-  /** The key is void from this time on, in ms since the epoch. */
-  readonly untilAt?: number
+export interface RoleRequest extends SignedRequest {
+  /** The name or the account of a member. */
+  readonly member: string
+  readonly role: TeamRole
+  /** Without any, the role is for all sites. */
+  readonly sites?: readonly string[]
+}
+
+export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
+  /** It is false if the member had the role already. */
+  readonly isChanged: boolean
+}
+
+export interface ChangesRequest extends SignedRequest {
+  /** A site, a domain, a member or a key. A site also lists the changes of its secrets. */
+  readonly subject?: string | undefined
+  /** It is 30 by default, and 1000 at most. */
+  readonly limit?: number
+}
+
+export interface TeamMember extends members.ListedMember {
+  /** Whether the edge of the member answers with its key. It is undefined without an edge. */
+  readonly isAnswering: boolean | undefined
+}
+
+export interface TeamList extends Omit<members.MemberList, 'members' | 'invitations'> {
+  readonly members: readonly TeamMember[]
+  readonly invitations: readonly Omit<members.ListedInvitation, 'key'>[]
 }
 
 /** Lists the members and open invitations of a private network. Faults: input/invalid, chain/*. */
-export function listMembers(request: SignedRequest): Promise<members.MemberList> {
-  return withWallet(request, chain => members.listMembers(chain))
+export async function listMembers(request: SignedRequest): Promise<TeamList> {
+  await using chain = await openChainOf(request, request.network.edges)
+  const list = await members.listMembers(chain)
+  const answering = await answeringEdges(chain)
+  return {
+    ...list,
+    members: list.members.map(member => ({
+      ...member,
+      isAnswering: member.peerKey === undefined ? undefined : answering.has(member.peerKey),
+    })),
+    invitations: list.invitations.map(({ key: _, ...terms }) => terms),
+  }
 }
 
 /** Makes an invitation to a private network. Faults: access/denied, input/invalid, chain/*. */
@@ -33,31 +70,25 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
   return withWallet(request, (chain, wallet) => invitations.revokeInvitation(chain, wallet, request.id))
 }
 
-/** Lists the valid keys of all kinds. Faults: wallet/*, chain/*. */
-export function listKeys(request: SignedRequest): Promise<listing.KeyList> {
-  return withWallet(request, (chain, wallet) => listing.listKeys({ chain, wallet }))
-}
-
-/** Makes a key on a private network. Its token is stored nowhere. Faults: input/invalid, access/denied, chain/*. */
-export async function createKey(request: KeyRequest): Promise<NewKey> {
-  const { name, untilAt = null } = request
-  const sites = request.sites === 'all' ? 'all' : await Promise.all(request.sites.map(labelOf))
-  const terms = requireTerms({ name, sites, domains: [], scopes: parseKeyScopes(request.scopes), untilAt })
-  return withKeySession(request, session => newKey(session, terms))
-}
-
-/** Revokes a key of `listKeys` on a private network, and names what it left behind. Faults as `createKey`. */
-export function revokeKey(request: SignedRequest & { readonly name: string }): Promise<revoking.RevokedKey> {
-  return withKeySession(request, session => revoking.revokeKey(session, request.name))
-}
-
-function withKeySession<T>(request: SignedRequest, use: (session: KeySession) => Promise<T>): Promise<T> {
-  return withWallet(request, (chain, wallet) => {
-    if (chain.addresses.builtIn !== undefined) return use({ chain, wallet })
-    throw new Fault('input/invalid', 'a change of keys costs gas on an open network', {
-      hint: 'Use `inxt key`, which shows the cost first.',
-    })
+/** Replaces the role and the sites of a member. Faults: access/denied, input/invalid, chain/*. */
+export async function setRole(request: RoleRequest): Promise<ChangedRole> {
+  const sites = await Promise.all((request.sites ?? []).map(labelOf))
+  return withWallet(request, async (chain, wallet) => {
+    const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
+    if (block === undefined) return { ...change, isChanged: false }
+    return {
+      ...change,
+      isChanged: true,
+      ...(await confirmAtEdges(chain, block, createSteps(request.onProgress))),
+    }
   })
+}
+
+/** Lists who changed what in a private network, the newest first. Faults: input/invalid, edge/failed, chain/*. */
+export async function listChanges(request: ChangesRequest): Promise<History> {
+  const { subject, limit = 30 } = request
+  await using chain = await openChainOf(request, request.network.edges)
+  return await readHistory(chain, { subject, limit, hasSecrets: true })
 }
 
 /** Lists the sites that the signer has a right to. Faults: wallet/*, chain/*. */

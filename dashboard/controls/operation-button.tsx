@@ -98,7 +98,7 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
   const hasStarted = useRef(false)
   const [values, setValues] = useState<FormValues>()
   const [difference, setDifference] = useState<readonly string[]>()
-  const [outcome, setOutcome] = useState<{ readonly result: Result }>()
+  const [outcome, setOutcome] = useState<{ readonly shown: ComponentChildren }>()
   const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
   const isToReview = review !== undefined && difference === undefined
 
@@ -108,8 +108,9 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
     hasStarted.current = true
     const result = await props.run(given, action)
     if (result === undefined) return
-    if (typeof done !== 'string' || action.hasWarned()) return setOutcome({ result })
-    toast(done)
+    const shown = typeof done === 'string' ? done : done(result)
+    if (typeof shown !== 'string' || action.hasWarned()) return setOutcome({ shown })
+    toast(shown)
     close()
   }
   const edited = (): void => {
@@ -129,7 +130,7 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
         <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
           {outcome ? (
             <div class="stack" role="status">
-              {typeof done === 'string' ? <p>{done}</p> : done(outcome.result)}
+              {typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
             </div>
           ) : (
             <fieldset class="stack" disabled={action.isRunning}>

@@ -1,21 +1,18 @@
 // The secrets of a site, and the keys with which other programs may act for it.
 
-import type { SecretListResponse } from '../../base/api/publisher.ts'
-import type { ListedDeployKey, PurgeKey } from '../../client/dashboard/command-results.ts'
+import type { PurgeKey } from '../../client/dashboard/command-results.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field } from '../controls/fields.tsx'
 import { Card, Facts, Table } from '../controls/layout.tsx'
-import { Badge } from '../controls/states.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Warnings } from '../controls/states.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { agoText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
-import { ReadCard } from '../wallet/use-operation.tsx'
+import { lateEdgeTexts, liveVersionText, outcomeOf } from '../team/outcome.tsx'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
-
-/** `inxt secret list` marks the secrets of previews so. */
-const previewMark = 'preview:'
 
 const scopes = {
   logs: 'Read the logs',
@@ -57,20 +54,27 @@ function OneCopy() {
 }
 
 function SecretList({ name }: { readonly name: string }) {
-  const list = useCommand<SecretListResponse>({ command: 'secret list', arguments: [name] }, { signs: true })
+  const list = useOperation('secret.list', { site: name }, { signs: true })
   const nameOf = useAccountName()
   const set = (label: string, key?: string, isPreview = false) => (
-    <CommandButton
+    <OperationButton
       needs="secrets"
       label={label}
       class={key ? 'small' : 'main'}
       title={key ? `Replace ${key}` : 'Add a secret'}
       confirm="Save"
-      command={({ key: typed = '', value = '', preview, oneCopy }) => ({
+      operation="secret.set"
+      input={({ key: typed = '', value = '', preview, oneCopy }) => ({
+        site: name,
+        key: key ?? typed.trim(),
+        value,
+        isPreview: key ? isPreview : preview !== undefined,
+        copies: oneCopy ? 1 : undefined,
+      })}
+      command={({ key: typed = '', preview, oneCopy }) => ({
         command: 'secret set',
         arguments: [key ?? typed.trim(), name],
         options: { preview: key ? isPreview : preview !== undefined, copies: oneCopy && '1' },
-        input: value,
       })}
       done="The secret is saved. Functions get it within ten seconds."
     >
@@ -82,7 +86,7 @@ function SecretList({ name }: { readonly name: string }) {
       <Field label="Value" name="value" rows={3} required />
       {!key && <Check name="preview" label="For previews, instead of the live site" />}
       <OneCopy />
-    </CommandButton>
+    </OperationButton>
   )
   return (
     <ReadCard
@@ -92,44 +96,42 @@ function SecretList({ name }: { readonly name: string }) {
       of={list}
       what="secrets"
     >
-      {({ secrets }) => (
+      {secrets => (
         <Table empty="The site has no secrets" class="rows" heads={['Name', 'For', 'Set', 'Actions']}>
-          {secrets.map(({ key: listed, at, by }) => {
-            const isPreview = listed.startsWith(previewMark)
-            const key = listed.slice(isPreview ? previewMark.length : 0)
-            return (
-              <tr key={listed}>
-                <td class="hash">{key}</td>
-                <td>
-                  <Badge tone={isPreview ? 'plain' : 'info'}>{isPreview ? 'Previews' : 'Live site'}</Badge>
-                </td>
-                <td title={timeText(at)}>
-                  {agoText(at)} <small>{by && nameOf(by)}</small>
-                </td>
-                <td class="actions">
-                  {set('Replace', key, isPreview)}
-                  <CommandButton
-                    needs="secrets"
-                    label="Delete"
-                    class="small"
-                    title={`Delete ${key}`}
-                    isDangerous
-                    command={({ oneCopy }) => ({
-                      command: 'secret remove',
-                      arguments: [key, name],
-                      options: { preview: isPreview, copies: oneCopy && '1' },
-                    })}
-                    done={`${key} is deleted.`}
-                  >
-                    <p>
-                      Within ten seconds, functions and rules that need it fail. Its value cannot be restored.
-                    </p>
-                    <OneCopy />
-                  </CommandButton>
-                </td>
-              </tr>
-            )
-          })}
+          {secrets.map(({ key, isPreview, at, by }) => (
+            <tr key={`${key} ${isPreview}`}>
+              <td class="hash">{key}</td>
+              <td>
+                <Badge tone={isPreview ? 'plain' : 'info'}>{isPreview ? 'Previews' : 'Live site'}</Badge>
+              </td>
+              <td title={timeText(at)}>
+                {agoText(at)} <small>{by && nameOf(by)}</small>
+              </td>
+              <td class="actions">
+                {set('Replace', key, isPreview)}
+                <OperationButton
+                  needs="secrets"
+                  label="Delete"
+                  class="small"
+                  title={`Delete ${key}`}
+                  isDangerous
+                  operation="secret.delete"
+                  input={({ oneCopy }) => ({ site: name, key, isPreview, copies: oneCopy ? 1 : undefined })}
+                  command={({ oneCopy }) => ({
+                    command: 'secret remove',
+                    arguments: [key, name],
+                    options: { preview: isPreview, copies: oneCopy && '1' },
+                  })}
+                  done={`${key} is deleted.`}
+                >
+                  <p>
+                    Within ten seconds, functions and rules that need it fail. Its value cannot be restored.
+                  </p>
+                  <OneCopy />
+                </OperationButton>
+              </td>
+            </tr>
+          ))}
         </Table>
       )}
     </ReadCard>
@@ -138,48 +140,55 @@ function SecretList({ name }: { readonly name: string }) {
 
 function DeployKey({ name }: { readonly name: string }) {
   const { isPrivate } = useNetwork()
-  const list = useCommand<ListedDeployKey[]>({
-    command: 'deploy-key list',
-    arguments: [name],
-  })
+  const list = useOperation('deployKey.list', { site: name })
   const [key] = list.result ?? []
   const file = `${name}.deploy-key.json`
   const tools = (
     <>
       {key && (
-        <CommandButton
+        <OperationButton
           needs="manage"
           label="Revoke"
           title="Revoke the deploy key"
           isDangerous
-          command={() => ({ command: 'deploy-key revoke', arguments: [name] })}
-          done="The deploy key is revoked."
+          operation="deployKey.revoke"
+          input={() => ({ site: name })}
+          command={() => ({ command: 'key deploy revoke', arguments: [name] })}
+          done={revoked =>
+            outcomeOf(
+              'The deploy key is revoked.',
+              revoked,
+              revoked.liveVersion ? [liveVersionText(name)] : [],
+            )
+          }
         >
           <p>
             Build servers that have this key can no longer publish {name}. What they have published stays.
           </p>
-        </CommandButton>
+        </OperationButton>
       )}
-      <CommandButton
+      <OperationButton
         needs="manage"
         label="New deploy key"
         title="Make a deploy key"
         confirm="Make the key"
-        command={({ passphrase = '', ...boxes }) => ({
-          command: 'deploy-key new',
+        operation="deployKey.create"
+        input={({ passphrase, ...boxes }) => ({ site: name, scopes: Object.keys(boxes), passphrase })}
+        command={({ passphrase: _, ...boxes }) => ({
+          command: 'key deploy new',
           arguments: [name],
           options: { scope: Object.keys(boxes) },
-          input: passphrase,
         })}
-        done={({ fileText }: { fileText: string }) => (
+        done={made => (
           <>
             <p>
               Download the key now, and keep it secret. There is no other copy. A build server publishes with:
             </p>
             <Copyable text={`inxt publish FOLDER ${name} --wallet ${file} --yes`} />
-            <button type="button" class="main" onClick={() => download(file, fileText)}>
+            <button type="button" class="main" onClick={() => download(file, made.fileText)}>
               Download the key
             </button>
+            <Warnings texts={lateEdgeTexts(made)} />
           </>
         )}
       >
@@ -202,7 +211,7 @@ function DeployKey({ name }: { readonly name: string }) {
             required
           />
         )}
-      </CommandButton>
+      </OperationButton>
     </>
   )
   return (

@@ -1,27 +1,17 @@
 // The application that runs under the name of a site, and the services that machines have registered below it.
 
-import type { ApplicationResponse } from '../../base/api/hosting.ts'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, type Tone } from '../controls/states.tsx'
 import { msText, timeText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { ReadCard } from '../wallet/use-operation.tsx'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { applicationText, machineState } from './application-state.ts'
 import type { SiteProps } from './site-state.tsx'
 
-/** This is an entry in the result of `inxt service list`. */
-interface Service {
-  readonly name: string
-  readonly type: string
-  readonly domain: string
-  readonly addresses: readonly string[]
-  readonly port: number
-  readonly state: string
-  readonly expiresAt: number
-}
+type Service = ResultOf<'service.list'>[number]
 
 const tones: Readonly<Record<string, Tone>> = {
   running: 'good',
@@ -45,7 +35,7 @@ export function Services({ site: { name, actions } }: SiteProps) {
 }
 
 function Application({ name }: { readonly name: string }) {
-  const status = useCommand<ApplicationResponse>({ command: 'app status', arguments: [name] })
+  const status = useOperation('app.status', { site: name })
   const application = status.result
   if (status.error?.code === 'name/invalid')
     return (
@@ -64,16 +54,18 @@ function Application({ name }: { readonly name: string }) {
       <button type="button" onClick={status.reload}>
         Refresh
       </button>
-      <CommandButton
+      <OperationButton
         needs="publish"
         label="Scale"
         title={`Scale ${name}`}
+        operation="app.scale"
+        input={({ count }) => ({ site: name, count: Number(count) })}
         command={({ count = '' }) => ({ command: 'app scale', arguments: [name, count] })}
         done="The machines run the application."
       >
         <p>The change is published as a new version. An application with volumes runs on one machine.</p>
         <Field label="Machines" name="count" type="number" min={1} value={application.count} required />
-      </CommandButton>
+      </OperationButton>
     </>
   )
   return (
@@ -104,7 +96,7 @@ function Application({ name }: { readonly name: string }) {
 
 function ServiceList({ name }: { readonly name: string }) {
   const { visitor } = useVisitor()
-  const list = useCommand<Service[]>({ command: 'service list', arguments: [name] })
+  const list = useOperation('service.list', { site: name })
   const row = ({ name: title, type, domain, addresses, port, state, expiresAt }: Service) => (
     <tr key={`${title} ${type} ${domain} ${addresses} ${port}`}>
       <td class="breaks">
@@ -117,12 +109,14 @@ function ServiceList({ name }: { readonly name: string }) {
       <td class="optional day">{timeText(expiresAt)}</td>
       <td class="actions">
         {visitor!.isLocal && (
-          <CommandButton
+          <OperationButton
             needs="services"
             label="Remove"
             class="small"
             title={`Remove ${title}`}
             isDangerous
+            operation="service.remove"
+            input={() => ({ name: title, under: domain, type, host: addresses[0] })}
             command={() => ({
               command: 'service remove',
               arguments: [title],
@@ -131,7 +125,7 @@ function ServiceList({ name }: { readonly name: string }) {
             done="The service is removed."
           >
             <p>DNS stops naming this service. Its machine can register it again.</p>
-          </CommandButton>
+          </OperationButton>
         )}
       </td>
     </tr>

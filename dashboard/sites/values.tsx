@@ -1,41 +1,41 @@
 // The key-value store of a site: its keys, each value, and the addresses for Redis clients.
 
 import { useState } from 'preact/hooks'
-import type { RedisAccess, StoredValue } from '../../client/dashboard/command-results.ts'
 import type { ListedValues } from '../../client/site-values.ts'
-import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field, submitting } from '../controls/fields.tsx'
 import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Empty } from '../controls/states.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Empty, Warnings } from '../controls/states.tsx'
 import { bytesText, timeText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const pageSize = 50
 
 export function Values({ site: { name } }: SiteProps) {
   const [{ prefix, pages }, setRange] = useState({ prefix: '', pages: [] as readonly string[] })
-  const options = { prefix, after: pages.at(-1), limit: `${pageSize}` }
-  const list = useCommand<ListedValues>({ command: 'kv list', arguments: [name], options }, { signs: true })
+  const range = { site: name, prefix, after: pages.at(-1), limit: pageSize }
+  const list = useOperation('value.list', range, { signs: true })
   const search = submitting(({ prefix = '' }) => {
     setRange({ prefix, pages: [] })
     list.reload()
   })
   const add = (
-    <CommandButton
+    <OperationButton
       label="Add a value"
       class="main"
       title="Add a value"
       confirm="Save"
-      command={({ key = '', value = '' }) => ({ command: 'kv put', arguments: [key, name], input: value })}
+      operation="value.put"
+      input={({ key = '', value = '' }) => ({ site: name, key, value })}
+      command={({ key = '' }) => ({ command: 'kv put', arguments: [key, name] })}
       done="The value is stored."
     >
       <p>Functions see it at once. A value with the same key is replaced.</p>
       <Field label="Key" name="key" required />
       <Field label="Value" name="value" rows={6} />
-    </CommandButton>
+    </OperationButton>
   )
   return (
     <>
@@ -84,7 +84,7 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
           <td class="hash">{key}</td>
           <td class="soft">{expiresAt === undefined ? 'never' : timeText(expiresAt)}</td>
           <td class="actions">
-            <CommandButton
+            <OperationButton
               label="Open"
               class="small"
               title={key}
@@ -92,21 +92,25 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
               review={({ value, before }) =>
                 value === undefined || value === before ? [] : [`~ ${key} gets the text above`]
               }
-              command={({ value = '' }) => ({ command: 'kv put', arguments: [key, name], input: value })}
+              operation="value.put"
+              input={({ value = '' }) => ({ site: name, key, value })}
+              command={() => ({ command: 'kv put', arguments: [key, name] })}
               done="The value is stored."
             >
               <Value name={name} valueKey={key} />
-            </CommandButton>
-            <CommandButton
+            </OperationButton>
+            <OperationButton
               label="Delete"
               class="small"
               title={`Delete ${key}`}
               isDangerous
+              operation="value.delete"
+              input={() => ({ site: name, key })}
               command={() => ({ command: 'kv delete', arguments: [key, name] })}
               done="The key is deleted."
             >
               <p>Functions and Redis clients lose this value at once. It cannot be restored.</p>
-            </CommandButton>
+            </OperationButton>
           </td>
         </tr>
       ))}
@@ -115,7 +119,7 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
 }
 
 function Value({ name, valueKey }: { readonly name: string; readonly valueKey: string }) {
-  const value = useCommand<StoredValue>({ command: 'kv get', arguments: [valueKey, name] }, { isKept: false })
+  const value = useOperation('value.get', { site: name, key: valueKey }, { isKept: false })
   return (
     <Read of={value} what="value">
       {({ text, base64 }) => {
@@ -150,35 +154,42 @@ function Value({ name, valueKey }: { readonly name: string; readonly valueKey: s
 function Redis({ name }: { readonly name: string }) {
   return (
     <>
-      <CommandButton
+      <OperationButton
         needs="manage"
         label="Revoke all"
         title="Revoke all Redis passwords"
         isDangerous
+        operation="redis.revoke"
+        input={() => ({ site: name })}
         command={() => ({ command: 'redis', arguments: [name], options: { revoke: true } })}
         done="All passwords are revoked."
       >
         <p>
           Within a minute, edges refuse every password of {name} that was made until now. The values stay.
         </p>
-      </CommandButton>
-      <CommandButton
+      </OperationButton>
+      <OperationButton
         label="New password"
         title="Make a Redis password"
         confirm="Show the addresses"
+        operation="redis.create"
+        input={({ tls }) => ({ site: name, tls: tls !== undefined })}
         command={({ tls }) => ({ command: 'redis', arguments: [name], options: { tls: tls !== undefined } })}
-        done={({ urls }: RedisAccess) => (
+        done={({ urls, edgeCount }) => (
           <>
             <p>Each address contains a password, and is not shown again. One address is enough.</p>
             {urls.map(url => (
               <Copyable key={url} text={url} />
             ))}
+            {edgeCount === 2 && (
+              <Warnings texts={[`${name} has two edges, so its store stops while one of them is down.`]} />
+            )}
           </>
         )}
       >
         <p>Whoever has the password can read and change all values of {name} for 90 days.</p>
         <Check name="tls" label="Encrypt the connection with TLS" isOn />
-      </CommandButton>
+      </OperationButton>
     </>
   )
 }

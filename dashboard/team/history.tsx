@@ -1,13 +1,12 @@
 // Who changed what in a private network, the newest first.
 
 import { useState } from 'preact/hooks'
-import type { History as Changes } from '../../client/team/history.ts'
 import { submitting } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
+import { Warnings } from '../controls/states.tsx'
 import { countText, timeText, versionText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 
 const [step, limitMax] = [50, 1000]
 const linesMax = 6
@@ -17,12 +16,7 @@ const shortened = (what: string): string => what.replace(/\bb[a-z2-7]{45,}$/, ve
 
 export function History() {
   const [{ subject, limit }, setView] = useState({ subject: '', limit: step })
-  const request = {
-    command: 'network history',
-    arguments: subject ? [subject] : [],
-    options: { limit: `${limit}` },
-  }
-  const history = useCommand<Changes>(request, { signs: true })
+  const history = useOperation('member.history', { subject: subject || undefined, limit }, { signs: true })
   const label = 'Site, domain, member or key'
   return (
     <>
@@ -39,8 +33,9 @@ export function History() {
       </Heading>
       <section aria-label="Changes">
         <Read of={history} what="changes">
-          {({ changes }) => (
+          {({ changes, gaps }) => (
             <>
+              <Warnings texts={gaps} />
               <Table class="rows" heads={['Time', 'Who', 'Change']} empty="Nothing was changed">
                 {changes.map(({ at, by, what, difference = [] }, i) => (
                   <tr key={i}>

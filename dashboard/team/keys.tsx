@@ -2,17 +2,18 @@
 
 import { useState } from 'preact/hooks'
 import type { TeamRights } from '../../client/dashboard/network-overview.ts'
-import type { KeyList, ListedKey } from '../../client/keys/list-keys.ts'
+import type { ListedKey } from '../../client/keys/list-keys.ts'
 import type { NewKey } from '../../client/keys/new-key.ts'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { RevokedKey } from '../../client/keys/revoke-key.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Choice, Facts, Heading, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Badge, Empty } from '../controls/states.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Empty, Warnings } from '../controls/states.tsx'
 import { agoText, dayText, timeText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { lateEdgeTexts, liveVersionText, outcomeOf, textIf } from './outcome.tsx'
 import { capitalized, SiteFields, siteOption, sitesText } from './role-fields.tsx'
 
 const scopeTitles: Readonly<Record<NewKey['scopes'][number], string>> = {
@@ -29,9 +30,9 @@ const scopeTitles: Readonly<Record<NewKey['scopes'][number], string>> = {
   dns: 'Change DNS records',
 }
 const lifetimes = [
-  ['30d', 'In 30 days'],
-  ['90d', 'In 90 days'],
-  ['365d', 'In a year'],
+  ['30', 'In 30 days'],
+  ['90', 'In 90 days'],
+  ['365', 'In a year'],
   ['', 'Never'],
 ] as const
 const views = [
@@ -45,7 +46,7 @@ const validFirst = (keys: readonly ListedKey[]): ListedKey[] =>
 export function Keys() {
   const { rights } = useVisitor().visitor!
   const [hasEnded, setEnded] = useState(false)
-  const list = useCommand<KeyList>({ command: 'key list', options: { all: hasEnded } }, { signs: true })
+  const list = useOperation('key.list', { hasEnded }, { signs: true })
   const empty = (
     <Empty title="There are no keys">
       <p>A build server, a script or a DNS client gets a key of its own.</p>
@@ -59,16 +60,19 @@ export function Keys() {
       </Heading>
       <section aria-label="List of keys">
         <Read of={list} what="keys">
-          {({ keys }) => (
-            <Table
-              class="rows"
-              heads={['Key', 'For', 'Made by', 'Last used', 'Expires', 'Actions']}
-              empty={empty}
-            >
-              {validFirst(keys).map(one => (
-                <KeyRow key={`${one.name} ${one.account} ${one.madeAt}`} listed={one} rights={rights} />
-              ))}
-            </Table>
+          {({ keys, warnings }) => (
+            <>
+              <Warnings texts={warnings} />
+              <Table
+                class="rows"
+                heads={['Key', 'For', 'Made by', 'Last used', 'Expires', 'Actions']}
+                empty={empty}
+              >
+                {validFirst(keys).map(one => (
+                  <KeyRow key={`${one.name} ${one.account} ${one.madeAt}`} listed={one} rights={rights} />
+                ))}
+              </Table>
+            </>
           )}
         </Read>
       </section>
@@ -114,54 +118,97 @@ function KeyRow({ listed, rights }: { readonly listed: ListedKey; readonly right
       </td>
       <td class="actions">
         {mayRevoke(listed, rights) && (
-          <CommandButton
+          <OperationButton
             label="Revoke"
             class="small"
             title={`Revoke ${name}`}
             isDangerous
+            operation="key.revoke"
+            input={() => ({ name })}
             command={() => ({ command: 'key revoke', arguments: [name] })}
-            done={`${name} is revoked.`}
+            done={revoked => outcomeOf(`${name} is revoked.`, revoked, leftTexts(revoked))}
           >
-            <p>
-              Programs that have this key stop working, and its previews go offline. A live version that it
-              has published stays.
-            </p>
-          </CommandButton>
+            <WhatEnds listed={listed} />
+          </OperationButton>
         )}
       </td>
     </tr>
   )
 }
 
-/** Without a scope, the command would choose `publish`. It refuses the empty one. */
+function WhatEnds({ listed }: { readonly listed: ListedKey }) {
+  const { account, scopes, usedAt } = listed
+  const never = account === null ? 'Its uses are not recorded.' : 'It was never used.'
+  return (
+    <>
+      <p>
+        Programs that have this key lose these rights to <b>{sitesText(listed).replace(/^All/, 'all')}</b>:
+      </p>
+      <ul class="ends" aria-label="What ends">
+        {scopes.map(scope => (
+          <li key={scope}>{scopeTitles[scope as keyof typeof scopeTitles] ?? scope}</li>
+        ))}
+      </ul>
+      <p>
+        {usedAt === null ? never : `It was last used ${agoText(usedAt)}.`} A revoked key cannot be restored.
+      </p>
+      {scopes.includes('publish') && (
+        <p>Its previews go offline. A live version that it has published stays.</p>
+      )}
+    </>
+  )
+}
+
+function leftTexts({ liveVersions, unreadSites, stoppedTransfers }: RevokedKey): string[] {
+  return [
+    ...liveVersions.map(({ site, cid, follows }) =>
+      cid === null
+        ? `${site} still ${follows}, and this key may have chosen its version. \`inxt follow ${site} --stop\` ends this.`
+        : liveVersionText(site),
+    ),
+    ...textIf(unreadSites, list => `It is unknown who published the live version of ${list}.`),
+    ...textIf(stoppedTransfers, list => `Zone transfers with ${list} stop until they get another key.`),
+  ]
+}
+
+const scopesIn = (values: FormValues): string[] =>
+  Object.keys(scopeTitles).filter(scope => values[`scope-${scope}`] !== undefined)
+
 function keyOptions(values: FormValues) {
-  const scopes = Object.keys(scopeTitles).filter(scope => values[`scope-${scope}`] !== undefined)
   return {
     site: siteOption(values),
     'all-sites': values['reach'] === 'all',
-    scope: scopes.join(','),
-    expires: values['expires'] || undefined,
+    scope: scopesIn(values).join(','),
+    expires: values['expires'] ? `${values['expires']}d` : undefined,
   }
 }
 
 function MakeKey({ sites }: Pick<TeamRights, 'sites'>) {
   return (
-    <CommandButton
+    <OperationButton
       label="New key"
       class="main"
       title="Make a key"
       confirm="Make the key"
+      operation="key.create"
+      input={values => ({
+        name: values['name']?.trim() ?? '',
+        sites: values['reach'] === 'all' ? 'all' : siteOption(values),
+        scopes: scopesIn(values),
+        days: Number(values['expires']) || undefined,
+      })}
       command={values => ({
         command: 'key new',
         arguments: [values['name']?.trim() ?? ''],
         options: keyOptions(values),
       })}
-      done={({ token, tsig }: NewKey) => (
+      done={({ token, tsig, warnings, ...change }) => (
         <>
           <p>
             Copy the token now, and store it as the secret <code>INXT_KEY</code>. It is not shown again.
           </p>
           <Copyable text={token} />
+          <Warnings texts={[...lateEdgeTexts(change), ...warnings]} />
           {tsig && (
             <Facts
               rows={[
@@ -182,7 +229,7 @@ function MakeKey({ sites }: Pick<TeamRights, 'sites'>) {
         ))}
       </fieldset>
       <small>Code that a key publishes can read the secrets and stored values of its site.</small>
-      <Field label="Expires" name="expires" choices={lifetimes} value="365d" />
-    </CommandButton>
+      <Field label="Expires" name="expires" choices={lifetimes} value="365" />
+    </OperationButton>
   )
 }

@@ -1,16 +1,17 @@
 // The members and the open invitations of a private network. Administrators change them with their own key. Until a
 // network of release 0.3.0 converts, only the operator of the sequencer does.
 
-import type { ListedMember, MemberList } from '../../client/team/members.ts'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { ListedMember, MemberRole } from '../../client/team/members.ts'
+import type { TeamList } from '../../client/team/team-requests.ts'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Heading, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge } from '../controls/states.tsx'
 import { accountText, countText, timeText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { outcomeOf, textIf } from './outcome.tsx'
 import { RemoveMember } from './remove-member.tsx'
 import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.tsx'
 
@@ -20,12 +21,12 @@ interface Powers {
   readonly server: string | undefined
 }
 
-type ListProps = MemberList & Powers
+type ListProps = TeamList & Powers
 
 const people = ['publisher', 'viewer', 'administrator'] as const
 
 export function Members() {
-  const list = useCommand<MemberList>({ command: 'network members' })
+  const list = useOperation('member.list', {})
   const { servers, rights } = useVisitor().visitor!
   const { isTeam = true, members, sequencer } = list.result ?? {}
   const address = members?.find(({ account }) => account === sequencer)?.address
@@ -63,11 +64,19 @@ export function Members() {
 function Invite({ server }: Pick<Powers, 'server'>) {
   const isTeam = server === undefined
   return (
-    <CommandButton
+    <OperationButton
       label="Invite"
       class="main"
       title="Make an invitation"
       confirm="Make the invitation"
+      operation={isTeam ? 'member.invite' : 'sequencer.invite'}
+      input={values => ({
+        role: values['role'] as MemberRole,
+        sites: siteOption(values),
+        hours: Number(values['hours']),
+        uses: Number(values['uses']),
+        ...(!isTeam && { server }),
+      })}
       command={values => ({
         command: 'network invite',
         arguments: [values['role'] ?? ''],
@@ -78,7 +87,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         },
         ...(!isTeam && { server }),
       })}
-      done={({ invitation, role }: { invitation: string; role: string }) => (
+      done={({ invitation, role }) => (
         <>
           <p>
             Keep it secret. It is not shown again. The guest{' '}
@@ -94,24 +103,36 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         <Field label="Valid for hours" name="hours" type="number" min={1} value={24} required />
         <Field label="Number of guests" name="uses" type="number" min={1} value={1} required />
       </div>
-    </CommandButton>
+    </OperationButton>
   )
 }
 
 function ChangeRole({ member }: { readonly member: ListedMember }) {
   const { account, name, domains = [] } = member
   return (
-    <CommandButton
+    <OperationButton
       label="Change role"
       class="small"
       title={`Change the role of ${name}`}
       confirm="Save"
+      operation="member.setRole"
+      input={values => ({
+        member: account,
+        role: values['role'] as (typeof people)[number],
+        sites: siteOption(values),
+      })}
       command={values => ({
         command: 'network role',
         arguments: [account, values['role'] ?? ''],
         options: { site: siteOption(values) },
       })}
-      done={`The role of ${name} is saved.`}
+      done={change =>
+        outcomeOf(
+          `The role of ${name} is saved.`,
+          change,
+          textIf(change.endedInvitations, list => `These invitations have ended: ${list}.`),
+        )
+      }
     >
       <RoleFields roles={people} present={member} hasSites />
       <p class="soft">
@@ -119,7 +140,7 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         {member.role === 'administrator' && ' With a lower role, their open invitations end.'}
         {domains.length > 0 && ` The separate right to ${domains.join(', ')} ends.`}
       </p>
-    </CommandButton>
+    </OperationButton>
   )
 }
 
@@ -128,7 +149,7 @@ function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProp
   return (
     <Table class="rows" heads={['Name', 'Role', ...(isTeam ? ['Sites'] : []), 'Key:optional', 'Actions']}>
       {members.map(member => {
-        const { account, name, role, address } = member
+        const { account, name, role, address, isAnswering } = member
         return (
           <tr key={account}>
             <td class="breaks">
@@ -137,7 +158,10 @@ function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProp
               </b>{' '}
               {account === own && <span class="soft">(you)</span>}
               {role === 'edge' && (
-                <small>{address ? <a href={`#network/${address}`}>{address}</a> : 'not started'}</small>
+                <small>
+                  {address ? <a href={`#network/${address}`}>{address}</a> : 'not started'}
+                  {isAnswering === false && ' (no answer)'}
+                </small>
               )}
             </td>
             <td>
@@ -181,11 +205,13 @@ function Invitations({ invitations, canChange, server }: ListProps) {
           <td class="number">{countText(usesLeft, 'use')}</td>
           <td class="actions">
             {canChange && (
-              <CommandButton
+              <OperationButton
                 label="Revoke"
                 class="small"
                 title={`Revoke ${id}`}
                 isDangerous
+                operation={server === undefined ? 'member.revokeInvitation' : 'sequencer.revokeInvitation'}
+                input={() => ({ id, ...(server !== undefined && { server }) })}
                 command={() => ({
                   command: 'network revoke',
                   arguments: [id],
@@ -193,8 +219,11 @@ function Invitations({ invitations, canChange, server }: ListProps) {
                 })}
                 done="The invitation is revoked."
               >
-                <p>Nobody can join with it any more. Those who have used it stay members.</p>
-              </CommandButton>
+                <p>
+                  Nobody can join as {role} with it any more, so {countText(usesLeft, 'use')}{' '}
+                  {usesLeft === 1 ? 'is' : 'are'} lost. Those who have used it stay members.
+                </p>
+              </OperationButton>
             )}
           </td>
         </tr>

@@ -2,13 +2,14 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedMember } from '../../client/team/members.ts'
-import type { RemovalPlan } from '../../client/team/remove-member.ts'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { OwnerRemoval, Removal, TeamRemoval } from '../../client/team/removal-requests.ts'
 import { Check, Field } from '../controls/fields.tsx'
-import { Loading, Problem, Warnings } from '../controls/states.tsx'
-import { accountText } from '../format-text.ts'
-import { useAnswer } from '../use-polling.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Warnings } from '../controls/states.tsx'
+import { accountText, timeText } from '../format-text.ts'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { outcomeOf, textIf } from './outcome.tsx'
 
 interface RemoveProps {
   readonly member: ListedMember
@@ -22,17 +23,28 @@ const edgeText = 'DNS stops naming this server. Remove its records from the pare
 const choicesOf = (members: readonly ListedMember[]) =>
   members.map(({ account, name }) => [account, `${name} (${accountText(account)})`] as const)
 
-export function RemoveMember({ member, members, server }: RemoveProps) {
-  const { account, name, role } = member
+export function RemoveMember(props: RemoveProps) {
+  const {
+    member: { account, name, role },
+    server,
+  } = props
   const [isShown, setShown] = useState(false)
-  const others = members.filter(one => one.account !== account)
+  const signer = server === undefined ? {} : { server }
   return (
-    <CommandButton
+    <OperationButton
       label="Remove"
       class="small"
       title={`Remove ${name}`}
       isDangerous
-      isWaiting={server === undefined && !isShown}
+      isWaiting={!isShown}
+      operation={server === undefined ? 'member.remove' : 'sequencer.remove'}
+      input={({ heir, keepKeys, stopTransfers }) => ({
+        member: account,
+        heir: heir || undefined,
+        keepsKeys: keepKeys !== undefined,
+        stopsTransfers: stopTransfers !== undefined,
+        ...signer,
+      })}
       command={({ heir, keepKeys, stopTransfers }) => ({
         command: 'network remove',
         arguments: [account],
@@ -40,82 +52,115 @@ export function RemoveMember({ member, members, server }: RemoveProps) {
           'names-to': heir || undefined,
           'keep-keys': keepKeys !== undefined,
           'stop-transfers': stopTransfers !== undefined,
-          yes: server === undefined,
         },
-        ...(server !== undefined && { server }),
+        ...signer,
       })}
-      done={`${name} is removed.`}
+      done={removed => outcomeOf(`${name} is removed.`, removed)}
     >
       {role === 'edge' && <p>{edgeText}</p>}
-      {server === undefined ? (
-        <WhatEnds member={member} others={others} setShown={setShown} />
-      ) : (
-        <>
-          <p>
-            Its sites and domains go on. Its DNS keys and the deploy keys of its sites end. Only a new
-            invitation brings the member back.
-          </p>
-          <Field
-            label="New owner of its sites"
-            name="heir"
-            choices={[['', 'Nobody: stop if it owns any'], ...choicesOf(others)]}
-          />
-        </>
-      )}
-    </CommandButton>
+      <Preview {...props} setShown={setShown} />
+    </OperationButton>
   )
 }
 
-interface WhatEndsProps {
-  readonly member: ListedMember
-  readonly others: readonly ListedMember[]
-  readonly setShown: (isShown: boolean) => void
+function Preview({
+  member: { account, name },
+  members,
+  server,
+  setShown,
+}: RemoveProps & { readonly setShown: (isShown: boolean) => void }) {
+  const preview = useOperation(
+    server === undefined ? 'member.previewRemoval' : 'sequencer.previewRemoval',
+    { member: account, ...(server !== undefined && { server }) },
+    { isKept: false },
+  )
+  const isShown = preview.result !== undefined
+  useEffect(() => {
+    setShown(isShown)
+    return () => setShown(false)
+  }, [isShown])
+  const others = members.filter(one => one.account !== account)
+  return (
+    <Read of={preview} what="consequences">
+      {removal => {
+        const transfers = removal.dnsKeys.flatMap(({ domain, servers }) => (servers.length > 0 ? domain : []))
+        return (
+          <>
+            {removal.isTeam ? (
+              <TeamEnds removal={removal} others={others} />
+            ) : (
+              <OwnerEnds removal={removal} others={others} />
+            )}
+            {transfers.length > 0 && (
+              <Check
+                name="stopTransfers"
+                label={`Go on even if the zone transfers of ${transfers.join(', ')} stop`}
+              />
+            )}
+            <small>Invitations of others stay open. Revoke those that {name} may know.</small>
+          </>
+        )
+      }}
+    </Read>
+  )
 }
 
-function WhatEnds({ member: { account, name }, others, setShown }: WhatEndsProps) {
+interface EndsProps<Kind> {
+  readonly removal: Kind
+  readonly others: readonly ListedMember[]
+}
+
+function Ends({ named, general }: Readonly<Record<'named' | 'general', readonly string[]>>) {
+  return (
+    <ul class="ends" aria-label="What ends">
+      {named.map(text => (
+        <li key={text}>
+          <b>{text}</b>
+        </li>
+      ))}
+      {general.map(text => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
+  )
+}
+
+const dnsKeyTexts = ({ dnsKeys }: Removal): string[] =>
+  dnsKeys.map(key => `The key ${key.name} of ${key.domain}`)
+
+function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
+  const {
+    member: { account, name },
+    sites,
+  } = removal
   const isSelf = useVisitor().visitor!.address === account
-  const { answer: plan, problem } = useAnswer<RemovalPlan>('/removal', `member=${account}`, 0, 60_000)
-  useEffect(() => {
-    setShown(plan !== undefined)
-    return () => setShown(false)
-  }, [plan !== undefined])
-  if (plan === undefined) return problem ? <Problem text={problem} /> : <Loading text="Finding what ends…" />
   const keys = [
-    ...plan.keys.map(key => `The key ${key.name}`),
-    ...plan.deployKeys.map(({ site }) => `The deploy key of ${site}`),
-    ...plan.dnsKeys.map(key => `The key ${key.name} of ${key.domain}`),
+    ...removal.keys.map(key => `The key ${key.name}`),
+    ...removal.deployKeys.map(({ site }) => `The deploy key of ${site}`),
+    ...dnsKeyTexts(removal),
   ]
-  const transfers = plan.dnsKeys.flatMap(({ domain, servers }) => (servers.length > 0 ? domain : []))
-  const heirs = others.filter(({ role, sites }) => role === 'publisher' && sites !== 'all')
+  const heirs = others.filter(one => one.role === 'publisher' && one.sites !== 'all')
+  const unread = textIf(
+    removal.unreadSites,
+    list => `No edge answers with the services of ${list}, so they are not listed.`,
+  )
   return (
     <>
-      <p>All sites, domains and their data stay with the team, and readers notice nothing. These end:</p>
-      <ul class="ends" aria-label="What ends">
-        {keys.map(text => (
-          <li key={text}>
-            <b>{text}</b>
-          </li>
-        ))}
-        <li>{isSelf ? 'Your sign-ins and previews' : `The sign-ins and previews of ${name}`}</li>
-        <li>
-          {isSelf ? 'Your' : 'Their'} invitations, Redis passwords, purge keys, pinning keys and service
-          registrations
-        </li>
-      </ul>
-      <small>Invitations of others stay open. Revoke those that {name} may know.</small>
-      <Warnings texts={warningsOf(plan)} />
+      <p>All sites, domains and their data stay with the team. These end:</p>
+      <Ends
+        named={[...keys, ...removal.services.map(service => `The service ${service}`)]}
+        general={[
+          isSelf ? 'Your sign-ins and previews' : `The sign-ins and previews of ${name}`,
+          `${isSelf ? 'Your' : 'Their'} invitations, Redis passwords, purge keys, pinning keys and service registrations`,
+        ]}
+      />
+      <Warnings texts={[...warningsOf(removal), ...unread]} />
       {keys.length > 0 && !isSelf && (
         <Check name="keepKeys" label={`Keep the named keys as yours. ${name} may have copies.`} />
       )}
-      {transfers.length > 0 && (
-        <Check
-          name="stopTransfers"
-          label={`Go on even if the zone transfers of ${transfers.join(', ')} stop`}
-        />
-      )}
-      {plan.sites.length > 0 && heirs.length > 0 && (
+      {sites.length > 0 && heirs.length > 0 && (
         <Field
-          label={`Publisher who gets ${plan.sites.join(', ')}`}
+          label={`Publisher who gets ${sites.join(', ')}`}
           name="heir"
           choices={[['', 'Nobody'], ...choicesOf(heirs)]}
         />
@@ -124,29 +169,72 @@ function WhatEnds({ member: { account, name }, others, setShown }: WhatEndsProps
   )
 }
 
-function warningsOf({
-  member,
-  liveVersions,
-  followedKeys,
-  unreadDomains,
-  signedDomains,
-}: RemovalPlan): string[] {
-  const textIf = (names: readonly string[], text: (list: string) => string): string[] =>
-    names.length === 0 ? [] : [text(names.join(', '))]
-  return [
+function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
+  const {
+    member: { name },
+    names,
+    domains,
+  } = removal
+  const passed = domains.map(({ domain }) => domain)
+  const edges = [
     ...textIf(
-      liveVersions.map(({ name }) => name),
+      removal.earlierEdges,
+      list => `${list} runs release 0.3.0, which goes on accepting the signatures of ${name}.`,
+    ),
+    ...textIf(
+      names.length + passed.length > 0 ? removal.silentEdges : [],
+      list => `${list} does not answer. If it runs release 0.3.0, upgrade it before it returns.`,
+    ),
+  ]
+  return (
+    <>
+      <p>Only a new invitation brings {name} back. These end:</p>
+      <Ends
+        named={[...removal.deployKeys.map(site => `The deploy key of ${site}`), ...dnsKeyTexts(removal)]}
+        general={[`The previews, Redis passwords, purge keys and service registrations of ${name}`]}
+      />
+      {passed.length > 0 && (
+        <p>The owner of each site gets its domains with their records: {passed.join(', ')}.</p>
+      )}
+      <Warnings texts={[...warningsOf(removal), ...edges]} />
+      {names.length > 0 && (
+        <Field
+          label={`New owner of ${names.join(', ')}`}
+          name="heir"
+          choices={[['', 'Choose a member'], ...choicesOf(others)]}
+          hint="The new owner gets the content, functions, secrets, stored values and volumes."
+          required
+        />
+      )}
+    </>
+  )
+}
+
+function warningsOf(removal: Removal): string[] {
+  const { name, role } = removal.member
+  return [
+    ...(removal.isLastAdministrator
+      ? [
+          `${name} is the last administrator. Only \`sudo inxt network invite administrator\` on a server makes another.`,
+        ]
+      : []),
+    ...textIf(
+      removal.liveVersions.map(version => version.name),
       list =>
-        `${member.name} or one of these keys published the live version of ${list}. ` +
+        `${name} or one of these keys published the live version of ${list}. ` +
         'It reads the secrets until another is published.',
     ),
-    ...textIf(followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
+    ...removal.expiringZones.map(({ name: zone, endsAtS }) => {
+      const when = endsAtS === null ? 'when its signatures expire' : `at ${timeText(1000 * endsAtS)}`
+      return `${name} signed the zone file of ${zone}. It stops resolving ${when}, unless it is renewed with their keys.`
+    }),
+    ...textIf(removal.followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
     ...textIf(
-      unreadDomains,
+      removal.unreadDomains,
       list => `No edge answers with the records of ${list}, so its keys are not listed.`,
     ),
     ...textIf(
-      member.role === 'edge' ? [] : signedDomains,
+      role === 'edge' ? [] : removal.signedDomains,
       list => `${list} stays signed. \`inxt domain show\` says who has its keys.`,
     ),
   ]

@@ -13,14 +13,9 @@ import {
   workerName,
 } from '../../edge/sites/function-routes.ts'
 import { parseRoutes, routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
+import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
 import type { SiteFiles } from '../site-files.ts'
-import {
-  type FunctionOptions,
-  isEnvName,
-  optionsBytesMax,
-  parseOptions,
-  type SecretValues,
-} from './options-file.ts'
+import { type FunctionOptions, optionsBytesMax, parseOptions, type SecretValues } from './options-file.ts'
 
 /** Returns the JavaScript of TypeScript modules, by path. Fault config/invalid with the error of their author. */
 export type StripTypes = (sources: ReadonlyMap<string, string>) => Promise<ReadonlyMap<string, string>>

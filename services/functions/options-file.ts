@@ -8,6 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
+import { isEnvName, reservedEnvNames } from '../../registry-contract/signed/site-secret.ts'
 import { parseCron } from './cron-schedule.ts'
 
 /** Most of this is for the migrations of databases. */
@@ -58,7 +59,6 @@ const generatedKeys = ['$schema', 'pages', 'answersRest', 'private']
 const valuesMax = 100
 const cronsMax = 10
 /** Names in `env` that every function has. */
-const reserved = ['KV', 'ASSETS']
 
 const privateCode = v.object({
   keyId: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -126,7 +126,7 @@ function envErrors(env: unknown): string[] {
   if (!isObject(env)) return ['"env" must be an object such as { "GREETING": "Hello" }']
   if (Object.keys(env).length > valuesMax) return [`"env" has more than ${valuesMax} names`]
   return Object.keys(env).flatMap(name => {
-    if (reserved.includes(name)) return [`"env" has ${name}, a name that every function has already`]
+    if (reservedEnvNames.includes(name)) return [`"env" has ${name}, a name that every function has already`]
     return isEnvName(name) ? [] : [`"env" has "${name.slice(0, 100)}": a name has letters, digits and _`]
   })
 }
@@ -135,12 +135,7 @@ function isNames(value: unknown): boolean {
   return Array.isArray(value) && value.length <= valuesMax && value.every(isEnvName)
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string'
-
-/** Whether functions can have a text under this name in `env`. */
-export function isEnvName(name: unknown): boolean {
-  return isText(name) && /^[A-Za-z_]\w{0,99}$/.test(name) && !reserved.includes(name)
-}
+const _isText = (value: unknown): value is string => typeof value === 'string'
 
 function invalid(errors: readonly string[]): Fault {
   return new Fault('config/invalid', errors.map(error => `${optionsFile}: ${error}`).join('\n'))

@@ -7,9 +7,9 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
+import { parseSecret, secretsPurpose, signerOfSecret } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
 import { homesMax } from '../key-value/replicated-values.ts'
-import { parseSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 import { jsonOf, type SiteSecrets } from './site-secrets.ts'
 
 const withCopies = v.object({ copies: v.pipe(v.number(), v.integer(), v.minValue(1)) })

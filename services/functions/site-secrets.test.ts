@@ -4,13 +4,18 @@ import { Wallet } from 'ethers/wallet'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
+import {
+  laterTimeIn,
+  parseSecret,
+  type SiteSecret,
+  secretText,
+} from '../../registry-contract/signed/site-secret.ts'
 import { answerFrom } from '../key-value/edge-messages.ts'
 import { openSqliteStore } from '../key-value/io/sqlite-store.ts'
 import { mayHandOver } from '../key-value/key-value.ts'
 import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
-import { laterTimeIn, parseSecret, type SiteSecret, secretText } from './site-secret.ts'
 import { createSecretCheck, createSiteSecrets, type SiteSecrets, withSecrets } from './site-secrets.ts'
 
 const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]

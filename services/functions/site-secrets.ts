@@ -10,12 +10,6 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { keyIdOf } from '../../content/private-files.ts'
-import type { Host } from '../host.ts'
-import type { ReplicatedValues } from '../key-value/replicated-values.ts'
-import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
-import type { StoredValue, ValueStore } from '../key-value/value-store.ts'
-import { labelOfTenure, type Tenures } from '../tenures.ts'
-import { noSecrets, type SecretValues } from './options-file.ts'
 import {
   changedLater,
   parseSecret,
@@ -23,7 +17,13 @@ import {
   type SiteSecret,
   secretsPurpose,
   signerOfSecret,
-} from './site-secret.ts'
+} from '../../registry-contract/signed/site-secret.ts'
+import type { Host } from '../host.ts'
+import type { ReplicatedValues } from '../key-value/replicated-values.ts'
+import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
+import type { StoredValue, ValueStore } from '../key-value/value-store.ts'
+import { labelOfTenure, type Tenures } from '../tenures.ts'
+import { noSecrets, type SecretValues } from './options-file.ts'
 
 /** Encrypts for this edge alone. */
 export interface OwnSeal {

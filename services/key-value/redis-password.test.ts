@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers'
+import {
+  decodePassword,
+  encodePassword,
+  type PasswordBinding,
+  passwordText,
+} from '../../registry-contract/signed/redis-password.ts'
 import { authenticate } from './io/open-redis-server.ts'
-import { decodePassword, encodePassword, type PasswordBinding, passwordText } from './redis-password.ts'
 
 const wallet = new Wallet(`0x${'11'.repeat(32)}`)
 const signer = wallet.address.toLowerCase()

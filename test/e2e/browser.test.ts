@@ -111,8 +111,13 @@ describe('a browser', { skip: missing }, () => {
       errorCodeOf(dashboard, token, { command, arguments: words })
     assert.equal(await run('stats', 'one', 'two'), undefined)
     assert.equal(await run('stats', 'one', 'shop'), 'access/denied')
-    for (const command of ['logs', 'secret list', 'kv list'])
-      assert.equal(await run(command, 'shop'), 'access/denied', command)
+    assert.equal(await run('logs', 'shop'), 'access/denied')
+    for (const name of ['secret.list', 'value.list'] as const)
+      assert.equal(
+        await errorCodeOf(dashboard, token, { name, input: { site: 'shop' } }),
+        'access/denied',
+        name,
+      )
     const stranger = await ownerPage.evaluate<string>("sessionStorage['inxt-token']")
     const request = { name: 'deny.list', input: { server: network.edges[0]!.address } } as const
     assert.equal(await errorCodeOf(dashboard, stranger, request), 'access/denied')

@@ -22,13 +22,13 @@ const guide = (section: string): Promise<string[]> => commandsIn('publishing/key
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
   const tokens = new Map<string, string>()
-  let [folder, origin, invitation] = ['', '', '']
+  let [folder, origin, invitation, edgeData] = ['', '', '', '']
 
   before(async () => {
     const network = await startTeamNetwork(1, stack)
     const { address, httpPort } = network.edges[0]!
     ;[folder, origin] = [network.folder, `http://${address}:${httpPort}`]
-    invitation = network.invitation
+    ;[invitation, edgeData] = [network.invitation, network.edges[0]!.data]
     for (const name of ['ada', 'bob'])
       await succeed(name, `inxt network join ${network.invitation} --as ${name}`)
   })
@@ -169,14 +169,15 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.doesNotMatch(await succeed('bob', 'inxt key list'), /acme|\/old/)
   })
 
-  test('programs use the library as a member and with a key', async () => {
+  async function runProgram(who: string, text: string): Promise<string> {
     const library = pathToFileURL(join(projectRoot, 'client', 'inxt.ts')).href
-    const runProgram = async (who: string, text: string): Promise<string> => {
-      await mkdir(join(folder, who, 'site'), { recursive: true })
-      await writeFile(join(folder, who, 'site', 'index.html'), 'by the library')
-      await writeFile(join(folder, who, 'program.mjs'), text.replace("'inxt'", `'${library}'`))
-      return succeed(who, `'${process.execPath}' program.mjs`)
-    }
+    await mkdir(join(folder, who, 'site'), { recursive: true })
+    await writeFile(join(folder, who, 'site', 'index.html'), 'by the library')
+    await writeFile(join(folder, who, 'program.mjs'), text.replace("'inxt'", `'${library}'`))
+    return succeed(who, `'${process.execPath}' program.mjs`)
+  }
+
+  test('programs use the library as a member and with a key', async () => {
     const asMember = `import * as inxt from 'inxt'
       const { name } = await inxt.joinNetwork({ invitation: '${invitation}', member: 'ada' })
       const network = await inxt.openNetwork(name)
@@ -248,5 +249,71 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
       await revokeKey({ network: await openNetwork('cdn.test'), name: 'saver' })`
     await runProgram('ada', revoking)
     await refuse('saver', `'${process.execPath}' program.mjs`, /revoked/)
+  })
+
+  test('a program changes the data, the secrets and the deploy key of a site', async () => {
+    const program = `import * as inxt from 'inxt'
+      import { readFile } from 'node:fs/promises'
+      const site = { network: await inxt.openNetwork('cdn.test'), site: 'scripted' }
+      const object = { ...site, bucket: 'files', key: 'a/b' }
+      await inxt.downloadObject({ ...object, file: 'copy' })
+      const keys = async () => [(await inxt.listValues(site)).keys, (await inxt.listObjects(object)).objects]
+      const before = (await keys()).flat().map(({ key }) => key)
+      await inxt.deleteValue(object)
+      await inxt.deleteObject(object)
+      await inxt.setSecrets({ ...site, values: { GONE: 'a', KEPT: async () => 'b' }, isPreview: true })
+      await inxt.deleteSecret({ ...site, key: 'GONE', isPreview: true })
+      const { address } = await inxt.createDeployKey({ ...site, file: 'deploy.json', scopes: ['logs'] })
+      const [listed] = await inxt.listDeployKeys(site)
+      const { revoked } = await inxt.revokeDeployKey(site)
+      console.log(JSON.stringify({
+        copy: await readFile('copy', 'utf8'),
+        keys: [before, (await keys()).flat()],
+        secrets: (await inxt.listSecrets(site)).map(({ key, isPreview }) => [key, isPreview]),
+        deployKey: [listed.address === address, listed.scopes, revoked === address, await inxt.listDeployKeys(site)],
+      }))`
+    assert.deepEqual(JSON.parse(await runProgram('ada', program)), {
+      copy: 'stored',
+      keys: [['a/b', 'a/b'], []],
+      secrets: [['KEPT', true]],
+      deployKey: [true, ['logs'], true, []],
+    })
+  })
+
+  test('the program of an administrator invites, changes a role, and removes only what it approves', async () => {
+    await succeed('ada', `inxt network role ada administrator --data ${edgeData}`)
+    await succeed('bob', 'inxt key new doomed --site mysite')
+    const program = `import * as inxt from 'inxt'
+      const team = { network: await inxt.openNetwork('cdn.test') }
+      const made = []
+      for (const role of ['publisher', 'edge', 'administrator']) made.push(await inxt.inviteMember({ ...team, role }))
+      const open = async () => (await inxt.listMembers(team)).invitations.map(({ id }) => id)
+      const before = await open()
+      await inxt.revokeInvitation({ ...team, id: made[0].id })
+      const left = await open()
+      const bob = { ...team, member: 'bob' }
+      const { after } = await inxt.setRole({ ...bob, role: 'publisher', sites: ['mysite'] })
+      const { keys } = await inxt.previewRemoval(bob)
+      const refusal = await inxt.removeMember(bob).catch(error => error.code)
+      await inxt.removeMember({ ...bob, approve: async ({ member }) => member.name === 'bob' })
+      console.log(JSON.stringify({
+        uses: made.map(({ uses }) => uses),
+        ended: before.filter(id => !left.includes(id)).map(id => id === made[0].id),
+        sites: after.sites,
+        isKeyNamed: keys.some(({ name }) => name === 'doomed'),
+        refusal,
+        hasBob: (await inxt.listMembers(team)).members.some(({ name }) => name === 'bob'),
+        last: (await inxt.listChanges({ ...team, limit: 1 })).changes.map(({ by, what }) => by + ' ' + what).join(),
+      }))`
+    const { last, ...seen } = JSON.parse(await runProgram('ada', program))
+    assert.deepEqual(seen, {
+      uses: [20, 20, 1],
+      ended: [true],
+      sites: ['mysite'],
+      isKeyNamed: true,
+      refusal: 'input/declined',
+      hasBob: false,
+    })
+    assert.match(last, /^ada removed .*bob/)
   })
 })

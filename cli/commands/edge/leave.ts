@@ -10,6 +10,7 @@ import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { type Identity, readIdentity } from '../../../overlay/io/identity.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
@@ -24,11 +25,13 @@ import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
+import { printerFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { type CopyOptions, requireOtherCopies } from './only-copies.ts'
 import { ownEndpoint, withUsualPaths } from './settings-file.ts'
 
-interface LeaveOptions extends EdgeOptions, CopyOptions {
+interface LeaveOptions extends EdgeOptions {
+  json: boolean
+  discardCopies?: boolean
   undo: boolean
   yes: boolean
 }
@@ -50,7 +53,8 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
     await requireNotSequencer(chain, wallet)
-    await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, options)
+    if (!options.discardCopies)
+      await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, printerFor(options))
     const { leaveNetwork } = await import('../network/remove.ts')
     await leaveNetwork({ settings, chain, wallet }, options)
     // Containers would outlive the edge.
@@ -59,7 +63,8 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
-  if (step === 'unbond') await requireOtherCopies(chain, { peerKey }, options)
+  if (step === 'unbond' && !options.discardCopies)
+    await requireOtherCopies(chain, { peerKey }, printerFor(options))
   let transaction: string | undefined
   if (step === 'unbond' || step === 'withdraw' || step === 'rebond') {
     const call = operator.calls[step](peerKey)

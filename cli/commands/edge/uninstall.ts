@@ -8,6 +8,7 @@ import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { forgetNetworksOf } from '../../../client/io/network-list.ts'
 import { listMembers } from '../../../client/team/members.ts'
+import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
@@ -20,12 +21,12 @@ import { canAsk } from '../../command-caller.ts'
 import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { edgeAccount } from '../../read-edge-settings.ts'
+import { printerFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
 import { removeOwnEdge } from '../network/remove.ts'
 import { removeHostingService } from './hosting-service.ts'
 import { identityIn, requireNotSequencer } from './leave.ts'
-import { requireOtherCopies } from './only-copies.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
 import { keyFileIn } from './server-files.ts'
 import { ownEndpoint, readSettingsFile, service, withUsualPaths } from './settings-file.ts'
@@ -154,7 +155,7 @@ async function leave(
   await requireNotSequencer(chain, wallet)
   // --discard-copies may be meant for a volume, so it gives up only what no other edge takes.
   const own = ownEndpoint(settings)
-  await requireOtherCopies(chain, { peerKey, own }, { json: options.json }).catch(error => {
+  await requireOtherCopies(chain, { peerKey, own }, printerFor(options)).catch(error => {
     if (!isFault(error)) throw error
     return requireDiscarding(error, options)
   })

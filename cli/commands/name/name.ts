@@ -5,6 +5,7 @@ import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
+import { warnOfSource } from '../../../client/publish/source-warning.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
 import { requireRight } from '../../../client/rights.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -17,11 +18,17 @@ import type { Receipt, Wallet } from '../../../registry-contract/io/wallet/walle
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { confirmExpenses, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
-import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import {
+  createTerminal,
+  durationText,
+  printJson,
+  printWarning,
+  quiet,
+  type Terminal,
+} from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type SendingOptions, type Step, sendSteps } from '../wallet/send-steps.ts'
-import { warnOfSource } from '../warn-of-source.ts'
 import { hashOf } from './parse-contenthash.ts'
 
 export type NameOptions = SendingOptions
@@ -195,7 +202,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
         `\n  deleted later. This applies unless you have run: inxt name hand-over ${label} ${to}`,
     )
-    await warnOfSource(session.chain, label)
+    await warnOfSource(session.chain, label, printWarning)
     // A private network has no cost to confirm.
     if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)
     const transfer = { what: `transfer to ${to}`, done: `${label} is transferred`, call }

@@ -1,11 +1,13 @@
 // Chooses who signs a change of the members: the edge of this server, or the member whose machine this is.
 
 import { accessSync, constants } from 'node:fs'
+import { type SignedRequest, withWallet } from '../../../client/signed-request.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
-import { type AccountOptions, openChainFor } from '../../open-chain.ts'
+import type { AccountOptions } from '../../open-chain.ts'
 import { edgeAccount } from '../../read-edge-settings.ts'
+import { chainRequestFor } from '../../request-for.ts'
 import { service } from '../edge/settings-file.ts'
 import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
 
@@ -18,17 +20,24 @@ export interface Administration {
   readonly settings: Settings | undefined
 }
 
-/** Faults: config/*, chain/*, wallet/*, and input/invalid if `--data` names no edge. */
+/** Faults: config/*, and input/invalid if `--data` names no edge. */
+export async function administrator(
+  options: AdministrationOptions,
+): Promise<{ readonly request: SignedRequest } & Pick<Administration, 'settings'>> {
+  const edge = isOwnEdgeMeant(options) ? await ownSettings(options) : undefined
+  const account = edge ? { ...edgeAccount(edge.data, edge.settings), json: options.json } : options
+  return { request: await chainRequestFor(account), settings: edge?.settings }
+}
+
+/** Faults: those of `administrator`, chain/*, wallet/*. */
 export async function administer<T>(
   options: AdministrationOptions,
   action: (administration: Administration) => Promise<T>,
 ): Promise<T> {
-  const edge = isOwnEdgeMeant(options) ? await ownSettings(options) : undefined
-  await using chain = await openChainFor(edge ? edgeAccount(edge.data, edge.settings) : options)
-  return await action({ chain, wallet: await chain.openWallet(), settings: edge?.settings })
+  const { request, settings } = await administrator(options)
+  return withWallet(request, (chain, wallet) => action({ chain, wallet, settings }))
 }
 
-/** The dashboard names a wallet for its visitors, so they never sign with the key of its server. */
 function isOwnEdgeMeant({ network, wallet, data, config }: AdministrationOptions): boolean {
   if ((network ?? wallet) !== undefined) return false
   if ((data ?? config) !== undefined) return true

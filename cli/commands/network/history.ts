@@ -1,7 +1,8 @@
 // `inxt network history`: who changed what in a private network.
 
-import { readHistory } from '../../../client/team/history.ts'
-import { type AccountOptions, openChainFor } from '../../open-chain.ts'
+import { listChanges } from '../../../client/team/team-requests.ts'
+import type { AccountOptions } from '../../open-chain.ts'
+import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../publication-options.ts'
 
@@ -12,8 +13,7 @@ export async function networkHistory(
   subject: string | undefined,
   options: AccountOptions & { json: boolean; limit: number },
 ): Promise<void> {
-  await using chain = await openChainFor(options)
-  const history = await readHistory(chain, { subject, limit: options.limit, hasSecrets: true })
+  const history = await listChanges({ ...(await chainRequestFor(options)), subject, limit: options.limit })
   for (const gap of history.gaps) printWarning(gap)
   if (options.json) return printJson(history)
   const terminal = createTerminal()

@@ -1,6 +1,5 @@
 // What `inxt network remove` and `assign` say before they move names and domains, in a network that is no team.
 
-import { Fault } from '../../../base/fault.ts'
 import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
@@ -13,42 +12,15 @@ export interface Parties {
   readonly names: readonly string[]
 }
 
-/** Standard error has the question, so that it also appears with --json. Faults: edge/failed, input/declined. */
+/** Standard error has the question, so that it also appears with --json. Fault input/declined. */
 export async function confirmInheritance(
   plan: InheritancePlan,
   parties: Parties,
   yes: boolean,
 ): Promise<void> {
-  requireInheritable(plan, parties.names)
   const lines = inheritanceLines(plan, parties)
   if (lines.length > 0) createTerminal(process.stderr).line(`\n  ${lines.join('\n  ')}\n`)
   if (parties.names.length > 0) await requireConsent(yes)
-}
-
-/** Throws Fault edge/failed if an edge would drop what the plan moves. */
-function requireInheritable({ earlierEdges, domains }: InheritancePlan, names: readonly string[]): void {
-  const lost = [...names, ...domains.map(({ domain }) => domain)]
-  if (earlierEdges.length === 0 || lost.length === 0) return
-  throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
-    meaning:
-      'Edges of release 0.3.0 would stop the domains and functions, and drop secrets and values. Nothing was changed.',
-    hint: 'Upgrade and restart these edges first.',
-  })
-}
-
-/** Throws Fault input/invalid if a removal would end zone transfers. */
-export function requireTransfersKept(
-  { dnsKeys }: InheritancePlan,
-  leaver: string,
-  isAccepted: boolean,
-): void {
-  const used = dnsKeys.filter(({ servers }) => servers.length > 0)
-  if (used.length === 0 || isAccepted) return
-  const transfers = used.map(({ domain, servers }) => `${domain} with ${servers.join(', ')}`)
-  throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
-    meaning: `They use keys that ${leaver} made, which end with the removal. Nothing was changed.`,
-    hint: 'Assign the sites first, and let the heir set up new keys. To remove the member now, add --stop-transfers.',
-  })
 }
 
 export function expiryLines(

@@ -1,13 +1,13 @@
 // `inxt network invite` and `inxt network revoke`.
 
-import { invite, revokeInvitation } from '../../../client/team/invitations.ts'
 import { invitationId, type MemberRole } from '../../../client/team/members.ts'
+import { inviteMember, revokeInvitation } from '../../../client/team/team-requests.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { invitationAddress } from '../../../registry-contract/built-in/io/members.ts'
 import { siteLabel } from '../../project.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { counted, timeText } from '../publication-options.ts'
-import { type AdministrationOptions, administer } from './administration.ts'
+import { type AdministrationOptions, administrator } from './administration.ts'
 import { readInvitation } from './read-invitation.ts'
 import { roleText } from './role-text.ts'
 
@@ -18,9 +18,9 @@ export async function networkInvite(
 ): Promise<void> {
   const { hours, uses } = options
   const sites = await Promise.all(options.site.map(siteLabel))
-  const made = await administer(options, ({ chain, wallet, settings }) =>
-    invite(chain, wallet, { role, sites, hours, uses, edgeDefaults: settings && edgeDefaultsOf(settings) }),
-  )
+  const { request, settings } = await administrator(options)
+  const edgeDefaults = settings && edgeDefaultsOf(settings)
+  const made = await inviteMember({ ...request, role, sites, hours, uses, edgeDefaults })
   if (options.json) return printJson(made)
   process.stdout.write(`${made.invitation}\n`)
   const { line } = createTerminal(process.stderr)
@@ -34,7 +34,7 @@ export async function networkRevoke(typed: string, options: AdministrationOption
   const id = /^[0-9a-f]{8}$/.test(typed)
     ? typed
     : invitationId({ key: invitationAddress(await readInvitation(typed)) })
-  await administer(options, ({ chain, wallet }) => revokeInvitation(chain, wallet, id))
+  await revokeInvitation({ ...(await administrator(options)).request, id })
   if (options.json) return printJson({ revoked: id })
   createTerminal().line(`\n  The invitation ${id} is revoked. Those who have used it stay members.\n`)
 }

@@ -1,33 +1,27 @@
 // `inxt network members`, `role` and `assign`: who takes part in a private network, and what each one may do.
 
 import { Fault } from '../../../base/fault.ts'
-import { planInheritance } from '../../../client/plan-inheritance.ts'
-import { answeringEdges } from '../../../client/team/ghosts.ts'
-import { findMember, listMembers, requireAdministrator } from '../../../client/team/members.ts'
-import { grantSites, setRole } from '../../../client/team/roles.ts'
+import { planInheritance, requireInheritable } from '../../../client/plan-inheritance.ts'
+import { findMember, requireAdministrator } from '../../../client/team/members.ts'
+import { grantSites } from '../../../client/team/roles.ts'
+import { listMembers, setRole } from '../../../client/team/team-requests.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
-import { type NetworkOptions, openChainFor } from '../../open-chain.ts'
+import type { NetworkOptions } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
+import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { confirmAccessChange } from '../confirm-access-change.ts'
+import { confirmAccessChange, warnOfLateEdges } from '../confirm-access-change.ts'
 import { timeText } from '../publication-options.ts'
-import { type AdministrationOptions, administer } from './administration.ts'
+import { type AdministrationOptions, administer, administrator } from './administration.ts'
 import { confirmInheritance } from './inheritance-text.ts'
 import { roleText, sitesText } from './role-text.ts'
 
 export async function networkMembers(options: NetworkOptions & { json: boolean }): Promise<void> {
-  await using chain = await openChainFor(options)
-  const list = await listMembers(chain)
-  const answering = await answeringEdges(chain)
-  const { isTeam, sequencer } = list
-  const members = list.members.map(member => ({
-    ...member,
-    isAnswering: member.peerKey === undefined ? undefined : answering.has(member.peerKey),
-  }))
-  const invitations = list.invitations.map(({ key: _, ...terms }) => terms)
-  if (options.json) return printJson({ ...list, members, invitations })
+  const list = await listMembers(await chainRequestFor(options))
+  if (options.json) return printJson(list)
+  const { isTeam, sequencer, members, invitations } = list
   const terminal = createTerminal()
   const inTeam = (...cells: string[]): string[] => (isTeam ? cells : [])
   terminal.line()
@@ -63,19 +57,17 @@ export async function networkRole(
   options: AdministrationOptions & { site: string[] },
 ): Promise<void> {
   const sites = await Promise.all(options.site.map(siteLabel))
-  await administer(options, async ({ chain, wallet }) => {
-    const { before, after, endedInvitations, block } = await setRole(chain, wallet, { member, role, sites })
-    const isChanged = block !== undefined
-    const unconfirmedEdges = isChanged ? await confirmAccessChange(chain, block, options) : []
-    if (options.json) return printJson({ ...after, isChanged, endedInvitations, unconfirmedEdges })
-    const { line } = createTerminal()
-    if (!isChanged) return line(`\n  ${after.name} is ${roleText(after)} already. Nothing was changed.\n`)
-    line(`\n  ${after.name} is ${roleText(after)} now, and was ${roleText(before)}.`)
-    line(`  The keys that ${after.name} made have at most these rights. \`inxt key list\` shows them.`)
-    line('  The same holds for passwords, service registrations, and the keys of domains and zone transfers.')
-    if (endedInvitations.length > 0) line(`  These invitations have ended: ${endedInvitations.join(', ')}.`)
-    line()
-  })
+  const change = await setRole({ ...(await administrator(options)).request, member, role, sites })
+  warnOfLateEdges(change)
+  const { before, after, isChanged, endedInvitations, unconfirmedEdges = [] } = change
+  if (options.json) return printJson({ ...after, isChanged, endedInvitations, unconfirmedEdges })
+  const { line } = createTerminal()
+  if (!isChanged) return line(`\n  ${after.name} is ${roleText(after)} already. Nothing was changed.\n`)
+  line(`\n  ${after.name} is ${roleText(after)} now, and was ${roleText(before)}.`)
+  line(`  The keys that ${after.name} made have at most these rights. \`inxt key list\` shows them.`)
+  line('  The same holds for passwords, service registrations, and the keys of domains and zone transfers.')
+  if (endedInvitations.length > 0) line(`  These invitations have ended: ${endedInvitations.join(', ')}.`)
+  line()
 }
 
 export async function networkAssign(
@@ -95,6 +87,7 @@ export async function networkAssign(
       const names = [{ ...record, label: name }]
       const plan = await planInheritance(chain, { account: owner, names, isRemoved: false })
       const leaver = members.find(({ account }) => account === owner)?.name ?? owner
+      requireInheritable(plan, [name])
       await confirmInheritance(plan, { leaver, heir: heir.name, names: [name] }, options.yes)
       block = (await new Members(chain.reader, chain.addresses).assign(wallet, name, heir.account))
         .blockNumber

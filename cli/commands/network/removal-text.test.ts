@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { servicesBy } from '../../../client/team/ending-services.ts'
+import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
 import { recordText } from '../../../services/discovery/record-text.ts'
 import { owner, signedRegistration, stranger } from '../../../services/discovery/testing-registrations.ts'
-import { servicesBy } from './ending-services.ts'
-import { needsConsent, removalLines } from './removal-text.ts'
+import { removalLines } from './removal-text.ts'
 
 const plan: RemovalPlan = {
   member: { name: 'ben', role: 'publisher' } as RemovalPlan['member'],

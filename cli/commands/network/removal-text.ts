@@ -1,42 +1,19 @@
 // What `inxt network remove` says before it removes a member from a team.
 
-import { Fault } from '../../../base/fault.ts'
+import type { EndingServices } from '../../../client/team/ending-services.ts'
+import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
 import { listed } from '../publication-options.ts'
-import type { EndingServices } from './ending-services.ts'
 import { expiryLines } from './inheritance-text.ts'
 
 type Removal = RemovalPlan & EndingServices
 
-/** Standard error has the question, so that it also appears with --json. Faults: input/*. */
-export async function confirmRemoval(
-  plan: Removal,
-  choices: RemovalChoices,
-  { yes, stopTransfers }: { readonly yes: boolean; readonly stopTransfers?: boolean },
-): Promise<void> {
-  if (!choices.keepsKeys && !stopTransfers) requireNoTransfers(plan)
+/** Standard error has the question, so that it also appears with --json. Fault input/declined. */
+export async function confirmRemoval(plan: Removal, choices: RemovalChoices, yes: boolean): Promise<void> {
   createTerminal(process.stderr).line(`\n  ${removalLines(plan, choices).join('\n  ')}\n`)
   if (needsConsent(plan, choices)) await requireConsent(yes)
-}
-
-/** An edge is often removed because edges do not answer, so that alone is no reason to ask. */
-export function needsConsent(plan: Removal, { keepsKeys }: RemovalChoices): boolean {
-  const unread = plan.member.role === 'edge' ? [] : [...plan.unreadDomains, ...plan.unreadSites]
-  const keys = keepsKeys ? [] : keyTexts(plan)
-  return [keys, plan.services, plan.expiringZones, unread].some(list => list.length > 0)
-}
-
-function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
-  const transfers = dnsKeys.flatMap(({ domain, servers }) =>
-    servers.length === 0 ? [] : `${domain} with ${servers.join(', ')}`,
-  )
-  if (transfers.length === 0) return
-  throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
-    meaning: `They use keys that ${member.name} made, which end with the removal. Nothing was changed.`,
-    hint: 'Keep each key with `inxt key dns adopt`, or give `inxt network remove` --keep-keys or --stop-transfers.',
-  })
 }
 
 const keyTexts = ({ keys, deployKeys, dnsKeys }: RemovalPlan): string[] => [

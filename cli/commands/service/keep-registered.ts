@@ -3,11 +3,11 @@
 import { spawn } from 'node:child_process'
 import { withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import type { Offer, Registrar, ServiceKind } from '../../../client/discovery/registrar.ts'
 import type { SignedRecord } from '../../../overlay/records/record.ts'
 import { CheckResults } from '../../../services/health-reports.ts'
 import { probe } from '../../../services/io/health-check.ts'
 import { printWarning } from '../../terminal.ts'
-import type { Offer, Registrar, ServiceKind } from './registrar.ts'
 
 export interface Keeping {
   readonly leaseMs: number

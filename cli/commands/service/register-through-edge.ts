@@ -4,16 +4,18 @@ import { createHash } from 'node:crypto'
 import { targetOf } from '../../../base/api/route.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { type NearestEdge, nearestEdge } from '../../../client/discovery/edge-requests.ts'
+import { openMachineKey } from '../../../client/discovery/machine-key.ts'
+import { typeOf } from '../../../client/discovery/registered-services.ts'
+import type { Offer, ServiceKind } from '../../../client/discovery/registrar.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { hostLabelOf } from '../../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, tcpTunnelName } from '../../../services/discovery/api.ts'
 import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
 import { findEdges } from '../../open-chain.ts'
 import { printJson, printWarning } from '../../terminal.ts'
-import { type NearestEdge, nearestEdge } from './edge-requests.ts'
 import { carryRequests } from './edge-tunnel.ts'
 import { type Keeping, keepRegistered, localCheck, warnOfHealth } from './keep-registered.ts'
-import { openMachineKey } from './machine-key.ts'
 import {
   addressOf,
   awaitEdges,
@@ -22,10 +24,8 @@ import {
   type Opened,
   openFor,
   type RegisterOptions,
-  typeOf,
   untilShutdown,
 } from './register.ts'
-import type { Offer, ServiceKind } from './registrar.ts'
 
 const webType = '_http._tcp'
 const edgesWanted = 2

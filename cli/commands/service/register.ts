@@ -5,20 +5,32 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
+import type { NearestEdge, ServicesQuery } from '../../../client/discovery/edge-requests.ts'
+import { nearestEdge, readServices } from '../../../client/discovery/edge-requests.ts'
+import {
+  everyService,
+  listServices,
+  openRegistrar,
+  removeService,
+  type ServiceRequest,
+  setServiceState,
+  typeOf,
+} from '../../../client/discovery/registered-services.ts'
+import {
+  type Offer,
+  type Registrar,
+  readerQuery,
+  type ServiceKind,
+} from '../../../client/discovery/registrar.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
-import {
-  decodeRegistration,
-  encodeText,
-  parseRegistrationKey,
-  registrationKey,
-} from '../../../overlay/records/dns-sd-registration.ts'
-import type { SignedRecord } from '../../../overlay/records/record.ts'
+import { encodeText, registrationKey } from '../../../overlay/records/dns-sd-registration.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
 import { domainBelow } from '../../../services/discovery/instance.ts'
 import { probe } from '../../../services/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
+import { requestFor } from '../../request-for.ts'
 import {
   createTerminal,
   durationText,
@@ -28,11 +40,7 @@ import {
   type Terminal,
 } from '../../terminal.ts'
 import { counted, type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
-import type { NearestEdge, ServicesQuery } from './edge-requests.ts'
-import { nearestEdge, readServices } from './edge-requests.ts'
 import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
-import { openServiceKey } from './owner-permission.ts'
-import { type Offer, Registrar, readerQuery, recordsIn, type ServiceKind } from './registrar.ts'
 
 export interface RegisterOptions extends PublishingOptions {
   type: string
@@ -138,18 +146,8 @@ export async function openFor(
   const domain = domainBelow(under, network.suffix)
   const terminal = options.json ? quiet : createTerminal()
   if (options.allow?.length) await warnOfEarlierEdges(network.edges, domain)
-  const nearest = await nearestEdge(network.edges, domain)
-  const edges = [nearest.edge, ...network.edges.filter(edge => edge !== nearest.edge)]
-  const session = sessionOptions(options, network, terminal)
-  return {
-    network,
-    edges,
-    terminal,
-    domain,
-    nearest,
-    query: () => readerQuery(network.suffix, domain),
-    registrar: new Registrar(await openServiceKey(network.suffix), network.suffix, edges, session),
-  }
+  const opened = await openRegistrar({ ...sessionOptions(options, network, terminal), under })
+  return { ...opened, network, terminal, query: () => readerQuery(network.suffix, domain) }
 }
 
 async function warnOfEarlierEdges(edges: readonly NetworkEdge[], domain: string): Promise<void> {
@@ -159,11 +157,6 @@ async function warnOfEarlierEdges(edges: readonly NetworkEdge[], domain: string)
 }
 
 export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)
-
-/** `http` and `_http._tcp` are the same. */
-export function typeOf(text: string): string {
-  return /^[a-z0-9-]+$/i.test(text) ? `_${text.toLowerCase()}._tcp` : text.toLowerCase()
-}
 
 /** A single address is a network too. */
 export function networkOf(text: string): string {
@@ -256,16 +249,10 @@ interface ListOptions extends NetworkOptions {
   type?: string
 }
 
-async function everyService({ suffix }: Network, domain: string): Promise<ServicesQuery> {
-  return { state: 'any', ...(await readerQuery(suffix, domain)) }
-}
-
 export async function serviceList(typed: string, options: ListOptions): Promise<void> {
   const network = await findEdges(options)
   const domain = domainBelow(typed, network.suffix)
-  const { answer } = await nearestEdge(network.edges, domain, await everyService(network, domain))
-  const type = options.type === undefined ? undefined : typeOf(options.type)
-  const services = answer.services.filter(service => type === undefined || service.type === type)
+  const services = await listServices({ network, under: typed, type: options.type })
   if (options.json) return printJson(services)
   const terminal = createTerminal()
   terminal.line()
@@ -333,60 +320,22 @@ interface ChangeOptions extends PublishingOptions {
   end?: boolean
 }
 
-/** Returns the registrations with that name, of all machines. */
-async function recordsNamed(
-  name: string,
-  { type, host }: ChangeOptions,
-  { network, domain }: Opened,
-): Promise<SignedRecord[]> {
-  const query = { ...(await everyService(network, domain)), records: 'all' }
-  return recordsIn((await nearestEdge(network.edges, domain, query)).answer).filter(({ key, value }) => {
-    const kind = parseRegistrationKey(key)
-    if (kind?.domain !== domain || (type !== undefined && kind.type !== typeOf(type))) return false
-    const registration = decodeRegistration(value, key)
-    return registration.name === name && (host === undefined || registration.hosts.includes(host))
-  })
-}
-
-function noService(what: string, domain: string): Fault {
-  return new Fault('input/invalid', `${what} below ${domain}`, {
-    hint: `See all of them: inxt service list ${domain}`,
-  })
-}
-
-/** Without --host, it removes this machine's registrations, or those of the only other machine with that name. */
 export async function serviceRemove(name: string, options: ChangeOptions): Promise<void> {
-  const opened = await openFor(options.under, options)
-  const { registrar, domain } = opened
-  let named = await recordsNamed(name, options, opened)
-  // A machine sees private services only once its key is admitted, and admitting registers a free name.
-  if (named.length === 0 && options.host !== undefined) {
-    await registrar.admit(domain)
-    named = await recordsNamed(name, options, opened)
-  }
-  const own = named.filter(record => registrar.isOwn(record))
-  const records = own.length > 0 && options.host === undefined ? own : named
-  if (records.length === 0) throw noService(`there is no service ${JSON.stringify(name)}`, domain)
-  if (options.host === undefined && new Set(records.map(({ publisher }) => publisher)).size > 1)
-    throw noService(`name one with --host: several machines have the service ${JSON.stringify(name)}`, domain)
-  for (const record of records)
-    await (own.includes(record) ? registrar.withdraw(record) : registrar.remove(record))
-  if (options.json) return printJson({ name, domain: opened.domain, removed: records.length })
-  opened.terminal.line(`\n  ${name} is removed from ${opened.domain}.${opened.network.suffix}.\n`)
+  const request = await changeRequest(name, options)
+  const { domain, removed } = await removeService(request)
+  if (options.json) return printJson({ name, domain, removed })
+  createTerminal().line(`\n  ${name} is removed from ${domain}.${request.network.suffix}.\n`)
 }
 
 export async function serviceMaintenance(name: string, options: ChangeOptions): Promise<void> {
-  const opened = await openFor(options.under, options)
   const state = options.end ? 'passing' : 'maintenance'
-  const named = await recordsNamed(name, options, opened)
-  const own = named.filter(record => opened.registrar.isOwn(record))
-  if (own.length === 0)
-    throw noService(`this machine has registered no service ${JSON.stringify(name)}`, opened.domain)
-  for (const { key, value, expiresAt } of own) {
-    const { admission: _, ...offer } = decodeRegistration(value, key)
-    await opened.registrar.register(parseRegistrationKey(key)!, { ...offer, state }, expiresAt - Date.now())
-  }
-  if (options.json) return printJson({ name, domain: opened.domain, state })
+  const { domain } = await setServiceState({ ...(await changeRequest(name, options)), state })
+  if (options.json) return printJson({ name, domain, state })
   const text = options.end ? 'is in answers again' : 'is out of answers. End this with --end'
-  opened.terminal.line(`\n  ${name} ${text}.\n`)
+  createTerminal().line(`\n  ${name} ${text}.\n`)
+}
+
+async function changeRequest(name: string, options: ChangeOptions): Promise<ServiceRequest> {
+  const { under, type, host } = options
+  return { ...(await requestFor(options)), name, under, type, host }
 }

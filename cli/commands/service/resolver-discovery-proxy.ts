@@ -3,9 +3,9 @@
 
 import { join } from 'node:path'
 import type { Log } from '../../../base/io/log.ts'
+import { serviceFolder } from '../../../client/discovery/settings-folder.ts'
 import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { proxyFileName, startProxy } from '../../../services/discovery/io/discovery-proxy.ts'
-import { serviceFolder } from './settings-folder.ts'
 
 /** Edges that are tried for a registration. */
 const edgesMax = 8
@@ -14,11 +14,11 @@ export function startResolverProxy({ edges }: ResolverNetwork, log: Log): AsyncD
   return startProxy({
     file: join(serviceFolder(), proxyFileName),
     // Most resolvers show no network and need not load this.
-    identity: async () => (await import('./machine-key.ts')).openMachineKey(),
+    identity: async () => (await import('../../../client/discovery/machine-key.ts')).openMachineKey(),
     edge: () => undefined,
     isTied: false,
     async submit(record) {
-      const { sendRecord } = await import('./edge-requests.ts')
+      const { sendRecord } = await import('../../../client/discovery/edge-requests.ts')
       await sendRecord(edges().slice(0, edgesMax), record)
     },
     log,

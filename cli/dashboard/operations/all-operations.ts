@@ -3,10 +3,16 @@
 import type { InferInput } from '../../../base/schema.ts'
 import { domainOperations } from './domains.ts'
 import { edgeOperations } from './edges.ts'
+import { keyOperations } from './keys.ts'
+import { memberOperations } from './members.ts'
 import type { Operation } from './operation.ts'
+import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
 
 export const operations = {
+  ...keyOperations,
+  ...memberOperations,
+  ...siteDataOperations,
   ...siteOperations,
   ...domainOperations,
   ...edgeOperations,

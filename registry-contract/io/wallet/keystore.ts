@@ -119,6 +119,9 @@ export async function openKeystore(keystore: Keystore, passphrase: string, file:
   throw new Fault('state/broken', `${file} contains the key of another address than it states.`)
 }
 
+/** With fewer characters, scrypt does not protect the key. */
+export const passphraseLengthMin = 8
+
 export interface NewKeystore {
   readonly file: string
   readonly passphrase: string

@@ -2,8 +2,8 @@
 
 import type { Socket } from 'node:net'
 import { isFault } from '../../../base/fault.ts'
+import { decodePassword } from '../../../registry-contract/signed/redis-password.ts'
 import type { Host } from '../../host.ts'
-import { decodePassword } from '../redis-password.ts'
 import { type ConnectionOptions, RedisConnection } from './redis-connection.ts'
 import { passwordCheckMs, type RedisServerOptions, serveRedis } from './redis-server.ts'
 

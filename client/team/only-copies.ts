@@ -1,24 +1,19 @@
 // The step before an edge leaves or is removed: other edges take over what only it stores.
 
-import { Fault } from '../../../base/fault.ts'
-import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import { awaitSharedValues, copiesAt, handOverCopies } from '../../../client/hand-over-copies.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { createTerminal, printWarning, quiet } from '../../terminal.ts'
-
-export interface CopyOptions {
-  json: boolean
-  discardCopies?: boolean
-}
+import { Fault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { awaitSharedValues, copiesAt, handOverCopies } from '../hand-over-copies.ts'
+import { createSteps } from '../progress.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** This server's edge is called at `own`, and must answer. Faults: content/missing, net/unreachable, chain/*. */
 export async function requireOtherCopies(
   { rpc, addresses }: OpenChain,
   { peerKey, own }: { readonly peerKey?: string | undefined; readonly own?: EdgeEndpoint },
-  { json, discardCopies }: CopyOptions,
+  { onProgress, onWarning }: Pick<SignedRequest, 'onProgress' | 'onWarning'>,
 ): Promise<void> {
-  if (discardCopies) return
   const edges = (await edgesOn(rpc, addresses)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
   const leaving = own ? { peerKey: peerKey!, ...own } : edges.find(edge => edge.peerKey === peerKey)
   if (leaving === undefined) return
@@ -26,16 +21,15 @@ export async function requireOtherCopies(
   if (copies === undefined) {
     const silence = `${leaving.address} does not answer`
     if (own === undefined)
-      return printWarning(`${silence}, so what only it stores is lost. \`inxt status\` names such sites`)
+      return onWarning?.(`${silence}, so what only it stores is lost. \`inxt status\` names such sites`)
     throw new Fault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
       hint: 'Start the edge, and run the command again. --discard-copies gives such copies up.',
     })
   }
-  const terminal = json ? quiet : createTerminal()
   const others = edges.filter(edge => edge.peerKey !== peerKey)
   if (copies.length > 0)
-    await terminal.step(`other edges store every version that ${leaving.address} has`, () =>
+    await createSteps(onProgress).step(`other edges store every version that ${leaving.address} has`, () =>
       handOverCopies({ copies, others }),
     )
   await awaitSharedValues(leaving, others.length === 0 ? 0 : undefined)

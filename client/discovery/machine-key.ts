@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Identity, openIdentity } from '../../../overlay/io/identity.ts'
+import { type Identity, openIdentity } from '../../overlay/io/identity.ts'
 import { serviceFolder } from './settings-folder.ts'
 
 const keyFile = (): string => join(serviceFolder(), 'key.pem')

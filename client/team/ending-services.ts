@@ -1,13 +1,13 @@
 // Finds the services that end with a member. Edges do not show those with an access list.
 
-import { withoutFault } from '../../../base/fault.ts'
-import { inBatches } from '../../../client/payments/paid-edges.ts'
-import { edgesInRegistry } from '../../../client/registry-from-edges.ts'
-import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { registrationEntry } from '../../../services/discovery/read-registration.ts'
-import { parseRecordText } from '../../../services/discovery/record-text.ts'
-import { nearestEdge, readServices } from '../service/edge-requests.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { registrationEntry } from '../../services/discovery/read-registration.ts'
+import { parseRecordText } from '../../services/discovery/record-text.ts'
+import { nearestEdge, readServices } from '../discovery/edge-requests.ts'
+import { inBatches } from '../payments/paid-edges.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import type { RemovalChoices, RemovalPlan } from './remove-member.ts'
 
 export interface EndingServices {
   readonly services: readonly string[]

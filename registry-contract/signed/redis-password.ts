@@ -7,8 +7,8 @@
 
 import { LRUCache } from 'lru-cache'
 import { textToSign } from '../../base/signed-texts.ts'
-import { isLabel } from '../../registry-contract/names/label.ts'
-import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { isLabel } from '../names/label.ts'
+import { signerOfText } from './signed-text.ts'
 
 export interface PasswordTerms {
   readonly name: string

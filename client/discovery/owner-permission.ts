@@ -4,12 +4,12 @@
 // without the passphrase of the wallet.
 
 import { join } from 'node:path'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { ownName } from '../../../client/publish/point-name.ts'
-import { openSession, type SessionOptions } from '../../../client/publish/publication-session.ts'
-import type { Identity } from '../../../overlay/io/identity.ts'
-import { type Admission, admissionText } from '../../../services/discovery/discovery-admission.ts'
+import { readJson, writeWhole } from '../../base/io/file.ts'
+import type { Identity } from '../../overlay/io/identity.ts'
+import { type Admission, admissionText } from '../../services/discovery/discovery-admission.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { ownName } from '../publish/point-name.ts'
+import { openSession, type SessionOptions } from '../publish/publication-session.ts'
 import { openMachineKey } from './machine-key.ts'
 import { serviceFolder } from './settings-folder.ts'
 

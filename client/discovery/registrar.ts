@@ -1,9 +1,7 @@
 // Signs the registrations of this machine and sends them to the edges.
 
-import { isFault, withoutFault } from '../../../base/fault.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import type { SessionOptions } from '../../../client/publish/publication-session.ts'
-import type { Identity } from '../../../overlay/io/identity.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import type { Identity } from '../../overlay/io/identity.ts'
 import {
   decodeRegistration,
   domainPrefix,
@@ -11,12 +9,14 @@ import {
   parseRegistrationKey,
   type Registration,
   registrationKey,
-} from '../../../overlay/records/dns-sd-registration.ts'
-import { type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
-import type { ServicesResponse } from '../../../services/discovery/api.ts'
-import { siteOf } from '../../../services/discovery/instance.ts'
-import { parseRecordText, recordText } from '../../../services/discovery/record-text.ts'
-import { placeholder, readerType, removalName, removalType } from '../../../services/discovery/removals.ts'
+} from '../../overlay/records/dns-sd-registration.ts'
+import { type SignedRecord, signRecord } from '../../overlay/records/record.ts'
+import type { ServicesResponse } from '../../services/discovery/api.ts'
+import { siteOf } from '../../services/discovery/instance.ts'
+import { parseRecordText, recordText } from '../../services/discovery/record-text.ts'
+import { placeholder, readerType, removalName, removalType } from '../../services/discovery/removals.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import type { SessionOptions } from '../publish/publication-session.ts'
 import { nearestEdge, sendRecord } from './edge-requests.ts'
 import { hasServiceKey } from './machine-key.ts'
 import { openServiceKey, type ServiceKey } from './owner-permission.ts'

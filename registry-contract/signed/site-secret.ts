@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
 import { textToSign } from '../../base/signed-texts.ts'
-import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { signerOfText } from './signed-text.ts'
 
 export const secretBytesMax = 8192
 /** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
@@ -55,4 +55,12 @@ export function parseSecret(json: unknown): SiteSecret | undefined {
 /** Returns the address that signed, in lower case, or undefined for an invalid signature. */
 export function signerOfSecret(name: string, secret: SiteSecret): string | undefined {
   return signerOfText(secretText(name, secret), secret.signature)
+}
+
+/** Every function has these in `env`. */
+export const reservedEnvNames = ['KV', 'ASSETS']
+
+/** Whether functions can have a text under this name in `env`. */
+export function isEnvName(name: unknown): boolean {
+  return typeof name === 'string' && /^[A-Za-z_]\w{0,99}$/.test(name) && !reservedEnvNames.includes(name)
 }

@@ -1,14 +1,14 @@
 // The requests of the commands for services to edges.
 
-import { isEdgeFailure } from '../../../base/api/response.ts'
-import type { QueryOf } from '../../../base/api/route.ts'
-import { Fault } from '../../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { whenRegistered } from '../../../client/publish/upload-missing-blocks.ts'
-import type { SignedRecord } from '../../../overlay/records/record.ts'
-import { discoveryApi, type ServicesResponse } from '../../../services/discovery/api.ts'
-import { recordText } from '../../../services/discovery/record-text.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import type { QueryOf } from '../../base/api/route.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
+import { discoveryApi, type ServicesResponse } from '../../services/discovery/api.ts'
+import { recordText } from '../../services/discovery/record-text.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { whenRegistered } from '../publish/upload-missing-blocks.ts'
 
 const timeoutMs = 3000
 

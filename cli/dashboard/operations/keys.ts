@@ -1,0 +1,70 @@
+// Operations on the keys of programs: those of a team, deploy keys, and Redis passwords.
+
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../../client/keys/deploy-keys.ts'
+import { createKey, listKeys, revokeKey } from '../../../client/keys/key-requests.ts'
+import { createRedisAccess, revokeRedisAccess } from '../../../client/keys/redis-passwords.ts'
+import { flag, listOf, operation, site, text, whole } from './operation.ts'
+
+const name = text(400)
+const scopes = listOf(text(40), 20)
+const dayMs = 86_400_000
+
+export const keyOperations = {
+  'key.list': operation({
+    input: { hasEnded: flag },
+    run: (input, { request }) => listKeys({ ...input, ...request }),
+  }),
+  'key.create': operation({
+    input: {
+      name,
+      sites: v.union([v.literal('all'), listOf(name)]),
+      scopes,
+      days: v.optional(whole(1, 3660)),
+    },
+    run: ({ days, ...input }, { request }) =>
+      createKey({ ...input, ...request, untilAt: days && Date.now() + days * dayMs }),
+  }),
+  'key.revoke': operation({
+    input: { name },
+    run: (input, { request }) => revokeKey({ ...input, ...request }),
+  }),
+  'deployKey.list': operation({
+    input: { site },
+    run: (input, { request }) => listDeployKeys({ ...input, ...request }),
+  }),
+  'deployKey.create': operation({
+    input: { site, scopes, passphrase: v.optional(text(1024), '') },
+    // The visitor gets the text of the key's file, and this machine keeps no copy.
+    async run({ passphrase, ...input }, { request }) {
+      const folder = await mkdtemp(join(tmpdir(), 'inxt-page-'))
+      try {
+        const file = join(folder, 'key.json')
+        const made = await createDeployKey({
+          ...input,
+          ...request,
+          file,
+          keyPassphrase: async () => passphrase,
+        })
+        return { ...made, fileText: await readFile(file, 'utf8') }
+      } finally {
+        await rm(folder, { recursive: true, force: true })
+      }
+    },
+  }),
+  'deployKey.revoke': operation({
+    input: { site },
+    run: (input, { request }) => revokeDeployKey({ ...input, ...request }),
+  }),
+  'redis.create': operation({
+    input: { site, tls: flag },
+    run: (input, { request }) => createRedisAccess({ ...input, ...request }),
+  }),
+  'redis.revoke': operation({
+    input: { site },
+    run: (input, { request }) => revokeRedisAccess({ ...input, ...request }),
+  }),
+}

@@ -1,0 +1,75 @@
+// Operations on what a site stores and runs: secrets, values, its application and its services.
+
+import * as v from 'valibot'
+import { listedKeysMax, valueBytesMax } from '../../../base/api/values.ts'
+import { fromUtf8, utf8 } from '../../../base/bytes.ts'
+import { readApplication } from '../../../client/applications/read-application.ts'
+import { scaleApplication } from '../../../client/applications/scale-application.ts'
+import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
+import { deleteValue, getValue, listValues, putValue } from '../../../client/site-data.ts'
+import { deleteSecret, listSecrets, setSecrets } from '../../../client/site-secrets.ts'
+import { flag, operation, site, text, whole } from './operation.ts'
+
+/** The operations check the exact limits, and name them. */
+const word = text(65_535)
+const number = whole(0, 1_000_000)
+const secret = { site, key: word, isPreview: flag, copies: v.optional(number) }
+
+export const siteDataOperations = {
+  'secret.list': operation({
+    input: { site },
+    run: (input, { request }) => listSecrets({ ...input, ...request }),
+  }),
+  'secret.set': operation({
+    input: { ...secret, value: word },
+    // The command drops the last line break of its input too.
+    run: ({ key, value, ...input }, { request }) =>
+      setSecrets({ ...input, ...request, values: { [key]: value.replace(/\r?\n$/, '') } }),
+  }),
+  'secret.delete': operation({
+    input: secret,
+    run: (input, { request }) => deleteSecret({ ...input, ...request }),
+  }),
+  'value.list': operation({
+    input: {
+      site,
+      prefix: v.optional(word),
+      after: v.optional(word),
+      limit: v.optional(whole(1, listedKeysMax)),
+    },
+    run: (input, { request }) => listValues({ ...input, ...request }),
+  }),
+  'value.get': operation({
+    input: { site, key: word },
+    async run(input, { request }) {
+      const bytes = Buffer.from(await getValue({ ...input, ...request }))
+      return { text: fromUtf8(bytes) ?? null, base64: bytes.toString('base64') }
+    },
+  }),
+  'value.put': operation({
+    input: { site, key: word, value: text(2 * valueBytesMax) },
+    run: (input, { request }) => putValue({ ...input, ...request, value: utf8(input.value) }),
+  }),
+  'value.delete': operation({
+    input: { site, key: word },
+    run: (input, { request }) => deleteValue({ ...input, ...request }),
+  }),
+  'app.status': operation({
+    input: { site },
+    run: (input, { request }) => readApplication(request.network, input.site),
+  }),
+  'app.scale': operation({
+    input: { site, count: number },
+    run: (input, { request }) => scaleApplication(request, input.site, input.count),
+  }),
+  'service.list': operation({
+    input: { site },
+    needs: 'owner',
+    run: (input, { request }) => listServices({ network: request.network, under: input.site }),
+  }),
+  'service.remove': operation({
+    input: { name: word, under: text(253), type: text(253), host: v.optional(text(64)) },
+    needs: 'local',
+    run: (input, { request }) => removeService({ ...input, ...request }),
+  }),
+}

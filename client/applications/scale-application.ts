@@ -1,0 +1,32 @@
+// Changes the number of machines that run an application, by publishing a new version of it.
+
+import { Fault } from '../../base/fault.ts'
+import { applicationFile, countMax, parseApplication } from '../../services/hosting/application.ts'
+import type { SessionOptions } from '../publish/publication-session.ts'
+import { replaceFile } from '../publish/replace-file.ts'
+import { awaitApplication, type RunningApplication } from './await-application.ts'
+import { readApplication, readPublished } from './read-application.ts'
+
+/** Fault input/invalid. */
+export function requireMachineCount(name: string, count: number): void {
+  if (count >= 1 && count <= countMax) return
+  throw new Fault('input/invalid', `an application runs on 1 to ${countMax} machines`, {
+    hint: `To end it: inxt app remove ${name}`,
+  })
+}
+
+/** Returns when the machines run the application. Faults: input/invalid, name/invalid, app/failed, publish/*. */
+export async function scaleApplication(
+  session: SessionOptions,
+  name: string,
+  count: number,
+): Promise<RunningApplication> {
+  requireMachineCount(name, count)
+  const { root } = await readApplication(session.network, name)
+  const before = parseApplication(await readPublished(session.network, root))
+  const most = before.countMax === undefined ? {} : { countMax: Math.max(count, before.countMax) }
+  const changed = JSON.stringify({ ...before, count, ...most })
+  parseApplication(changed) // with volumes there can be one machine only
+  await replaceFile({ ...session, name, root, file: applicationFile, bytes: Buffer.from(changed) })
+  return awaitApplication(session, name)
+}

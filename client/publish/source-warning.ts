@@ -1,0 +1,19 @@
+// A followed source outlives the deploy key or the owner who chose it.
+
+import { readName } from '../../registry-contract/io/read-name.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { followsText } from './point-name.ts'
+
+/** Warns if the site follows a source. Faults of the chain. */
+export async function warnOfSource(
+  { reader, addresses }: OpenChain,
+  name: string,
+  onWarning: ((text: string) => void) | undefined,
+): Promise<void> {
+  const follows = followsText((await readName(reader, addresses, name)).contenthash)
+  if (follows === undefined) return
+  const remains = follows.endsWith(' key')
+    ? 'That key works only while the account that made it may publish.'
+    : 'Whoever controls that name can still publish the site.'
+  onWarning?.(`${name} ${follows}. ${remains} To end this: inxt follow ${name} --stop`)
+}

@@ -1,0 +1,174 @@
+// The secrets of a site: values for its functions that only the edges of the site can read.
+
+import { publisherApi } from '../base/api/publisher.ts'
+import { utf8 } from '../base/bytes.ts'
+import { Fault, isFault } from '../base/fault.ts'
+import { callEdge } from '../base/io/edge-client.ts'
+import { timeAfter } from '../base/ordered-time.ts'
+import { sealBox } from '../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../overlay/peer-id.ts'
+import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
+import { readName } from '../registry-contract/io/read-name.ts'
+import {
+  isEnvName,
+  laterTimeIn,
+  previewMark,
+  secretBytesMax,
+  secretsPurpose,
+  secretText,
+} from '../registry-contract/signed/site-secret.ts'
+import { secretsRoot } from '../registry-contract/signed/upload-grant.ts'
+import { askInTurn } from './ask-in-turn.ts'
+import { admittedEdges } from './edges-of-site.ts'
+import { PrivateEdges } from './io/private-edges.ts'
+import { cidOf } from './publish/point-name.ts'
+import { openChainOf } from './publish/publication-session.ts'
+import { copiesNeeded } from './publish/store-copies.ts'
+import { requireRight } from './rights.ts'
+import { signedGrant } from './signed-grant.ts'
+import { labelOf, openWayToEdges, type SignedRequest } from './signed-request.ts'
+
+export interface SecretRequest extends SignedRequest {
+  readonly site: string
+  /** Means the secrets of previews instead of those of the live site. */
+  readonly isPreview?: boolean | undefined
+  /** The number of edges that must store the change. The default is 2, or 1 with one edge. */
+  readonly copies?: number | undefined
+}
+
+export interface SetSecretsRequest extends SecretRequest {
+  /** The values by their names in `env`. A function is called only if the secret can be sent. */
+  readonly values: Readonly<Record<string, string | (() => Promise<string>)>>
+}
+
+export interface ListedSecret {
+  readonly key: string
+  readonly isPreview: boolean
+  /** The time of the last change, in ms since the epoch. */
+  readonly at: number
+  /** The account that made this change. */
+  readonly by?: string | undefined
+}
+
+const grantMs = 60_000
+const timeoutMs = 10_000
+/** A third signature is needed only if somebody else changes the same secret meanwhile. */
+const signaturesMax = 3
+
+/** Lists the names of the secrets. Nobody can read their values. Faults: access/denied, net/unreachable. */
+export async function listSecrets(
+  request: SignedRequest & { readonly site: string },
+): Promise<ListedSecret[]> {
+  const name = await labelOf(request.site)
+  await using stack = new AsyncDisposableStack()
+  const { edges, wallet, holder } = await openWayToEdges(request, stack)
+  const authorization = await signedGrant(wallet, {
+    name,
+    root: secretsRoot,
+    untilAt: Date.now() + grantMs,
+    holder,
+  })
+  const { secrets } = await askInTurn(edges, edge =>
+    callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
+  )
+  return secrets.map(secret => {
+    const isPreview = secret.key.startsWith(previewMark)
+    return { ...secret, key: secret.key.slice(isPreview ? previewMark.length : 0), isPreview }
+  })
+}
+
+/**
+ * Sets or replaces secrets. If the edges of strangers could read them, `ask` must agree first. Faults: input/invalid,
+ * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
+ */
+export async function setSecrets(request: SetSecretsRequest): Promise<void> {
+  const given = Object.entries(request.values)
+  for (const [key, value] of given) {
+    requireKey(key)
+    if (typeof value !== 'function') requireValue(key, value)
+  }
+  const name = await labelOf(request.site)
+  await change(name, request, async hasStrangers => {
+    if (hasStrangers) await acceptReaders(name, request)
+    const values: Change[] = []
+    for (const [key, value] of given)
+      values.push([key, typeof value === 'function' ? requireValue(key, await value()) : value])
+    return values
+  })
+}
+
+/** Deletes a secret, if it exists. Faults as `setSecrets`. */
+export async function deleteSecret(request: SecretRequest & { readonly key: string }): Promise<void> {
+  requireKey(request.key)
+  await change(await labelOf(request.site), request, async () => [[request.key, null]])
+}
+
+async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): Promise<void> {
+  onWarning?.(
+    `All edges of this network may serve ${name}, so all their operators can read its secrets.\n` +
+      'A zone of your own admits only the edges that you choose (docs/publishing/functions.md).',
+  )
+  if (await ask?.({ kind: 'consent', text: 'Send the secret?' })) return
+  throw new Fault('input/declined', 'The secret was not sent.')
+}
+
+function requireKey(key: string): void {
+  if (!isEnvName(key))
+    throw new Fault('input/invalid', `${JSON.stringify(key)} cannot be the name of a secret`, {
+      hint: 'Use letters, digits and "_", such as API_KEY. KV and ASSETS are taken.',
+    })
+}
+
+function requireValue(key: string, value: string): string {
+  // Reading has replaced bytes of another encoding by this character.
+  if (value.includes('\ufffd')) throw new Fault('input/invalid', `the value of ${key} is not in UTF-8`)
+  const bytes = Buffer.byteLength(value)
+  if (bytes === 0 || bytes > secretBytesMax)
+    throw new Fault(
+      'input/invalid',
+      `the value of ${key} has ${bytes} bytes; it must have 1 to ${secretBytesMax}`,
+    )
+  return value
+}
+
+type Change = readonly [key: string, value: string | null]
+
+async function change(
+  name: string,
+  request: SecretRequest,
+  changesFor: (hasStrangers: boolean) => Promise<readonly Change[]>,
+): Promise<void> {
+  const { edges: live } = request.network
+  await using chain = await openChainOf(request, live)
+  const [{ zonehash }, wallet] = await Promise.all([
+    readName(chain.reader, chain.addresses, name),
+    chain.openWallet(),
+  ])
+  await requireRight(chain, wallet.address, 'secrets', name)
+  await using channel = await PrivateEdges.open(chain)
+  const admitted = await admittedEdges(chain, live, name, cidOf(zonehash))
+  const { network } = channel.holder
+  const copies = copiesNeeded(live.length, request.copies)
+  const send = async (key: string, value: string | null, at: number): Promise<void> => {
+    const secret = { key, value, at, network }
+    const signature = await wallet.sign(secretText(name, secret))
+    const message = utf8(JSON.stringify({ ...secret, signature, copies }))
+    await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
+      const { peer } = await channel.prove({ address })
+      const edge = channel.encrypted({ address, httpPort })
+      const body = sealBox(message, publicKeyOf(peer), secretsPurpose)
+      return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
+    })
+  }
+  const hasStrangers = admitted.isOpen && !isPrivateNetwork(chain.addresses)
+  for (const [key, value] of await changesFor(hasStrangers))
+    for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
+      at = await send(request.isPreview ? previewMark + key : key, value, at).then(
+        () => undefined,
+        error => {
+          const later = isFault(error, 'secret/refused') ? laterTimeIn(error.message) : undefined
+          if (later === undefined || signatures === signaturesMax) throw error
+          return timeAfter([later], Date.now())
+        },
+      )
+}

@@ -1,0 +1,179 @@
+// Shows what ends with a member of a private network, and removes the member.
+
+import { Fault } from '../../base/fault.ts'
+import { counted, listed } from '../../base/text/counted.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import {
+  type InheritancePlan,
+  planInheritance,
+  requireInheritable,
+  requireTransfersKept,
+} from '../plan-inheritance.ts'
+import { createSteps, type Steps } from '../progress.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type EndingServices, endingServices } from './ending-services.ts'
+import { findLeaver } from './ghosts.ts'
+import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
+import { requireOtherCopies } from './only-copies.ts'
+import * as team from './remove-member.ts'
+
+export interface RemovalRequest extends SignedRequest {
+  /** The name or the account of a member, or the address of an edge. */
+  readonly member: string
+  /** This member gets the sites. */
+  readonly heir?: string | undefined
+  /** The keys that the member made go on working, as those of the signer. */
+  readonly keepsKeys?: boolean | undefined
+  /** The removal goes on although zone transfers use a key that ends. */
+  readonly stopsTransfers?: boolean | undefined
+  /** An edge is removed although no other one stores some versions of sites. */
+  readonly discardsCopies?: boolean | undefined
+  /** Receives what ends, before anything changes. Without it, a removal that ends keys or services is declined. */
+  readonly approve?: (removal: Removal) => Promise<boolean>
+}
+
+interface Parties {
+  readonly member: ListedMember
+  readonly heir: ListedMember | undefined
+  readonly isLastAdministrator: boolean
+}
+
+export interface TeamRemoval extends Parties, team.RemovalPlan, EndingServices {
+  readonly isTeam: true
+}
+
+/** Until a network of release 0.3.0 converts, names belong to members, and need an heir. */
+export interface OwnerRemoval extends Parties, InheritancePlan {
+  readonly isTeam: false
+  readonly names: readonly string[]
+}
+
+export type Removal = TeamRemoval | OwnerRemoval
+
+export interface RemovedMember extends AppliedChange {
+  readonly removal: Removal
+  /** The heir got these sites. */
+  readonly names: readonly string[]
+  /** These invitations are still open. The member may know some of them. */
+  readonly invitations: readonly string[]
+}
+
+/** Returns what would end with a member, and changes nothing. Faults: access/denied, input/invalid, chain/*. */
+export function previewRemoval(request: RemovalRequest): Promise<Removal> {
+  return withWallet(request, (chain, wallet) => readRemoval(chain, wallet, request))
+}
+
+/** Removes a person or an edge. Faults: access/denied, input/invalid, input/declined, content/missing, chain/*. */
+export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
+  return withWallet(request, async (chain, wallet) => {
+    const removal = await readRemoval(chain, wallet, request)
+    const { member, heir } = removal
+    const choices = { heir, keepsKeys: request.keepsKeys }
+    requireAllowed(removal, wallet, request)
+    const isHarmless = removal.isTeam ? !needsConsent(removal, choices) : removal.names.length === 0
+    if (!((await request.approve?.(removal)) ?? isHarmless))
+      throw new Fault('input/declined', 'Nothing was changed.', {
+        hint: 'See what ends with `previewRemoval`, and accept it with `approve`.',
+      })
+    if (member.address !== undefined && !request.discardsCopies)
+      await requireOtherCopies(chain, member, request)
+    const steps = createSteps(request.onProgress)
+    const { block, names } = removal.isTeam
+      ? {
+          block: await steps.step(`${member.name} is removed`, () =>
+            team.removeMember(chain, wallet, removal, choices),
+          ),
+          names: heir === undefined ? [] : removal.sites,
+        }
+      : await removeOwner(chain, wallet, removal, steps)
+    const applied = await confirmAtEdges(chain, block, steps)
+    const { invitations } = await listMembers(chain)
+    return { removal, names, ...applied, invitations: invitations.map(({ id }) => id) }
+  })
+}
+
+/** An edge is often removed because edges do not answer, so that alone is no reason to ask. */
+export function needsConsent(
+  plan: team.RemovalPlan & EndingServices,
+  { keepsKeys }: team.RemovalChoices,
+): boolean {
+  const unread = plan.member.role === 'edge' ? [] : [plan.unreadDomains, plan.unreadSites]
+  const keys = keepsKeys ? [] : [plan.keys, plan.deployKeys, plan.dnsKeys]
+  return [...keys, plan.services, plan.expiringZones, ...unread].some(list => list.length > 0)
+}
+
+async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalRequest): Promise<Removal> {
+  const list = await requireAdministrator(chain, wallet.address)
+  if (request.keepsKeys) requireRoles(list)
+  const member = await findLeaver(chain, list.members, request.member)
+  if (member.account === list.sequencer) {
+    throw new Fault('input/invalid', `${member.name} is the sequencer, and the sequencer cannot be removed`, {
+      hint: 'Run `inxt network take-over` on another edge, and then this command again.',
+    })
+  }
+  const others = list.members.filter(one => one !== member)
+  const parties = {
+    member,
+    heir: request.heir === undefined ? undefined : findMember(others, request.heir),
+    isLastAdministrator:
+      member.role === 'administrator' && !others.some(({ role }) => role === 'administrator'),
+  }
+  if (list.isTeam) {
+    const plan = await team.planRemoval(chain, member)
+    const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
+    return { isTeam: true, ...parties, ...plan, ...ending }
+  }
+  const held = await namesHeldBy(chain, member.account, Number.POSITIVE_INFINITY)
+  const names = held.flatMap(({ owner, label }) => (owner === member.account ? label : []))
+  const plan = await planInheritance(chain, { ...member, names: held, isRemoved: true })
+  return { isTeam: false, ...parties, ...plan, names }
+}
+
+function requireAllowed(
+  removal: Removal,
+  wallet: Wallet,
+  { keepsKeys, stopsTransfers = false }: RemovalRequest,
+): void {
+  const { member, heir } = removal
+  if (removal.isTeam) {
+    team.requirePossible(wallet, removal, { heir, keepsKeys })
+    if (!keepsKeys && !stopsTransfers) team.requireNoTransfers(removal)
+    return
+  }
+  if (removal.names.length > 0 && heir === undefined)
+    throw ownsNames(member.name, removal.names, 'Add --names-to MEMBER, or run `inxt network convert` first.')
+  requireTransfersKept(removal, member.name, stopsTransfers)
+  requireInheritable(removal, removal.names)
+}
+
+/** See docs/decisions/0048. */
+async function removeOwner(chain: OpenChain, wallet: Wallet, { member, heir }: OwnerRemoval, steps: Steps) {
+  const members = new Members(chain.reader, chain.addresses)
+  let receipt = await steps.step(`${member.name} is removed`, () => members.remove(wallet, member.account))
+  // The member could register names until now.
+  const names = await ownedNames(chain, member.account)
+  if (heir === undefined && names.length > 0)
+    throw ownsNames(member.name, names, 'Move each with `inxt network assign`.')
+  for (const name of names)
+    receipt = await steps.step(`${name} belongs to ${heir!.name}`, () =>
+      members.assign(wallet, name, heir!.account),
+    )
+  return { block: receipt.blockNumber, names }
+}
+
+export async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
+  const names = await namesHeldBy(chain, account, Number.POSITIVE_INFINITY)
+  return names.flatMap(({ owner, label }) => (owner === account ? label : []))
+}
+
+export function ownsNames(who: string, names: readonly string[], hint: string): Fault {
+  const meaning = 'Nobody could change a name whose owner is no member.'
+  return new Fault('input/invalid', `${who} owns ${counted(names.length, 'name')}: ${listed(names)}`, {
+    meaning,
+    hint,
+  })
+}
