@@ -163,7 +163,8 @@ function leftTexts({ liveVersions, unreadSites, stoppedTransfers }: RevokedKey):
   return [
     ...liveVersions.map(({ site, cid, follows }) =>
       cid === null
-        ? `${site} still ${follows}, and this key may have chosen its version. \`inxt follow ${site} --stop\` ends this.`
+        ? `${site} still ${follows}, and this key may have chosen its version. ` +
+          `\`inxt follow ${site} --stop\` ends this.`
         : liveVersionText(site),
     ),
     ...textIf(unreadSites, list => `It is unknown who published the live version of ${list}.`),

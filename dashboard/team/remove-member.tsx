@@ -20,6 +20,8 @@ interface RemoveProps {
 
 const edgeText = 'DNS stops naming this server. Remove its records from the parent zone too.'
 
+const signatures = 'invitations, Redis passwords, purge keys, pinning keys and service registrations'
+
 const choicesOf = (members: readonly ListedMember[]) =>
   members.map(({ account, name }) => [account, `${name} (${accountText(account)})`] as const)
 
@@ -151,7 +153,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
         named={[...keys, ...removal.services.map(service => `The service ${service}`)]}
         general={[
           isSelf ? 'Your sign-ins and previews' : `The sign-ins and previews of ${name}`,
-          `${isSelf ? 'Your' : 'Their'} invitations, Redis passwords, purge keys, pinning keys and service registrations`,
+          `${isSelf ? 'Your' : 'Their'} ${signatures}`,
         ]}
       />
       <Warnings texts={[...warningsOf(removal), ...unread]} />
@@ -215,7 +217,7 @@ function warningsOf(removal: Removal): string[] {
   return [
     ...(removal.isLastAdministrator
       ? [
-          `${name} is the last administrator. Only \`sudo inxt network invite administrator\` on a server makes another.`,
+          `${name} is the last administrator. \`sudo inxt network invite administrator\` on a server makes another.`,
         ]
       : []),
     ...textIf(
@@ -226,7 +228,7 @@ function warningsOf(removal: Removal): string[] {
     ),
     ...removal.expiringZones.map(({ name: zone, endsAtS }) => {
       const when = endsAtS === null ? 'when its signatures expire' : `at ${timeText(1000 * endsAtS)}`
-      return `${name} signed the zone file of ${zone}. It stops resolving ${when}, unless it is renewed with their keys.`
+      return `${name} signed the zone file of ${zone}. It stops resolving ${when}, unless it is renewed.`
     }),
     ...textIf(removal.followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
     ...textIf(
