@@ -50,7 +50,9 @@ function NetworkStatus({ network: { edges, suffix } }: { readonly network: Netwo
   const up = edges.filter(isUp).length
   return (
     <span class={`dot ${up === edges.length ? 'good' : up === 0 ? 'bad' : 'warning'}`}>
-      {up} of {edges.length} edges of .{suffix} answer
+      {edges.length === 1
+        ? `The edge of .${suffix} ${up === 1 ? 'answers' : 'does not answer'}`
+        : `${up} of ${edges.length} edges of .${suffix} answer`}
     </span>
   )
 }

@@ -5,7 +5,9 @@
 // A private network has three edges. One site is published, and the other names are registered with its content.
 // `inxt dashboard` runs as their publisher. Each round loads the page without the browser's cache, turns to the second
 // page, and searches. Times end when the cards are in the page. The first round also pays for a cold server.
+// The sequencer has core 0, and all other processes share core 1.
 
+import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
 import { chromium } from 'playwright-core'
 import { openChainFor } from '../cli/open-chain.ts'
@@ -46,6 +48,16 @@ await session.send('Network.setCacheDisabled', { cacheDisabled: true })
 let requests = 0
 page.on('request', () => requests++)
 
+/** Playwright's own waits look only every 500 ms in the end. */
+function shown(selector: string, text: string): Promise<void> {
+  return page.evaluate(`new Promise((resolve, reject) => {
+    const look = () => document.querySelector('${selector}')?.textContent.includes('${text}') && resolve()
+    new MutationObserver(look).observe(document, { subtree: true, childList: true, characterData: true })
+    setTimeout(() => reject(new Error('The page does not show ${text}.')), 60_000)
+    look()
+  })`)
+}
+
 async function measure(round: number, action: string, act: () => Promise<unknown>, first: string) {
   const counts = () => [
     performance.now(),
@@ -55,12 +67,9 @@ async function measure(round: number, action: string, act: () => Promise<unknown
   ]
   const before = counts()
   await act()
-  await page.waitForFunction(`document.querySelector('.sites h2')?.textContent === '${first}'`)
+  await shown('.sites h2', first)
   const shownMs = Math.round(performance.now() - before[0]!)
-  await page
-    .getByText(/requests? in 14 days/)
-    .first()
-    .waitFor()
+  await shown('.spark', 'in 14 days')
   const [withTrafficMs, dashboardCpuMs, sequencerCpuMs, sent] = counts().map((now, i) =>
     Math.round(now - before[i]!),
   )
@@ -71,10 +80,7 @@ const rows = []
 for (let round = 1; round <= rounds; round++) {
   const open = () => (round === 1 ? page.goto(address.exec(server.output)![0]) : page.reload())
   rows.push(await measure(round, 'open', open, nameOf(0)))
-  await page
-    .getByText(/^[\d,]+ sites$/)
-    .filter({ hasText: new RegExp(`^${sites.toLocaleString('en').replace(',', ',?')} `) })
-    .waitFor()
+  assert.equal(Number((await page.textContent('h1 + p'))!.replace(/\D/g, '')), sites)
   rows.push(
     await measure(round, 'next page', () => page.getByRole('button', { name: 'Next' }).click(), nameOf(12)),
   )

@@ -242,9 +242,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     for (const place of ['sites', 'sites/_new', ...ofSites, 'network', `network/${edge.address}`]) {
       await visit(operator, place)
       await operator.getByRole('heading', { level: 1 }).waitFor()
-      await operator.waitForFunction(
-        "![...document.querySelectorAll('.loading')].some(one => /^(Read|Load|Look)/.test(one.textContent))",
-      )
+      const loading = operator.locator('.loading').filter({ hasNotText: /Measuring|Waiting/ })
+      await until(`${place} has loaded`, 120_000, async () => (await loading.count()) === 0 || undefined)
       await inspect(operator, place.replaceAll('/', '-'))
       await operator.setViewportSize({ width: 375, height: 720 })
       assert.ok(await operator.evaluate('document.documentElement.scrollWidth <= innerWidth'), place)

@@ -5,7 +5,6 @@ import { type LabelledName, namesFromEvents, readNames } from '../../registry-co
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
-import { childNode } from '../../registry-contract/names/label.ts'
 import { type Action, actions, may, nameOf, type Target } from '../../registry-contract/names/rights.ts'
 import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { OwnSite } from '../own-sites.ts'
@@ -94,10 +93,17 @@ export class AccountSites {
 
   /** Only the contract knows whether a site still has a deploy key, so this choice assumes that. */
   #teamNames({ team, claimed }: Holder): { node: string; label: string }[] {
+    const now = Date.now()
     return team.labels().flatMap(label => {
-      const node = childNode(this.#chain.addresses.suffixNode, label)
+      const node = team.nodeOf(label)!
       const target = { label, owner: team.ownersOf(label).at(-1)!, delegate: this.#account }
-      return this.#rights(team, target, [...(claimed.get(node) ?? [])]) ? { node, label } : []
+      // This runs for every site of the team, so the first right ends the search.
+      const hasRight =
+        actions.some(action => may(team, this.#account, action, target, now)) ||
+        [...(claimed.get(node) ?? [])].some(domain =>
+          may(team, this.#account, 'dns', { ...target, domain }, now),
+        )
+      return hasRight ? { node, label } : []
     })
   }
 

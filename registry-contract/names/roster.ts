@@ -146,10 +146,13 @@ export class Roster {
   ): void {
     const member = this.#members.get(account)
     if (member?.role !== 'publisher' || member.sites === 'all') return
+    // Each registration comes here, and a set of all earlier names would be too slow for thousands.
+    const joined = (all: readonly string[], more: readonly string[]): string[] =>
+      all.concat([...new Set(more)].filter(one => !all.includes(one)))
     this.#members.set(account, {
       ...member,
-      sites: [...new Set([...member.sites, ...sites])],
-      domains: [...new Set([...member.domains, ...domains])],
+      sites: joined(member.sites, sites),
+      domains: joined(member.domains, domains),
     })
   }
 

@@ -68,6 +68,10 @@ export class Team {
     return [...this.#nodes.keys()]
   }
 
+  nodeOf(label: string): string | undefined {
+    return this.#nodes.get(label)
+  }
+
   labelOf(site: string): string | undefined {
     return this.#labels.get(site)
   }
