@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
+import { realRandom } from '../base/io/secure-random.ts'
 import { openStateFile } from '../base/io/state-file.ts'
 import { createClientLimits } from '../base/limits/client-limits.ts'
-import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
-import { siteOfVersionHost } from '../edge/sites/version-hosts.ts'
 import { distanceMs } from '../overlay/coordinates/coordinate.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
 import { createVerify } from '../overlay/signature.ts'
@@ -16,15 +15,14 @@ import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.t
 import { belongTogether } from '../registry-contract/names/rights.ts'
 import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
-import type { Host, HostedSites, Peers } from '../services/host.ts'
-import type { PaymentPart } from '../services/payments/payments.ts'
+import type { BaseHost, Host, HostedSites, Peers, RegisteredSites } from '../services/host.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
 import { hostedContent } from './content/hosted-content.ts'
-import { createSiteAdmission, labelBelow, type SiteAdmissionSources } from './dns/edge-authorization.ts'
+import { createSiteAdmission, type SiteAdmissionSources } from './dns/edge-authorization.ts'
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import type { Health } from './health/health.ts'
@@ -35,65 +33,73 @@ import type { Reputation } from './reputation/reputation.ts'
 import type { AdmittedTo } from './selection/admitted-edges.ts'
 import type { EdgeSelector } from './selection/select-edges.ts'
 
-export interface HostParts {
+export interface BaseParts {
   readonly chain: ChainPart
+  readonly network: Network
+  readonly access: SiteAccess
+  readonly content: ContentPart
+  readonly health: Health
+  readonly reputation: Reputation
+  readonly clients: EdgeSelector
+  readonly statements: Host['statements']
+  /** Returns the countries of edges, as far as they are plausible. */
+  readonly countries: () => ReadonlyMap<string, string>
+}
+
+export interface HostParts extends Pick<Host, 'certificates' | 'origins' | 'tenures' | 'countryOfClient'> {
   readonly events: EdgeEvents
   readonly network: Network
   readonly access: SiteAccess
   readonly content: ContentPart
   readonly privacy: TeamPrivacy
-  readonly health: Health
-  readonly reputation: Reputation
-  readonly clients: EdgeSelector
-  readonly payments: PaymentPart
-  readonly certificates: Host['certificates']
-  readonly origins: OriginRules
-  readonly tenures: Host['tenures']
-  readonly statements: Host['statements']
-  /** Returns the site that a domain is bound to. */
-  readonly labelOf: (host: string) => string | undefined
+  readonly isUnpaid: HostedSites['isUnpaid']
+  readonly labelOf: HostedSites['labelOf']
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
   readonly ownerZones: SiteAdmissionSources['zones']
   readonly admittedTo: AdmittedTo
-  readonly countryOfClient: Host['countryOfClient']
-  readonly countryOf: Peers['countryOf']
 }
 
-export function createHost(context: ServiceContext, parts: HostParts): Host {
+export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseHost {
   const { settings, folder, log, stack } = context
-  const sites = createSites(settings['edge.suffix'], parts)
-  const limits = createClientLimits(realClock.now)
+  const { chain, network } = parts
   return {
     ...context,
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
-    networkId: networkIdOf(parts.chain.addresses),
-    isPrivateNetwork: isPrivateNetwork(parts.chain.addresses),
+    networkId: networkIdOf(chain.addresses),
+    isPrivateNetwork: isPrivateNetwork(chain.addresses),
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),
+    random: realRandom,
     every(intervalMs, what, task) {
       stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))
     },
     openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
-    sites,
-    content: hostedContent(context, parts),
-    tenures: parts.tenures,
+    registry: network.follower.registry,
+    team: network.team,
+    sites: registeredSites(network),
     statements: parts.statements,
     peers: createPeers(parts),
-    publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
     access: parts.access,
+  }
+}
+
+export function createHost(base: BaseHost, parts: HostParts): Host {
+  const limits = createClientLimits(realClock.now)
+  return {
+    ...base,
+    sites: hostedSites(base, parts),
+    content: hostedContent(base, parts),
+    tenures: parts.tenures,
+    publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
     origins: parts.origins,
     countryOfClient: parts.countryOfClient,
     certificates: parts.certificates,
   }
 }
 
-function createSites(suffix: string, parts: HostParts): HostedSites {
-  const { events, network, content, payments, zones } = parts
-  const isRegistered = (label: string): boolean => network.name(label) !== undefined
-  const admit = createSiteAdmission({ suffix, isRegistered, zones: parts.ownerZones })
-  const edgesOf = (label: string) => admit(label, network.liveEdges())
+function registeredSites(network: Network): RegisteredSites {
   return {
     ownerOf: label => network.name(label)?.owner,
     ownersOf: network.ownersOf,
@@ -107,11 +113,20 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
       const name = network.name(label)
       return name && network.rootOf(name)
     },
-    labelOf: host => parts.labelOf(host) ?? labelBelow(suffix, host) ?? siteOfVersionHost(host, suffix),
-    isUnpaid(label) {
-      const name = network.name(label)
-      return name !== undefined && payments.isRefused(name)
-    },
+    onChange: action => network.onChain(({ labels }) => action(labels)),
+  }
+}
+
+function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSites {
+  const { events, network, content, zones } = parts
+  const suffix = settings['edge.suffix']
+  const isRegistered = (label: string): boolean => network.name(label) !== undefined
+  const admit = createSiteAdmission({ suffix, isRegistered, zones: parts.ownerZones })
+  const edgesOf = (label: string) => admit(label, network.liveEdges())
+  return {
+    ...sites,
+    labelOf: parts.labelOf,
+    isUnpaid: parts.isUnpaid,
     edgesOf,
     registeredEdgesOf: label => admit(label, network.registered()),
     trustedEdgesOf(label) {
@@ -120,7 +135,6 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     },
     getBlock: (cid, root, signal) => content.blocks.get(cid, { root, ...(signal && { signal }) }),
     logs: new SiteLogs(),
-    onChange: action => void events.on('chain', ({ labels }) => action(labels)),
     onZoneReplaced(action) {
       events.on('zone', (label, before) => {
         const wasAdmitted = before && admittedByZone(before, `${label}.${suffix}`)
@@ -134,7 +148,7 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
   }
 }
 
-function createPeers({ network, content, reputation, clients, countryOf }: HostParts): Peers {
+function createPeers({ network, content, reputation, clients, countries }: BaseParts): Peers {
   const { overlay } = network
   const verify = createVerify()
   return {
@@ -154,8 +168,10 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
     },
     storesValuesOf: (peer, label) => network.withdrawals.storesValuesOf(peer, label),
     hasFullDisk: peer => network.withdrawals.of(peer)?.hasFullDisk === true,
-    countryOf,
+    countryOf: peer => countries().get(peer),
     scoreOf: peer => reputation.of(peer).score,
+    isExcluded: peer => reputation.of(peer).excluded,
+    hasSentVerifiedData: peer => reputation.of(peer).evidence.some(({ kind }) => kind === 'verified-data'),
     draws: reputation.draws,
     channel: overlay.channel,
     sign: overlay.sign,

@@ -1,7 +1,8 @@
 // The composition root: starts the parts of an edge in the order of their dependencies, and stops them in reverse.
 // daemon/services.ts lists the services.
 //
-//   chain, overlay ─► network ─► content ─► zones, certificates ─► services ─► HTTP, DNS
+//   chain, overlay ─► network ─► content ─► payments, discovery ─► domains, zones, certificates ─► other services
+//                                                                                               ─► HTTP, DNS
 //
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
@@ -14,24 +15,27 @@ import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
 import type { Routes } from '../edge/dependencies.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
-import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { siteOfVersionHost } from '../edge/sites/version-hosts.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
+import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
 import { serverHost } from '../resolver/zone/edge-name-servers.ts'
-import type { Names } from '../resolver/zone/registered-names.ts'
-import { domainRoutes } from '../services/domains/domain-routes.ts'
+import { openDiscovery } from '../services/discovery/discovery.ts'
 import { DomainZones } from '../services/domains/domain-zones.ts'
 import { openDomains } from '../services/domains/domains.ts'
-import type { Service } from '../services/host.ts'
+import { openDomainSockets } from '../services/domains/io/domain-sockets.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openPayments } from '../services/payments/payments.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
-import { type CertificatePart, openCertificates } from './certificates/certificates.ts'
+import { openCertificates } from './certificates/certificates.ts'
+import { ChallengeTable } from './certificates/challenge-table.ts'
 import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
+import { agreedViews } from './chain/agreed-calls.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
 import { registerEdge } from './chain/edge-registration.ts'
 import { createProofs, publishNames } from './chain/name-proofs.ts'
+import { operatorKey } from './chain/operator-key.ts'
 import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
@@ -39,9 +43,9 @@ import { openFollowedRoots } from './content/followed-roots.ts'
 import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
-import { createHost } from './create-host.ts'
+import { createBaseHost, createHost } from './create-host.ts'
 import { createDnsResponder, createNames, openDns } from './dns/dns.ts'
-import { createPendingCheck } from './dns/edge-authorization.ts'
+import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
 import { type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
@@ -72,7 +76,7 @@ import { followDraws } from './reputation/read-draw.ts'
 import { openReputation } from './reputation/reputation.ts'
 import { startAudits } from './reputation/schedule-audits.ts'
 import { openAdmission } from './selection/admitted-edges.ts'
-import type { LoadExchange } from './selection/load-exchange.ts'
+import { followCountries } from './selection/edge-countries.ts'
 import { openLoadRequests } from './selection/load-requests.ts'
 import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
@@ -161,13 +165,14 @@ async function start(
   checkSuffix?: CheckSuffix,
 ): Promise<LeavingEdge & { peer: string }> {
   const core = await joinNetwork(context)
-  const naming = await openNaming(context, core)
+  const early = await openEarlyServices(context, core)
+  const naming = await openNaming(context, core, early)
   const reports = reportStatus(context, core, naming, checkSuffix)
   lifecycle.status = reports.status
   const notify = core.chain.builtIn && (await openNotify(context, core))
-  const sites = await openSites(context, core, naming)
+  const sites = await openSites(context, core, early, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
-  await openListeners(context, { ...core, ...naming, ...reports, ...sites }, notify?.routes)
+  await openListeners(context, { core, early, naming, reports, sites }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
@@ -179,7 +184,15 @@ async function start(
 
 type Core = Awaited<ReturnType<typeof joinNetwork>>
 type Naming = Awaited<ReturnType<typeof openNaming>>
-type Parts = Core & Naming & ReturnType<typeof reportStatus> & Awaited<ReturnType<typeof openSites>>
+type Early = Awaited<ReturnType<typeof openEarlyServices>>
+
+interface Parts {
+  readonly core: Core
+  readonly early: Early
+  readonly naming: Naming
+  readonly reports: ReturnType<typeof reportStatus>
+  readonly sites: Awaited<ReturnType<typeof openSites>>
+}
 
 /** Secrets and files come from live edges, and a domain is refused until its parent zone was asked. */
 async function hasCaughtUp({ chain, network, access }: Core, { domains }: Naming): Promise<boolean> {
@@ -213,65 +226,81 @@ async function joinNetwork(context: ServiceContext) {
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinThroughRegistry(events, chain.follower, overlay)
   events.on('chain', publishNames(context, network, proofs))
-  let loads: LoadExchange | undefined
   const clients = await openEdgeSelector(context, {
     serving: network.liveEdges,
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
     records: overlay.records,
-    requestLoad: openLoadRequests(overlay.channel, () => loads, context.log),
+    openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),
   })
-  loads = clients.loads
   const access = await openSiteAccess(context, chain, network)
-  return { events, chain, overlay, network, reputation, content, health, clients, access, statements }
+  const countries = followCountries(context, overlay)
+  return {
+    events,
+    chain,
+    overlay,
+    network,
+    reputation,
+    content,
+    health,
+    clients,
+    access,
+    statements,
+    countries,
+  }
+}
+
+/** Opens the services that need no zones. Names get records from discovery, which refuses unpaid sites. */
+async function openEarlyServices(context: ServiceContext, core: Core) {
+  const { addresses, endpoints } = core.chain
+  const host = createBaseHost(context, core)
+  const payments = await openPayments(host, {
+    addresses,
+    endpoints,
+    readKey: () => operatorKey(context, addresses),
+    contractOwners: new ContractOwners(agreedViews(endpoints), host.clock.now),
+  })
+  const isUnpaid = (label: string): boolean => {
+    const name = core.network.name(label)
+    return name !== undefined && payments.isRefused(name)
+  }
+  return { host, payments, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, core: Core) {
-  const { events, chain, network, content, clients, access } = core
+async function openNaming(context: ServiceContext, core: Core, { host, discovery }: Early) {
+  const { events, chain, network, content, access } = core
+  const suffix = context.settings['edge.suffix']
   const previews = await openPreviews(context, network, () => events.emit('network'))
   const otherVersions = await openKeptVersions(context, core)
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
-  // The services need the zones, so their own records are added later. No listener is open until then.
-  let serviceRecords: Names['service']
-  let carriers: Service['tunnels']
-  let certificates: CertificatePart | undefined
+  const challenges = new ChallengeTable(host.clock.now)
   const names = createNames(context, network, subdomains, {
-    service: (label, site, name) => serviceRecords?.(label, site, name),
-    challenges: parent => certificates?.dnsChallenges(parent) ?? [],
+    service: discovery.dns.records,
+    challenges: parent => challenges.valuesAt(parent),
     // Browsers take a name without a dot for a search term.
-    hasStartPage: context.settings['edge.suffix'].includes('.'),
+    hasStartPage: suffix.includes('.'),
   })
-  const domains = await openDomains(context, network, names, networkIdOf(chain.addresses), access)
+  const sockets = openDomainSockets(context.settings)
+  const domains = await openDomains(host, names, sockets)
   const ownerZones = await openZones(context, network, content, domains, events)
-  const domainZones = await DomainZones.open({
-    context,
-    network,
-    names,
-    domains,
-    published: ownerZones,
-    rttMs: (peer, client) => clients.describe(client).distanceTo(peer).rttMs,
-  })
+  const domainZones = await DomainZones.open({ host, names, domains, published: ownerZones, sockets })
   network.addReferences(() => ownerZones.roots())
-  let currentZones = () => domains.zones(domainZones.zones())
-  const zones = () => currentZones()
-  const addRecordsOf = ({ dns, tunnels }: Service): void => {
-    carriers = tunnels
-    serviceRecords = dns?.records
-    currentZones = dns?.withZones(currentZones, names) ?? currentZones
-  }
+  const labelOf = (name: string): string | undefined =>
+    domains.labelOf(name) ?? labelBelow(suffix, name) ?? siteOfVersionHost(name, suffix)
+  const zones = discovery.dns.withZones(() => domains.zones(domainZones.zones()), names, labelOf)
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
-  certificates = await openCertificates(context, network, {
+  const certificates = await openCertificates(context, network, {
     isPrivate,
-    carriersOf(host) {
-      const suffix = context.settings['edge.suffix']
-      if (!host.endsWith(`.ns.${suffix}`)) return carriers?.addressesOf(host) ?? []
+    challenges,
+    carriersOf(name) {
+      if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
       // The host of an edge has a certificate that only this edge gets.
-      const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === host)
+      const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === name)
       return edge === undefined ? [] : [edge.address]
     },
     domains,
@@ -287,7 +316,6 @@ async function openNaming(context: ServiceContext, core: Core) {
     otherVersions,
     zones: () => ownerZones.roots(),
   })
-  const { labelOf } = domains
   return {
     privacy,
     previews,
@@ -301,7 +329,6 @@ async function openNaming(context: ServiceContext, core: Core) {
     zones,
     isPending,
     certificates,
-    addRecordsOf,
   }
 }
 
@@ -339,31 +366,37 @@ function reportStatus(
   return { reachability, status, seesDetails, watch }
 }
 
-/** Opens what an edge does for the owners of sites: payments, admission and the services. */
-async function openSites(context: ServiceContext, core: Core, naming: Naming) {
-  const { chain, network, content, reputation } = core
-  const payments = await openPayments(context, chain, network, reputation)
-  const admission = openAdmission(context, network, content, payments.prices)
+/** Opens what an edge does for the owners of sites: admission and the other services. */
+async function openSites(context: ServiceContext, core: Core, early: Early, naming: Naming) {
+  const { events, network, content, access } = core
+  const { payments, discovery } = early
+  const admittedTo = openAdmission(context, network, content, core.countries, payments.prices)
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
   })
   const tenures = await followOwners(context, core)
   const countryOfClient = await openCountries(context.settings['clients.countries'], context.log)
-  const host = createHost(context, {
-    ...core,
-    ...naming,
-    ...admission,
-    payments,
+  const host = createHost(early.host, {
+    events,
+    network,
+    access,
+    content,
+    privacy: naming.privacy,
+    labelOf: naming.labelOf,
+    zones: naming.zones,
+    ownerZones: naming.ownerZones,
+    certificates: naming.certificates,
+    isUnpaid: early.isUnpaid,
+    admittedTo,
     origins,
     tenures,
     countryOfClient,
   })
-  const services = await openServices(host)
+  const services = await openServices(host, { payments, discovery, domains: naming.domainZones })
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
-  naming.addRecordsOf(services)
-  return { ...admission, payments, origins, services, tenures, countryOfClient, logs: host.sites.logs }
+  return { admittedTo, origins, services, tenures, countryOfClient, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
@@ -382,52 +415,79 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
 }
 
 async function openListeners(context: ServiceContext, parts: Parts, routes?: Routes): Promise<void> {
-  const { chain, network, content, clients, domains, services, admittedTo, reachability } = parts
+  const { core, early, naming, reports, sites } = parts
+  const { chain, network, content, clients } = core
+  const { domains, domainZones } = naming
+  const { services, admittedTo } = sites
   const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
   const gateway =
     context.settings['gateway.domain'] === ''
       ? undefined
       : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
-  const zones = gateway ? memoize(parts.zones, others => [...others, ...gateway.zones]) : parts.zones
+  const zones = gateway ? memoize(naming.zones, others => [...others, ...gateway.zones]) : naming.zones
   const own = await createDnsResponder(context, {
-    ...parts,
+    network,
+    clients,
+    names: naming.names,
+    admittedTo,
     zones,
     withRefusalHook: domains.withRefusalHook,
     isElsewhere: domains.isElsewhere,
     logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
-    keysOf: log => parts.domainZones.secrets.zoneKeys(log),
+    keysOf: log => domainZones.secrets.zoneKeys(log),
   })
   const respond = services.dns?.wrap(own) ?? own
   // DNS answers until the last HTTP response has ended.
   const dnsStack = context.stack.use(new AsyncDisposableStack())
   await openHttp(context, {
-    ...parts,
+    network,
+    content,
+    access: core.access,
+    health: core.health,
+    payments: early.payments,
+    privacy: naming.privacy,
+    subdomains: naming.subdomains,
+    otherVersions: naming.otherVersions,
+    certificates: naming.certificates,
+    labelOf: domains.labelOf,
+    watch: reports.watch,
+    status: reports.status,
+    seesDetails: reports.seesDetails,
+    services,
+    origins: sites.origins,
+    tenures: sites.tenures,
+    logs: sites.logs,
+    countryOfClient: sites.countryOfClient,
     routes: {
       ...selectionRoutes(context, network, clients, {
         respond,
         admittedTo,
-        reputationOf: parts.reputation.of,
+        reputationOf: core.reputation.of,
       }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
-      ...domainRoutes(domains, parts.domainZones.exchange, context.settings['edge.suffix']),
-      ...parts.health.routes,
+      ...core.health.routes,
       ...routes,
       ...profileRoute(context.settings, chain),
       ...chain.builtIn?.routes,
-      ...parts.otherVersions.routes,
+      ...naming.otherVersions.routes,
       ...reverseConnectionRoute(content.suppliers),
     },
     gateway,
-    preview: parts.previews?.add,
+    preview: naming.previews?.add,
     onRoundTrip: clients.rttMeasured,
     onDomainsChange: domains.onLabelsChange,
     changeBlocks: chain.changeBlocks,
     sign: signerFor(context, chain, network.overlay),
   })
-  await openDns({ ...context, stack: dnsStack }, respond, clients, parts.domainZones.protocols)
+  await openDns({ ...context, stack: dnsStack }, respond, clients, domainZones.protocols)
   gateway?.start()
   const isMapped = await openPortMapping(context)
-  openReverseConnections(context, network, content, () => isMapped && !reachability.own().includes('HTTP'))
+  openReverseConnections(
+    context,
+    network,
+    content,
+    () => isMapped && !reports.reachability.own().includes('HTTP'),
+  )
 }
 
 function signerFor(context: EdgeContext, chain: ChainPart, { publicKey }: Overlay): SignBlock {

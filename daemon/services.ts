@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
 import { combineServices } from '../services/combine-services.ts'
-import { openDiscovery } from '../services/discovery/discovery.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
@@ -15,13 +14,21 @@ import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 
-/** Opens all services, and combines what they add to the edge. */
-export async function openServices(host: Host): Promise<Service> {
+/** These take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
+type EarlyServices = Readonly<Record<'payments' | 'discovery' | 'domains', Service>>
+
+/** Opens the other services, and combines what all add to the edge. */
+export async function openServices(
+  host: Host,
+  { payments, discovery, domains }: EarlyServices,
+): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
   return combineServices({
+    payments,
+    discovery,
+    domains,
     keyValue,
     functions: await openFunctions(host, keyValue),
-    discovery: await openDiscovery(host),
     hosting: await openHosting(host, keyValue.acceptClient),
     handover: await openHandover(host),
     proxy: openProxyService(host),

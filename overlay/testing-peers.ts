@@ -1,12 +1,12 @@
 // Test helpers of this folder: reproducible keys, a clock that the test advances, and signed members.
 
-import { createHash, createPrivateKey, sign } from 'node:crypto'
+import { createHash, createPrivateKey, type KeyObject, sign } from 'node:crypto'
 import type { Clock } from '../base/io/clock.ts'
 import { type Member, type MemberStatus, signMember } from './membership/member.ts'
 import { type PeerId, peerIdOf } from './peer-id.ts'
 import type { Sign } from './signature.ts'
 
-export type TestKey = { id: PeerId; publicKey: Uint8Array; sign: Sign }
+export type TestKey = { id: PeerId; key: KeyObject; publicKey: Uint8Array; sign: Sign }
 
 /** RFC 8410: the DER around a 32-byte Ed25519 seed. */
 const seedHead = '302e020100300506032b657004220420'
@@ -17,7 +17,7 @@ export function testKey(number: number): TestKey {
   const der = Buffer.concat([Buffer.from(seedHead, 'hex'), seed])
   const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
   const publicKey = Uint8Array.from(Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url'))
-  return { id: peerIdOf(publicKey), publicKey, sign: bytes => Uint8Array.from(sign(null, bytes, key)) }
+  return { id: peerIdOf(publicKey), key, publicKey, sign: bytes => Uint8Array.from(sign(null, bytes, key)) }
 }
 
 export function testMember(number: number, incarnation = 1, status: MemberStatus = 'alive'): Member {

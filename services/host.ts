@@ -1,11 +1,15 @@
 // The interface between an edge and its services. A service is a function that takes a `Host` and returns a `Service`.
 // daemon/create-host.ts implements the `Host`, and daemon/services.ts lists the services.
+//
+// A `Host` knows the zones and certificates, which depend on payments, discovery and domains. So these three services
+// start earlier, and take a `BaseHost`.
 
 import type { CID } from 'multiformats/cid'
 import type { Clock } from '../base/io/clock.ts'
 import type { Log } from '../base/io/log.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import type { Meter } from '../base/meter.ts'
+import type { Random } from '../base/random.ts'
 import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
@@ -24,8 +28,10 @@ import type { PeerChannel } from '../overlay/io/peer-channel.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
+import type { Registry } from '../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import type { Action } from '../registry-contract/names/rights.ts'
+import type { Team } from '../registry-contract/names/team.ts'
 import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { Grant } from '../registry-contract/signed/upload-grant.ts'
 import type { Respond } from '../resolver/authoritative/responder.ts'
@@ -36,8 +42,8 @@ import type { SiteLogs } from './site-logs.ts'
 import type { StatementExchange } from './statement-exchange.ts'
 import type { Tenures } from './tenures.ts'
 
-/** An edge offers this to its services. */
-export interface Host {
+/** An edge has this as soon as it has joined the network. */
+export interface BaseHost {
   /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
   onReload(apply: () => void): void
@@ -58,6 +64,7 @@ export interface Host {
   date(): number
   /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
   isClockRight(): boolean
+  readonly random: Random
   /** The edge unwinds this stack when it stops. */
   readonly stack: AsyncDisposableStack
   /** An edge that shuts down waits for `action` before it tells the others. It gives up when the signal aborts. */
@@ -66,16 +73,22 @@ export interface Host {
   every(intervalMs: number, what: string, task: () => Promise<void>): void
   /** Opens the file `name` in the data folder. */
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
+  readonly registry: Pick<Registry, 'claims' | 'edges' | 'labelOf' | 'lookup'>
+  team(): Team
+  readonly sites: RegisteredSites
+  /** A service opens its kind of signed statements here. The edge stores them and shares them with the others. */
+  readonly statements: Pick<StatementExchange, 'open'>
+  readonly peers: Peers
+  readonly access: Access
+}
+
+export interface Host extends BaseHost {
   readonly sites: HostedSites
   readonly content: HostedContent
   /** A service stores the data of a site under `tenures.keyOf(label)`, never under the label. */
   readonly tenures: Tenures
-  /** A service opens its kind of signed statements here. The edge stores them and shares them with the others. */
-  readonly statements: Pick<StatementExchange, 'open'>
-  readonly peers: Peers
   /** Checks the caller of a route for publishers: pass it to `serve`. */
   readonly publishers: CallerCheck<'publisher', Permit & { readonly grant: Grant }>
-  readonly access: Access
   readonly origins: OriginRules
   /** Returns the two letters of the country of a visitor's address, if they are known. */
   countryOfClient(address: string): string | undefined
@@ -105,7 +118,11 @@ export interface Service {
     /** Finds the records below a site that has no zone of its own. */
     readonly records: NonNullable<Names['service']>
     /** Adds zones to those of the edge. Both functions return the same array until a zone changes. */
-    withZones(zones: () => readonly Zone[], names: Names): () => readonly Zone[]
+    withZones(
+      zones: () => readonly Zone[],
+      names: Names,
+      labelOf: HostedSites['labelOf'],
+    ): () => readonly Zone[]
     /** Sees every query before the edge does. */
     wrap(respond: Respond): Respond
   }
@@ -120,7 +137,7 @@ export interface ApplicationRule {
 }
 
 /** Describes the registered names. Addresses are in lower case, and an expired name counts as unregistered. */
-export interface HostedSites {
+export interface RegisteredSites {
   /** The owner may have no rights, so check signatures with `may` or `Access.require`. */
   ownerOf(label: string): string | undefined
   /** Returns the owner, after those from whom it inherited the name. What they signed as owners still counts. */
@@ -133,6 +150,12 @@ export interface HostedSites {
   belongTogether(first: string, second: string): boolean
   /** Returns the CID of the published version. */
   rootOf(label: string): string | undefined
+  /** Calls `action` with the names whose entry on chain has changed. */
+  onChange(action: (labels: Iterable<string>) => void): void
+}
+
+/** Adds what follows from zones, domains and payments. */
+export interface HostedSites extends RegisteredSites {
   /** Returns the site of a host below the suffix, of one of its versions, or of a bound domain. */
   labelOf(host: string): string | undefined
   /** Whether the owner of a name owes this edge too much. */
@@ -147,8 +170,6 @@ export interface HostedSites {
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
   /** Holds the output of functions and applications by tenure, for `inxt logs`. */
   readonly logs: SiteLogs
-  /** Calls `action` with the names whose entry on chain has changed. */
-  onChange(action: (labels: Iterable<string>) => void): void
   /** Calls `action` when the owner's zone was replaced, with the live edges that the former zone admitted. */
   onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
   /** Returns the same object until any zone changes. */
@@ -228,6 +249,10 @@ export interface Peers {
   countryOf(peer: PeerId): string | undefined
   /** Returns the reputation, from 0 to 1. */
   scoreOf(peer: PeerId): number
+  /** Whether the audits of other edges exclude this one. */
+  isExcluded(peer: PeerId): boolean
+  /** Whether this edge got data from the peer that matched its hash. */
+  hasSentVerifiedData(peer: PeerId): boolean
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
   /** Everything that edges send to each other uses this encrypted, authenticated channel. */

@@ -1,6 +1,7 @@
 // Edges in memory for the tests of services: one virtual clock, one table of names, and a `Host` for each edge.
 
 import assert from 'node:assert/strict'
+import { toHex } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { silentLog } from '../base/io/log.ts'
@@ -10,8 +11,13 @@ import { parseJson } from '../base/schema.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
 import { UnknownServiceFault } from '../overlay/io/peer-channel.ts'
+import { openSealedBox, sealBox } from '../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../overlay/peer-id.ts'
 import { testKey } from '../overlay/testing-peers.ts'
+import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
+import { Team } from '../registry-contract/names/team.ts'
 import type { Host, HostedSites, Peer, Peers } from './host.ts'
+import { TestChannels } from './io/testing-channel.ts'
 import { SiteLogs } from './site-logs.ts'
 import { StatementExchange, statementMessages, tickMs } from './statement-exchange.ts'
 import { StatementTable } from './statement-table.ts'
@@ -27,6 +33,9 @@ export const [ann, bob, eve] = ['a', 'b', 'e'].map(digit => `0x${digit.repeat(40
 export interface TestEdgeOptions {
   readonly settings?: Partial<Settings>
   readonly peers?: Partial<Peers>
+  /** A service that opens files by itself needs it. */
+  readonly folder?: string
+  readonly usage?: Host['usage']
   /** Replaces the table of names, for an edge that lags behind the chain. */
   readonly owners?: ReadonlyMap<string, string>
 }
@@ -47,6 +56,10 @@ export class TestNetwork {
   readonly unpaid = new Set<string>()
   /** Collects what services logged as errors, which are bugs. */
   readonly errors: unknown[] = []
+  /** They are sorted by name. */
+  claims: readonly ClaimEntry[] = []
+  readonly #team = new Team()
+  readonly #channels = new TestChannels()
   #members: readonly Peer[] = []
   readonly #registered = new Map<string, Peer>()
   readonly #running = new Map<
@@ -72,12 +85,17 @@ export class TestNetwork {
   /** Starts the edge with this number, or starts it again. */
   start(number: number, options: TestEdgeOptions = {}): Host {
     const { clock } = this
-    const { id: self, sign } = testKey(number)
-    const { owners = this.owners } = options
+    const { id: self, key, publicKey, sign } = testKey(number)
+    const { owners = this.owners, folder, usage } = options
     const stack = new AsyncDisposableStack()
     const listeners: (() => void)[] = []
     this.#running.set(self, { stack, listeners })
-    this.#members = [...this.#members, { peer: self, address: `192.0.2.${number}`, httpPort: 80 } as Peer]
+    const address = `192.0.2.${number}`
+    const peerKey = `0x${toHex(publicKey)}`
+    this.#members = [
+      ...this.#members,
+      { peer: self, peerKey, owner: eve, address, ipv6: '', httpPort: 80, httpsPort: 0 } as Peer,
+    ]
     this.#registered.set(self, this.#members.at(-1)!)
     this.changed()
     const members = (): readonly Peer[] => this.#members
@@ -89,6 +107,8 @@ export class TestNetwork {
     }
     return only<Host>({
       settings: { ...settingsFrom([]), ...options.settings },
+      ...(folder !== undefined && { folder }),
+      ...(usage && { usage }),
       onReload() {},
       beforeLeaving() {},
       networkId: 'test',
@@ -98,6 +118,14 @@ export class TestNetwork {
       clock,
       date: clock.now,
       isClockRight: () => true,
+      random: seededRandom(number),
+      registry: only<Host['registry']>({
+        claims: () => this.claims,
+        edges: () => [...this.#registered.values()],
+        labelOf: () => undefined,
+      }),
+      team: () => this.#team,
+      access: only<Host['access']>({ async confirmRights() {}, noteUse() {} }),
       stack,
       every: (intervalMs, _, task) => stack.defer(startInterval(intervalMs, task, onBug, clock)),
       openStateFile,
@@ -123,6 +151,10 @@ export class TestNetwork {
       peers: only<Peers>({
         self,
         sign,
+        seal: (to, text, purpose) => sealBox(text, publicKeyOf(to), purpose),
+        open: (box, purpose) => openSealedBox(box, key, purpose),
+        channel: this.#channels.open(self, address, stack),
+        isExcluded: () => false,
         live: members,
         registered: () => [...this.#registered.values()],
         members,

@@ -11,6 +11,7 @@ import { isFault } from '../base/fault.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { readSettings } from '../config/io/read-settings.ts'
+import { operatorKey } from '../daemon/chain/operator-key.ts'
 import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
 import { openUsageStore, type UsageStore } from '../daemon/usage/io/usage-store.ts'
 import type { Route } from '../edge/dependencies.ts'
@@ -136,7 +137,7 @@ interface EdgeChanges {
   readonly addresses?: Addresses
   readonly rpc?: Pick<Devchain['rpc'], 'call'>
   readonly members?: CopyParts['members']
-  readonly channel?: CopyParts['overlay']['channel']
+  readonly channel?: CopyParts['peers']['channel']
   readonly wrapSender?: (sender: Sender) => Sender
 }
 
@@ -197,6 +198,7 @@ export class BillingEdge {
       prices,
       now: () => this.#network.now,
       entryOf: (key = peerKey) => edges.find(edge => edge.peerKey === key)?.registration,
+      steadyNow: Date.now,
       sign: node.identity.sign,
       vouchers: () => this.vouchers,
       onReport() {},
@@ -220,19 +222,18 @@ export class BillingEdge {
     this.usage = await openUsageStore({ folder, log, meter: createMeter(), now: () => 1000 * network.now })
     this.#running.adopt(this.usage, usage => usage.close())
     const database = this.#running.use(await openLedgerFile(folder, log))
-    const overlay: CopyParts['overlay'] = {
-      peer,
+    const peers: CopyParts['peers'] = {
+      self: peer,
       channel: changes.channel ?? channel,
       sign: identity.sign,
       seal: (to, plain, purpose) => sealBox(plain, publicKeyOf(to), purpose),
-      openSealed: (box, purpose) => openSealedBox(box, identity.key, purpose),
+      open: (box, purpose) => openSealedBox(box, identity.key, purpose),
     }
     const members = changes.members ?? (() => network.edges.map(({ node }) => node))
     const { settings } = await readSettings({ preset: 'internet', set: [] })
-    const sender = createSender(
-      { settings, folder, log },
-      { endpoints: [chain.rpc], addresses: chain.addresses },
-    )!
+    const readKey = () => operatorKey({ settings, folder, log }, chain.addresses)
+    const sending = { endpoints: [chain.rpc], addresses: chain.addresses, readKey }
+    const sender = createSender({ settings, folder }, sending)!
     const contracts = new PaymentContracts({
       rpc: changes.rpc ?? chain.rpc,
       addresses: changes.addresses ?? chain.addresses,
@@ -244,7 +245,7 @@ export class BillingEdge {
       periodS,
       prices: changes.isFree ? {} : prices,
       ledger: this.ledger,
-      copies: new LedgerCopies({ database, overlay, members, networkId: networkIdOf(chain.addresses), log }),
+      copies: new LedgerCopies({ database, peers, members, networkId: networkIdOf(chain.addresses), log }),
       contracts,
       usage: this.usage,
       sender: changes.wrapSender?.(sender) ?? sender,
@@ -271,7 +272,7 @@ export class BillingEdge {
             neighbours: () =>
               registered().flatMap(edge => (edge.peerKey === peerKey ? [] : { ...edge, isVerified: true })),
             signReport: facts => signReport(this.#reports, facts),
-            openWallet: () => openEdgeWallet({ settings, folder, log }, chain.addresses, chain.rpc),
+            openWallet: () => openEdgeWallet({ settings, folder }, sending, chain.rpc),
           })
     await this.vouchers?.step()
   }

@@ -170,7 +170,7 @@ describe('payments', () => {
       network.owners.set(`other-${i}`, `0x${i.toString(16).padStart(40, '0')}`)
     // The first two edges that it asks are real.
     const asked: PeerId[] = []
-    const channel: CopyParts['overlay']['channel'] = {
+    const channel: CopyParts['peers']['channel'] = {
       listen() {},
       async connect(peer, service) {
         if (!asked.includes(peer)) asked.push(peer)

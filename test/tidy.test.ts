@@ -56,8 +56,6 @@ const mayImport: Record<string, readonly string[]> = {
   cli: [...parts, 'daemon', 'local-resolver', 'client'],
   dashboard: ['base', 'client'],
 }
-/** These two services take parts of daemon/ in place of a `Host`, and read the real clock. */
-const withoutHost = /^services\/(domains|payments)\//
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
 const operationTypes = /^import type \{[^}]*\} from '[./]+cli\/dashboard\/operations\/all-operations\.ts'$/m
@@ -80,7 +78,7 @@ describe('rules of the source', () => {
   test('folders import only what the table allows', () => {
     const findings: string[] = []
     for (const { path, text, folder } of sources) {
-      const allowed = withoutHost.test(path) ? [...parts, 'daemon'] : mayImport[folder]
+      const allowed = mayImport[folder]
       if (allowed === undefined) continue
       const code = folder === 'dashboard' ? text.replace(operationTypes, '') : text
       for (const [, target] of code.matchAll(relativeImports)) {
@@ -108,10 +106,7 @@ describe('rules of the source', () => {
   test('clocks, randomness, sockets, files and processes are used in io/ only, in the core', () => {
     const pure = sources.filter(
       ({ path, folder, isTest }) =>
-        !isTest &&
-        coreFolders.includes(folder) &&
-        !withoutHost.test(path) &&
-        !/\/(io|privileged)\//.test(path),
+        !isTest && coreFolders.includes(folder) && !/\/(io|privileged)\//.test(path),
     )
     const clocks = 'Date\\.now|new Date\\(\\)|performance\\.now|setTimeout|setInterval|setImmediate'
     const chance = 'Math\\.random|randomBytes|getRandomValues|randomUUID'

@@ -15,7 +15,6 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
-import type { Name } from '../../resolver/wire/name.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
@@ -26,12 +25,14 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
+import type { ChallengeTable } from './challenge-table.ts'
 import type { SealedCertificate } from './earlier-certificate-route.ts'
 import { HostRules } from './host-rules.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
+  readonly challenges: ChallengeTable
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
   /** Returns the addresses of the edges that have a tunnel to a host. */
   readonly carriersOf: (host: string) => readonly string[]
@@ -107,7 +108,6 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
       return (await (opening ??= open())).find(name)
     },
     challengeText: async () => undefined,
-    dnsChallenges: () => [],
     async sealedFor(host) {
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
@@ -120,8 +120,6 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
 export interface CertificatePart extends Certificates {
   /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
   challengeText(host: string, token: string): Promise<string | undefined>
-  /** Returns the TXT values at `_acme-challenge` below a name (RFC 8555 §8.4). */
-  dnsChallenges(parent: Name): readonly string[]
   /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
@@ -138,7 +136,7 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, isPending }: CertificateSources,
+  { domains, challenges, isPending }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -169,7 +167,10 @@ async function openAuthority(
   }
   let exchange: CertificateExchange | undefined
   const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
-  const dnsChallenges = openDnsChallenges(context, network, domains, sharing.mayHave)
+  const dnsChallenges = openDnsChallenges(context, network, domains, {
+    table: challenges,
+    mayOrder: sharing.mayHave,
+  })
   const issuer = new CertificateIssuer({ context, network, seal, requestFrom, edgesOf, dnsChallenges })
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
@@ -183,7 +184,6 @@ async function openAuthority(
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),
     challengeText: async (host, token) => (isServed(host) ? issuer.httpChallenge(host, token) : undefined),
-    dnsChallenges: parent => dnsChallenges.valuesAt(parent),
     status: () => ({
       held: manager.counts().certificates,
       problems: manager.problems(problemsMax),

@@ -10,6 +10,7 @@ import { challengeAlias, withChallenges } from '../../resolver/zone/acme-challen
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import { ChallengeTable } from './challenge-table.ts'
 import { DnsChallenges, type NameServer } from './dns-challenges.ts'
 
 const apex = parseName('example.org')
@@ -21,16 +22,20 @@ function network(others: readonly NameServer[] = []) {
   const text = '@ 60 SOA ns hostmaster 1 3600 600 86400 60\n@ 60 NS ns.example.\n_acme-challenge 60 TXT own\n'
   const zone = createZone(readZone(text, apex).records, apex)
   const answerOf = (address: string, name = '_acme-challenge.example.org'): string[] => {
-    const served = withChallenges(zone, { challenges: parent => edges.get(address)?.valuesAt(parent) ?? [] })
+    const served = withChallenges(zone, { challenges: parent => tables.get(address)?.valuesAt(parent) ?? [] })
     const found = createZoneLookup([served])({ name: parseName(name), type: types.TXT, class: classes.IN })
     assert.equal(found.kind, 'answer')
     return found.records.flatMap(({ data }) => (data.kind === 'text' ? `${Buffer.concat(data.strings)}` : []))
   }
   const peers = ['a', 'b', 'c'] as PeerId[]
+  const tables = new Map<string, ChallengeTable>(
+    peers.map(peer => [peer, new ChallengeTable(() => state.now)]),
+  )
   const create = (self: PeerId): DnsChallenges =>
     new DnsChallenges({
       self,
       suffix: 'example.org',
+      table: tables.get(self)!,
       serversOf: () => others.concat(peers.map(peer => ({ address: peer, port: 53, peer }))),
       mayOrder: (host, peer) => ['*.example.org', 'shop.test'].includes(host) && peer !== 'c',
       async send(peer, request) {
@@ -45,6 +50,7 @@ function network(others: readonly NameServer[] = []) {
   return {
     state,
     edges,
+    tables,
     answerOf,
     publish: () => edges.get('a')!.publish('*.example.org', 'token.thumbprint', false),
   }
@@ -61,11 +67,11 @@ test('an order waits for the last name server, and the value expires', async () 
 })
 
 test('the challenge of a host with another provider is at its alias only', async () => {
-  const { edges, answerOf } = network()
+  const { edges, tables, answerOf } = network()
   await edges.get('a')!.publish('shop.test', 'token.thumbprint', true)
   for (const edge of 'abc') {
     assert.deepEqual(answerOf(edge, challengeAlias('shop.test', 'example.org')), [value])
-    assert.deepEqual(edges.get(edge)!.valuesAt(parseName('shop.test')), [])
+    assert.deepEqual(tables.get(edge)!.valuesAt(parseName('shop.test')), [])
   }
 })
 

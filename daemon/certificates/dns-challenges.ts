@@ -5,14 +5,14 @@
 // wait, so the values are in memory and not in the P-Grid.
 
 import { createHash } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { poll } from '../../base/io/poll.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
+import type { ChallengeTable } from './challenge-table.ts'
 
 export interface NameServer {
   readonly address: string
@@ -24,6 +24,7 @@ export interface NameServer {
 export interface DnsChallengesOptions {
   readonly self: PeerId
   readonly suffix: string
+  readonly table: ChallengeTable
   /** Returns the name servers of the zone that contains `host`. */
   readonly serversOf: (host: string) => readonly NameServer[]
   /** Whether `peer` may have the key of `host`. Others could get a certificate with the help of this edge. */
@@ -36,29 +37,15 @@ export interface DnsChallengesOptions {
   readonly pause: (ms: number) => Promise<void>
 }
 
-/** No order lasts longer. */
-const lifetimeMs = 240_000
 const confirmMs = 15_000
 const retryMs = 1000
-/** One edge orders at a time. This many values fit into an answer over UDP. */
-const valuesMax = 8
-const namesMax = 10_000
 const requestPattern = /^((?:\*\.)?[a-z0-9._-]{1,237}) ([\w-]{43})$/
 
 export class DnsChallenges {
   readonly #options: DnsChallengesOptions
-  /** The key is the parent of the record. The inner key is the edge and the host that it orders. */
-  readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>({ max: namesMax })
 
   constructor(options: DnsChallengesOptions) {
     this.#options = options
-  }
-
-  /** Returns the TXT values at `_acme-challenge` below `parent`. */
-  valuesAt(parent: Name): readonly string[] {
-    const now = this.#options.now()
-    const current = [...(this.#pending.get(parent)?.values() ?? [])].filter(({ endsAt }) => endsAt > now)
-    return [...new Set(current.map(({ value }) => value))]
   }
 
   /** Stores the challenge of another edge. Fault `certificate/refused`. */
@@ -115,15 +102,8 @@ export class DnsChallenges {
 
   /** Only the order of a wildcard writes into the zone of a domain, because that record validates the wildcard too. */
   #store(host: string, peer: PeerId, value: string): void {
-    const { suffix, now } = this.#options
+    const { suffix, table } = this.#options
     const names = [challengeAlias(host, suffix), ...(host.startsWith('*.') ? [challengeName(host)] : [])]
-    const order = `${peer} ${host}`
-    for (const parent of names.map(name => parseName(parentHost(name)))) {
-      const values = this.#pending.get(parent) ?? new Map()
-      values.delete(order)
-      values.set(order, { value, endsAt: now() + lifetimeMs })
-      if (values.size > valuesMax) values.delete(values.keys().next().value)
-      this.#pending.set(parent, values)
-    }
+    for (const name of names) table.set(parseName(parentHost(name)), `${peer} ${host}`, value)
   }
 }

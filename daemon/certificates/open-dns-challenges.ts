@@ -20,7 +20,7 @@ export function openDnsChallenges(
   { settings, log }: EdgeContext,
   network: Network,
   domains: Pick<Domains, 'statusOf'>,
-  mayOrder: DnsChallengesOptions['mayOrder'],
+  { table, mayOrder }: Pick<DnsChallengesOptions, 'table' | 'mayOrder'>,
 ): DnsChallenges {
   const mayQuery = allowedServers(settings['domains.roots'].split(','))
   const serversOf = (host: string): readonly NameServer[] => {
@@ -53,6 +53,7 @@ export function openDnsChallenges(
   const challenges: DnsChallenges = new DnsChallenges({
     self: network.overlay.peer,
     suffix: settings['edge.suffix'],
+    table,
     serversOf,
     mayOrder,
     send: (peer, request) => requests.ask(peer, request),

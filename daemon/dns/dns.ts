@@ -90,6 +90,7 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   return withClaimedDomains(withRefusalHook(respond), {
     registry: network.follower.registry,
     ttls,
+    date: Date.now,
     logOf,
     keysOf,
     isElsewhere,

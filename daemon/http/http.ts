@@ -158,7 +158,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       sources.health.guard({
         ...routes,
         ...sources.routes,
-        ...sources.payments.routes,
         ...services.routes,
         ...createPortCheck(),
         ...registryRoutes,

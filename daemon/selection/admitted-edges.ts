@@ -8,7 +8,6 @@ import { type ContentPart, contentFor } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import { followCountries } from './edge-countries.ts'
 import { createSitePolicies } from './edge-policies.ts'
 
 /** The edges of this many sites are remembered. Each list takes 32 KiB with 4,096 edges. */
@@ -22,17 +21,16 @@ export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 /** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
 export type EdgePrices = () => ReadonlyMap<string, Readonly<Partial<Record<string, bigint>>>>
 
-/** `countryOf` returns the country of an edge, as far as it is plausible. */
 export function openAdmission(
   context: EdgeContext,
   network: Network,
   content: ContentPart,
+  countries: () => ReadonlyMap<string, string>,
   prices: EdgePrices,
-): { readonly admittedTo: AdmittedTo; readonly countryOf: (peer: string) => string | undefined } {
-  const countries = followCountries(context, network.overlay)
+): AdmittedTo {
   const policyOf = createSitePolicies(context, contentFor(context, content))
   const admittedBy = createAdmission(network.liveEdges, countries, prices)
-  const admittedTo: AdmittedTo = label => {
+  return label => {
     const name = network.name(label)
     const root = name && network.rootOf(name)
     const policy = root === undefined ? undefined : policyOf(label, root)
@@ -41,7 +39,6 @@ export function openAdmission(
     const isCutOff = 2 * network.members().length <= network.follower.registry.edges().length
     return network.withdrawals.serving(label, admitted ?? network.liveEdges(), isCutOff)
   }
-  return { admittedTo, countryOf: peer => countries().get(peer) }
 }
 
 /** The admitted edges are the same array until the edges, their countries or their prices change. */

@@ -74,7 +74,7 @@ async function edge(i: number) {
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
     records: overlay.records,
-    requestLoad: async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
+    openRequests: () => async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
     ownLoad: () => 0,
   })

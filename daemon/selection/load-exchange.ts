@@ -24,6 +24,9 @@ export interface LoadReport {
 /** Sends a report and returns the load of the edge. It rejects with a Fault if the edge does not answer. */
 export type RequestLoad = (edge: LiveEdge, report: LoadReport) => Promise<LoadResponse>
 
+/** Answers the reports of other edges with `answer`, and returns the function that asks them. */
+export type OpenLoadRequests = (answer: LoadExchange['answer']) => RequestLoad
+
 export interface LoadExchange {
   /** Returns the load of this edge. The caller has proved who sent the report. */
   answer(report?: LoadReport & { readonly from: PeerId }): LoadResponse
@@ -39,7 +42,7 @@ interface ExchangeOptions<Client> {
   readonly plan: LoadPlan<PeerId, Client>
   readonly costMs: (client: Client, peer: PeerId) => number | undefined
   readonly clock?: Clock
-  readonly requestLoad: RequestLoad
+  readonly openRequests: OpenLoadRequests
   readonly loads: Map<PeerId, EdgeLoad>
   readonly ownLoad: () => number
 }
@@ -55,11 +58,17 @@ export function startLoadExchange<Client>(
   options: ExchangeOptions<Client>,
 ): LoadExchange {
   const { settings, log, stack } = context
-  const { self, serving, nearest, plan, costMs, clock = realClock, requestLoad, loads, ownLoad } = options
+  const { self, serving, nearest, plan, costMs, clock = realClock, loads, ownLoad } = options
   const roundS = Math.max(roundMinS, settings['dns.addressTtlS'])
   const reportLifeMs = reportRounds * 1000 * roundS
   const capacity = new Capacity(reportLifeMs)
   let penaltyMs = 0
+  const answer: LoadExchange['answer'] = report => {
+    if (report !== undefined && serving().some(({ peer }) => peer === report.from))
+      capacity.report(report.from, report.traffic, report.penaltyMs, clock.now())
+    return writeLoad(capacity.state(clock.now()))
+  }
+  const requestLoad = options.openRequests(answer)
 
   const ask = async (edge: LiveEdge): Promise<readonly [PeerId, EdgeLoad] | undefined> => {
     const { peer } = edge
@@ -85,20 +94,13 @@ export function startLoadExchange<Client>(
     const own = edges.get(self)
     const answers = [own && (await ask(own)), ...others]
     loads.clear()
-    for (const answer of answers) if (answer !== undefined) loads.set(...answer)
+    for (const one of answers) if (one !== undefined) loads.set(...one)
     penaltyMs = Math.max(0, ...[...loads.values()].map(({ price }) => price?.penaltyMs ?? 0))
     plan.update(loads, costMs, roundS)
   }
   const onError = (error: unknown): void => log.error({ err: error }, 'the exchange of load failed')
   stack.defer(startInterval(1000 * roundS, endRound, onError, clock))
-  return {
-    answer(report) {
-      if (report !== undefined && serving().some(({ peer }) => peer === report.from))
-        capacity.report(report.from, report.traffic, report.penaltyMs, clock.now())
-      return writeLoad(capacity.state(clock.now()))
-    },
-    loadOf: peer => loads.get(peer),
-  }
+  return { answer, loadOf: peer => loads.get(peer) }
 }
 
 function writeLoad({ load, traffic, price }: EdgeLoad): LoadResponse {

@@ -16,7 +16,7 @@ test('a report counts for the edge that sends it, and only registered edges can 
     return load
   }
   const [, fromSender, fromStranger] = [receiver, sender, stranger].map(({ channel }) =>
-    openLoadRequests(channel, () => ({ answer }), silentLog),
+    openLoadRequests(channel, answer, silentLog),
   )
   const to = { peer: receiver.peer } as LiveEdge
   const report = { traffic: 3, penaltyMs: 1 }

@@ -2,7 +2,6 @@
 
 import * as v from 'valibot'
 import { peerApi } from '../../base/api/peers.ts'
-import { Fault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { nonNegative } from '../../base/schema.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
@@ -12,10 +11,9 @@ import type { LoadExchange, RequestLoad } from './load-exchange.ts'
 const reportSchema = v.object({ traffic: nonNegative, penaltyMs: nonNegative })
 const timeoutMs = 1000
 
-/** `exchange` returns undefined while this edge starts. */
 export function openLoadRequests(
   channel: PeerChannel,
-  exchange: () => Pick<LoadExchange, 'answer'> | undefined,
+  answer: LoadExchange['answer'],
   log: Pick<Log, 'error'>,
 ): RequestLoad {
   const ask = openJsonRequests(channel, log, {
@@ -24,11 +22,7 @@ export function openLoadRequests(
     response: peerApi.load.response,
     bytesMax: 1024,
     timeoutMs,
-    answer(report, from) {
-      const load = exchange()?.answer({ ...report, from })
-      if (load === undefined) throw new Fault('net/unreachable', 'this edge is starting')
-      return load
-    },
+    answer: (report, from) => answer({ ...report, from }),
   })
   return (edge, report) => ask(edge.peer, report)
 }

@@ -109,7 +109,7 @@ function open(
       serving: live,
       rttMs: peer => (peer === self.id ? 0 : 100),
       coordinateOf: peer => coordinates.get(peer),
-      requestLoad,
+      openRequests: () => requestLoad,
       loads: new Map(),
       ownLoad: () => 0,
     },

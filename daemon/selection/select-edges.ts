@@ -20,15 +20,14 @@ import { RttSamples } from '../../resolver/selection/rtt-samples.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { type ClientLocation, type ClientSources, expectedMs, startLookups } from './client-locations.ts'
-import { type LoadExchange, type RequestLoad, startLoadExchange } from './load-exchange.ts'
+import { type LoadExchange, type OpenLoadRequests, startLoadExchange } from './load-exchange.ts'
 import { openClientMap } from './open-client-map.ts'
 import { startPublishing } from './publish-client-locations.ts'
 import { createAdmittedBands } from './rank-admitted-edges.ts'
 import { type ClientKey, EdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
 
 export interface EdgeSelectorOptions extends ClientSources {
-  /** Requests the load of an edge. */
-  readonly requestLoad: RequestLoad
+  readonly openRequests: OpenLoadRequests
   /** The selector fills this map with the load of edges. */
   readonly loads: Map<PeerId, EdgeLoad>
   /** Returns the load of this edge since the last call. 1 is the most that it can handle. */

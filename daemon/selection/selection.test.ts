@@ -58,7 +58,7 @@ async function open({
   return openEdgeSelector(context, {
     clock,
     serving,
-    requestLoad,
+    openRequests: () => requestLoad,
     loads: new Map(),
     ownLoad,
     self,

@@ -20,7 +20,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import { FailureReports } from '../health-reports.ts'
-import type { Host, Peer, Service } from '../host.ts'
+import type { BaseHost, HostedSites, Peer, Service } from '../host.ts'
 import { probe } from '../io/health-check.ts'
 import { type Checks, createChecks } from '../run-health-checks.ts'
 import { type Acceptance, createAcceptance, failureRecord, reportOf } from './accept-registrations.ts'
@@ -55,12 +55,17 @@ const firstRepairMs = 1000
 const readerMs = 300_000
 const verify = createVerify()
 
-export async function openDiscovery(host: Host): Promise<Service> {
+export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>>
+
+export async function openDiscovery(
+  host: BaseHost,
+  isUnpaid: HostedSites['isUnpaid'],
+): Promise<DiscoveryService> {
   const { settings, peers, clock } = host
   const { discovery, kept } = await openRegistrations(host, createExchange(host))
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
-  const { routes, tunnels } = openTunnels(host, catalogue.tunnelled)
+  const { routes, tunnels } = openTunnels(host, catalogue.tunnelled, isUnpaid)
   const suffix = foldCase(parseName(settings['edge.suffix']))
   const indexOf = (site: string): number => changes.index(site)
   const answers = createServiceAnswers(catalogue, indexOf, clock.now)
@@ -72,7 +77,7 @@ export async function openDiscovery(host: Host): Promise<Service> {
     dns: {
       records: (site, siteName, name) =>
         (parentOf(siteName) === suffix ? answers : publicAnswers)(site, siteName, name),
-      withZones: (zones, names) => discovery.withZones(zones, names),
+      withZones: (zones, names, labelOf) => discovery.withZones(zones, names, labelOf),
       wrap: respond => withSrpRegistrar(withAccessLists(respond, () => discovery.closedDomains())),
     },
     routes: {
@@ -99,7 +104,7 @@ export async function openDiscovery(host: Host): Promise<Service> {
 }
 
 /** Public records go to `gossip`, and private ones to the table of signed statements. */
-export async function openRegistrations(host: Host, gossip: Exchange) {
+export async function openRegistrations(host: BaseHost, gossip: Exchange) {
   let kept: PrivateRegistrations | undefined
   const discovery = new Discovery(host, {
     send(record) {
@@ -117,7 +122,7 @@ export class Discovery {
   readonly changes: Changes
   readonly catalogue: Catalogue
   readonly acceptance: Acceptance
-  readonly #host: Host
+  readonly #host: BaseHost
   readonly #table: ServiceTable<RegisteredInstance>
   readonly #private: Partial<Pick<PrivateRegistrations, 'stored'>>
   readonly #reports = new FailureReports()
@@ -128,7 +133,11 @@ export class Discovery {
   #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
 
   /** Tests replace `exchange` and `check`, which use sockets. */
-  constructor(host: Host, exchange: Exchange & Partial<Pick<PrivateRegistrations, 'stored'>>, check = probe) {
+  constructor(
+    host: BaseHost,
+    exchange: Exchange & Partial<Pick<PrivateRegistrations, 'stored'>>,
+    check = probe,
+  ) {
     const { sites, peers, clock, date } = host
     const changes = new Changes(Math.floor(clock.now()))
     const table = new ServiceTable<RegisteredInstance>({
@@ -179,8 +188,12 @@ export class Discovery {
   }
 
   /** Adds zones with the services of the sites whose zones are signed by their owners. */
-  withZones(zones: () => readonly Zone[], names: Names): () => readonly Zone[] {
-    const { settings, sites, peers } = this.#host
+  withZones(
+    zones: () => readonly Zone[],
+    names: Names,
+    labelOf: HostedSites['labelOf'],
+  ): () => readonly Zone[] {
+    const { settings, peers } = this.#host
     const suffix = foldCase(parseName(settings['edge.suffix']))
     const servers: Servers = {
       servers: memoize(peers.live, edges =>
@@ -190,7 +203,7 @@ export class Discovery {
     return withZonesBelow({
       zones,
       version: () => this.changes.total,
-      labelOf: apex => sites.labelOf(nameText(apex).slice(0, -1)),
+      labelOf: apex => labelOf(nameText(apex).slice(0, -1)),
       domainsOf: label => this.catalogue.available(label).map(({ domain }) => domain),
       create: (site, label, domain) =>
         createServiceZone({ site, label, domain, names, suffix, servers, ttls: defaultTtls }),
@@ -318,18 +331,18 @@ export class Discovery {
   }
 }
 
-function permittedAddresses({ settings }: Host): (address: string) => boolean {
+function permittedAddresses({ settings }: BaseHost): (address: string) => boolean {
   const networks = settings['origin.privateNetworks']
   return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
 }
 
 /** Returns the number of nodes of the P-Grid that have the record. */
-async function storeUnlessPrivate({ peers }: Host, record: SignedRecord): Promise<number> {
+async function storeUnlessPrivate({ peers }: BaseHost, record: SignedRecord): Promise<number> {
   return isPrivate(record) ? 0 : peers.records.put(record)
 }
 
 /** Publishes the devices of local networks. The returned function adds their registration by SRP to a responder. */
-async function openDevices(host: Host, acceptance: Acceptance): Promise<(respond: Respond) => Respond> {
+async function openDevices(host: BaseHost, acceptance: Acceptance): Promise<(respond: Respond) => Respond> {
   const { settings, stack, log, folder, peers } = host
   const file = await host.openStateFile('srp-names.json', { parse: parseSrpNames, text: () => names.text() })
   const names: SrpNames = new SrpNames(file.restored, file.write)
@@ -354,7 +367,7 @@ async function openDevices(host: Host, acceptance: Acceptance): Promise<(respond
 }
 
 /** Devices find their registrar by the SRV record of this type (RFC 9665 §3.1.1). */
-function srpService({ settings, addresses }: Host): LinkService {
+function srpService({ settings, addresses }: BaseHost): LinkService {
   return {
     name: 'SRP',
     type: '_dnssd-srp._tcp',

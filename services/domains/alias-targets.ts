@@ -1,13 +1,11 @@
 // The addresses of ALIAS targets, looked up again when their TTL ends. The last known addresses stay while the servers
 // of a target fail, also over a restart.
 
-import { join } from 'node:path'
 import * as v from 'valibot'
-import { realClock } from '../../base/io/clock.ts'
-import { openStateFile, type StateFile } from '../../base/io/state-file.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
+import type { StateFile } from '../../base/io/state-file.ts'
 import type { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import type { BaseHost } from '../host.ts'
 
 const stored = v.object({
   version: v.literal(1),
@@ -30,26 +28,28 @@ export class AliasTargets {
   readonly #resolver: Pick<RecordResolver, 'addresses'>
   readonly #onChange: (host: string) => void
   readonly #onBug: (error: unknown) => void
+  readonly #now: () => number
   readonly #targets = new Map<string, Target>()
   #file: StateFile<unknown> | undefined
   #running = 0
 
   private constructor(
-    { log }: EdgeContext,
+    { log, clock }: BaseHost,
     resolver: Pick<RecordResolver, 'addresses'>,
     onChange: (host: string) => void,
   ) {
+    this.#now = clock.now
     this.#resolver = resolver
     this.#onChange = onChange
     this.#onBug = err => log.error({ err }, 'looking up the target of an ALIAS failed')
   }
 
   static async open(
-    context: EdgeContext,
+    host: BaseHost,
     resolver: Pick<RecordResolver, 'addresses'>,
     onChange: (host: string) => void,
   ): Promise<AliasTargets> {
-    const aliases = new AliasTargets(context, resolver, onChange)
+    const aliases = new AliasTargets(host, resolver, onChange)
     const codec = {
       parse: (json: unknown) => (v.is(stored, json) ? json.targets : undefined),
       text() {
@@ -60,7 +60,7 @@ export class AliasTargets {
         })
       },
     }
-    const file = await openStateFile(join(context.folder, 'aliases.json'), codec, context.log)
+    const file = await host.openStateFile('aliases.json', codec)
     for (const target of file.restored)
       aliases.#targets.set(target.host, { ...target, dueAt: 0, isTried: true })
     aliases.#file = file
@@ -81,7 +81,7 @@ export class AliasTargets {
   round(used: ReadonlySet<string>): void {
     for (const target of [...this.#targets.values()].sort((a, b) => a.dueAt - b.dueAt)) {
       if (!used.has(target.host)) this.#targets.delete(target.host)
-      else if (target.dueAt <= realClock.now()) this.#lookUp(target)
+      else if (target.dueAt <= this.#now()) this.#lookUp(target)
     }
   }
 
@@ -99,7 +99,7 @@ export class AliasTargets {
     const addresses = found?.addresses.slice(0, addressesMax) ?? target.addresses
     const isChanged = !target.isTried || addresses?.join() !== target.addresses?.join()
     const restS = Math.min(intervalS.max, Math.max(intervalS.min, found?.ttlS ?? 0))
-    Object.assign(target, { addresses, isTried: true, dueAt: realClock.now() + 1000 * restS })
+    Object.assign(target, { addresses, isTried: true, dueAt: this.#now() + 1000 * restS })
     if (!isChanged) return
     this.#file?.write()
     this.#onChange(target.host)

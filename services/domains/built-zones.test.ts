@@ -12,8 +12,12 @@ import { BuiltZones, type BuiltZonesOptions } from './built-zones.ts'
 test('changes are answered while a new ALIAS is looked up, and its host keeps its address until then', async () => {
   const target = { isTried: false, addresses: undefined as string[] | undefined }
   const zones = new BuiltZones({
-    context: { settings: settingsFrom([]) },
-    network: { liveEdges: () => [], follower: { registry: { labelOf() {} } } },
+    host: {
+      settings: settingsFrom([]),
+      date: Date.now,
+      peers: { live: () => [] },
+      registry: { labelOf() {} },
+    },
     names: {},
     aliases: { get: () => target },
     knowledge: {},

@@ -2,11 +2,6 @@
 // surroundings differ from those of the last build.
 
 import { memoize } from '../../base/memoize.ts'
-import { hasDnslink } from '../../daemon/dns/dnslink.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { End } from '../../daemon/health/warnings.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holdersOf } from '../../registry-contract/names/team.ts'
@@ -25,12 +20,12 @@ import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
+import type { BaseHost, Peer } from '../host.ts'
 import type { AliasTargets } from './alias-targets.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface BuiltZonesOptions {
-  readonly context: EdgeContext
-  readonly network: Network
+  readonly host: BaseHost
   readonly names: Names
   readonly secrets: ZoneSecrets
   readonly aliases: AliasTargets
@@ -44,6 +39,14 @@ export interface Built extends BuiltZone {
   readonly isLookingUp: boolean
   /** The edge lacks the key of a signed zone. */
   readonly lacksKey: boolean
+}
+
+export interface SignatureEnd {
+  readonly name: string
+  readonly endsAt: number
+  /** The signatures should have been renewed by now. */
+  readonly isNear: boolean
+  readonly hint: string
 }
 
 interface Kept extends Built {
@@ -69,7 +72,7 @@ export class BuiltZones {
 
   constructor(options: BuiltZonesOptions) {
     this.#options = options
-    this.#allEdges = memoize(options.network.liveEdges, live => fixedEdges(live, tlsPortOf(live)))
+    this.#allEdges = memoize(options.host.peers.live, live => fixedEdges(live, tlsPortOf(live)))
   }
 
   get(domain: string): Built | undefined {
@@ -116,7 +119,7 @@ export class BuiltZones {
     const problems = [...kept.problems]
     if (kept.lacksKey)
       problems.push('is signed, but this edge has not been given the key: see `inxt domain check`')
-    const { freshness, endsAtS } = lifetimeOf(kept.spans, Math.floor(Date.now() / 1000))
+    const { freshness, endsAtS } = lifetimeOf(kept.spans, this.#nowS())
     if (freshness !== 'fresh') {
       const what = isPresigned(kept.log) ? 'check its primary' : `run \`inxt domain dns sign ${domain}\``
       problems.push(`has signatures that expire at ${new Date(endsAtS * 1000).toISOString()}: ${what}`)
@@ -126,8 +129,8 @@ export class BuiltZones {
   }
 
   /** Edges renew their own signatures. These are the ones that the owner or a primary has made. */
-  signatureEnds(): End[] {
-    const nowS = Math.floor(Date.now() / 1000)
+  signatureEnds(): SignatureEnd[] {
+    const nowS = this.#nowS()
     return [...this.#zones].flatMap(([name, { spans, log }]) => {
       if (spans.length === 0) return []
       const { freshness, endsAtS } = lifetimeOf(spans, nowS)
@@ -136,6 +139,10 @@ export class BuiltZones {
         : `Run \`inxt domain dns sign ${name}\`.`
       return { name, endsAt: 1000 * endsAtS, isNear: freshness !== 'fresh', hint }
     })
+  }
+
+  #nowS(): number {
+    return Math.floor(this.#options.host.date() / 1000)
   }
 
   #build(
@@ -154,14 +161,13 @@ export class BuiltZones {
       signing = { keys: ids, signer: createOnlineSigner(options), cacheMax: options.cacheMax }
       return signing.signer
     }
-    const nowS = (): number => Math.floor(Date.now() / 1000)
     const built = buildServedZone(
       log,
       around,
       {
         names,
         knowledge,
-        nowS,
+        nowS: () => this.#nowS(),
         signerFor: keys?.length ? signerFor : undefined,
       },
       before.content,
@@ -190,28 +196,28 @@ export class BuiltZones {
     { claim, delegation }: ConfirmedClaim<ClaimEntry>,
     before: Built | undefined,
   ): Surroundings {
-    const { context, network, aliases } = this.#options
+    const { host, names, aliases } = this.#options
     if (!needs.has(log)) {
       const sites = log.names.marked('SITE').map(name => log.entriesOf(name, 'SITE')[0]!.data)
       needs.set(log, { sites: [...new Set(sites)], targets: aliasTargets(log) })
     }
     const needed = needs.get(log)!
-    const site = network.follower.registry.labelOf(claim.site)
+    const site = host.registry.labelOf(claim.site)
     const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
-      const name = network.name(label)
-      const isOwn = network.ownersOf(label)?.some(owner => holdersOf(claim).includes(owner))
-      const mayShow =
-        name !== undefined && (label === site || isOwn || isOfSameTeam(network.team(), name.owner, claim))
+      const [name, owner] = [names.site(label), host.sites.ownerOf(label)]
+      const isOwn = host.sites.ownersOf(label)?.some(one => holdersOf(claim).includes(one))
+      if (name === undefined || owner === undefined) return []
+      const mayShow = label === site || isOwn || isOfSameTeam(host.team(), owner, claim)
       return mayShow ? { label, name } : []
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
-    const live = network.liveEdges()
+    const live = host.peers.live()
     const { edges, secondaries = [] } = log.settings
     const isLookingUp = targets.some(({ found }) => !found.isTried)
     return {
       site,
-      sites: Object.fromEntries(sites.map(({ label, name }) => [label, network.rootOf(name) ?? ''])),
-      unlinked: sites.flatMap(({ label, name }) => (hasDnslink(context.settings, name) ? [] : label)),
+      sites: Object.fromEntries(sites.map(({ label, name }) => [label, name.contentCid ?? ''])),
+      unlinked: sites.flatMap(({ label, name }) => (name.hasDnslink ? [] : label)),
       hosts: delegation.hosts,
       hostsTtlS: delegation.ttlS,
       edges: Array.isArray(edges)
@@ -220,20 +226,20 @@ export class BuiltZones {
             tlsPortOf(live),
           )
         : this.#allEdges(),
-      addressTtlS: context.settings['dns.addressTtlS'],
+      addressTtlS: host.settings['dns.addressTtlS'],
       alpn: siteAlpn,
       aliases: Object.fromEntries(
         targets.flatMap(({ host, found }) => (found.addresses ? [[host, found.addresses]] : [])),
       ),
       ...(isLookingUp && { interim: before?.content?.addressesOf(log.names.marked('ALIAS')) ?? [] }),
       serialOffset:
-        secondaries.length === 0 ? 0 : Math.max(0, Math.floor((Date.now() - hoursFrom) / 3_600_000)),
+        secondaries.length === 0 ? 0 : Math.max(0, Math.floor((host.date() - hoursFrom) / 3_600_000)),
     }
   }
 }
 
 /** Edges with IPv6 come first, so that the zone has AAAA records if any edge has such an address. */
-function fixedEdges(edges: readonly LiveEdge[], httpsPort: number): EdgeAddress[] {
+function fixedEdges(edges: readonly Peer[], httpsPort: number): EdgeAddress[] {
   return edges
     .toSorted((a, b) => Number(a.ipv6 === '') - Number(b.ipv6 === ''))
     .slice(0, fixedEdgesMax)

@@ -30,7 +30,7 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
   t.after(() => rm(folder, { recursive: true }))
   const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
-  const context = { settings, folder, log: silentLog, meter: createMeter() }
+  const context = { settings, folder, log: silentLog, meter: createMeter(), date: Date.now }
   const open = () =>
     ChangeLogs.open({
       ...context,
@@ -39,6 +39,7 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
       rights: new ChangeRights(
         () => team,
         () => 'shop',
+        Date.now,
       ),
     })
   const logs = await open()

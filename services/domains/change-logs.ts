@@ -4,15 +4,11 @@
 // claim a domain, so logs of unconfirmed claims may use only half of the space.
 
 import { hash } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { unreadable } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { SiteAccess } from '../../daemon/chain/site-access.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { type Change, idOf, readChangeInSteps } from '../../resolver/changes/change.ts'
@@ -20,17 +16,18 @@ import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
+import type { Access, BaseHost } from '../host.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
-import { LogFile } from './io/log-file.ts'
+import { LogFile, logFilesIn, removeLogFile } from './io/log-file.ts'
 
 export type { Claimant }
 
-export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'meter'> {
+export interface ChangeLogsOptions extends Pick<BaseHost, 'settings' | 'folder' | 'log' | 'meter' | 'date'> {
   readonly network: string
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
   readonly rights?: ChangeRights
-  readonly access?: Pick<SiteAccess, 'confirmRights' | 'noteUse'> | undefined
+  readonly access?: Pick<Access, 'confirmRights' | 'noteUse'> | undefined
 }
 
 const noTeam = new Team()
@@ -60,18 +57,14 @@ export class ChangeLogs {
       new ChangeRights(
         () => noTeam,
         () => undefined,
+        options.date,
       )
   }
 
   /** Fault config/unreadable. */
   static async open(options: ChangeLogsOptions): Promise<ChangeLogs> {
     const logs = new ChangeLogs(options)
-    const folder = join(options.folder, 'domains')
-    const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
-      if (cause.code === 'ENOENT') return []
-      throw unreadable(folder, cause)
-    })
-    for (const name of names) if (name.endsWith('.json')) await logs.#restore(join(folder, name))
+    for (const file of await logFilesIn(join(options.folder, 'domains'))) await logs.#restore(file)
     return logs
   }
 
@@ -170,7 +163,7 @@ export class ChangeLogs {
   }
 
   #with(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
-    return runInSlices(log.add(changes, signerOfText, Date.now(), this.rights.ownersOf(log.id)))
+    return runInSlices(log.add(changes, signerOfText, this.#options.date(), this.rights.ownersOf(log.id)))
   }
 
   /** Leaves out what may no longer be signed. A client also passes on old changes, which other edges will send. */
@@ -203,7 +196,7 @@ export class ChangeLogs {
         const refusal = this.rights.refusalOf(after, change)
         if (refusal !== undefined) throw denied(claimant.domain, refusal)
         after = await runInSlices(
-          after.addRead([change], signerOfText, Date.now(), this.rights.ownersOf(after.id)),
+          after.addRead([change], signerOfText, this.#options.date(), this.rights.ownersOf(after.id)),
         )
       }
       if (after !== before) await this.#store(before, after, isHeldElsewhere)
@@ -258,7 +251,7 @@ export class ChangeLogs {
       this.#logs.delete(logKey(id))
       this.#ofKeys.delete(logKey(id))
       this.#files.delete(this.#fileOf(logKey(id)))
-      await rm(this.#fileOf(logKey(id)), { force: true }).catch(() => {})
+      await removeLogFile(this.#fileOf(logKey(id)))
     }
     if (fits()) return
     throw new Fault('store/full', `this edge has no room for the records of ${domain}`, {

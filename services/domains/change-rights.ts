@@ -18,11 +18,13 @@ export type Claimant = Pick<LogId, 'domain' | 'owner'>
 
 export class ChangeRights {
   readonly #team: () => Team
+  readonly #date: () => number
   readonly #siteOf: (claimant: Claimant) => string | undefined
 
   /** `siteOf` returns the label of a claim's site. */
-  constructor(team: () => Team, siteOf: (claimant: Claimant) => string | undefined) {
+  constructor(team: () => Team, siteOf: (claimant: Claimant) => string | undefined, date: () => number) {
     this.#team = team
+    this.#date = date
     this.#siteOf = siteOf
   }
 
@@ -32,7 +34,7 @@ export class ChangeRights {
     if (account === undefined) return false
     const key = this.#team().rosterOf(id.owner)?.key(account)
     const isOwn = id.owner === account || this.isOfOpenTeam(id)
-    return key !== undefined && isOwn && key.scopes.includes('dns') && stateOf(key, Date.now()) === 'valid'
+    return key !== undefined && isOwn && key.scopes.includes('dns') && stateOf(key, this.#date()) === 'valid'
   }
 
   isOfOpenTeam({ owner }: Claimant): boolean {
@@ -57,7 +59,7 @@ export class ChangeRights {
 
   /** Returns why an account may not change a domain now, or undefined. */
   refusalOfAccount(id: Claimant, account: string | undefined): string | undefined {
-    return domainRefusal(this.#team(), account, this.#domainOf(id), Date.now())
+    return domainRefusal(this.#team(), account, this.#domainOf(id), this.#date())
   }
 
   /** Returns why the author of a change may not make it now, or undefined. It verifies no signature of a key. */
@@ -72,7 +74,12 @@ export class ChangeRights {
 
   /** Whether a key of the domain has ended with the rights of its makers. */
   isOrphaned(log: ChangeLog, keyId: string): boolean {
-    return !hasValidMaker(this.#team(), log.makersOf(keyId, signerOfText), this.#domainOf(log.id), Date.now())
+    return !hasValidMaker(
+      this.#team(),
+      log.makersOf(keyId, signerOfText),
+      this.#domainOf(log.id),
+      this.#date(),
+    )
   }
 
   #domainOf(id: Claimant): ClaimedDomain {

@@ -5,11 +5,11 @@ import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
+import type { BaseHost } from '../host.ts'
 import type { ChangeLogs } from './change-logs.ts'
 import type { LogExchange } from './log-exchange.ts'
 import type { UpdateKey } from './zone-secrets.ts'
@@ -23,7 +23,7 @@ export type ChangeWithKey = (
 ) => Promise<void>
 
 interface Options {
-  readonly context: Pick<EdgeContext, 'log'>
+  readonly host: Pick<BaseHost, 'log' | 'date'>
   readonly logs: ChangeLogs
   readonly exchange: LogExchange
   readonly peer: PeerId
@@ -31,7 +31,7 @@ interface Options {
 
 const attemptsMax = 5
 
-export function createChangeWithKey({ context, logs, exchange, peer }: Options): ChangeWithKey {
+export function createChangeWithKey({ host, logs, exchange, peer }: Options): ChangeWithKey {
   const mutex = createKeyedMutex()
   return async ({ id }, { secret, certificate }, note, edit) => {
     const author = keyAuthor(secret, certificate, peer.slice(-12))
@@ -44,14 +44,11 @@ export function createChangeWithKey({ context, logs, exchange, peer }: Options):
     const compact = async (): Promise<void> => {
       const draft = new Draft(logs.get(id))
       const terms = { bytesMax: logs.bytesMax, isInStep: exchange.isInStep() }
-      const body = await runInSlices(draft.compactionBody(author, terms, Date.now()))
+      const body = await runInSlices(draft.compactionBody(author, terms, host.date()))
       if (body === undefined) return
       await store(draft, body).catch(error => {
         if (!isFault(error)) throw error
-        context.log.warn(
-          { domain: id.domain, what: error.message },
-          'compacting the changes of a domain failed',
-        )
+        host.log.warn({ domain: id.domain, what: error.message }, 'compacting the changes of a domain failed')
       })
     }
     try {
@@ -62,7 +59,7 @@ export function createChangeWithKey({ context, logs, exchange, peer }: Options):
           const draft = new Draft(logs.get(id))
           await edit(draft)
           try {
-            const bodies = await runInSlices(draft.bodies({ author, note, date: Date.now() }))
+            const bodies = await runInSlices(draft.bodies({ author, note, date: host.date() }))
             for (const body of bodies) await store(draft, body)
             return
           } catch (error) {

@@ -40,6 +40,7 @@ const respond = withClaimedDomains(
   {
     registry,
     ttls: defaultTtls,
+    date: Date.now,
     respondWith,
     logOf: () => undefined,
     keysOf: () => undefined,

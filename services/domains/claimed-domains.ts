@@ -31,6 +31,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
+  readonly date: () => number
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
   /** Whether a look-up has found that the parent sends no resolver to the edges for a domain. */
   readonly isElsewhere: (domain: string) => boolean
@@ -120,7 +121,7 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
 
 function createClaimedZone(
   claim: ClaimEntry,
-  { registry, ttls, logOf, keysOf }: ClaimedDomainsOptions,
+  { registry, ttls, logOf, keysOf, date }: ClaimedDomainsOptions,
 ): Omit<ClaimedZone, 'sources'> {
   const log = logOf(claim)
   const servers = serversOfClaim(claim, registry.edges(), log)
@@ -129,12 +130,17 @@ function createClaimedZone(
   const names = { site: () => undefined, serial: () => 1 }
   const zone = createDomainZone({ domain: claim.name, site: 'site', names, hosts, ttlS, ttls })
   const keys = log?.settings.signing ? keysOf(log) : undefined
-  const signed = keys && signedZone(zone, log!, keys)
+  const signed = keys && signedZone(zone, log!, keys, date)
   return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }
 }
 
 /** Each denial covers one name only, so none can be used against the owner's records later (RFC 8198). */
-function signedZone(zone: Zone, log: ChangeLog, keys: readonly SigningKey[]): Zone | undefined {
+function signedZone(
+  zone: Zone,
+  log: ChangeLog,
+  keys: readonly SigningKey[],
+  date: () => number,
+): Zone | undefined {
   try {
     const signer = createOnlineSigner({ ...defaultOnlineOptions, keys, cacheMax: 32 })
     return signOnline(zone, {
@@ -143,7 +149,7 @@ function signedZone(zone: Zone, log: ChangeLog, keys: readonly SigningKey[]): Zo
       // The owner has signed the keys.
       keySigner: { ...signer, sign: set => set },
       keySets: rrsetsOf(keyRecords(log)),
-      nowS: () => Math.floor(Date.now() / 1000),
+      nowS: () => Math.floor(date() / 1000),
     })
   } catch (error) {
     return withoutFault(error)

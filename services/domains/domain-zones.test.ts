@@ -3,17 +3,14 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { silentLog } from '../../base/io/log.ts'
-import { createMeter } from '../../base/meter.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
-import type { Network } from '../../daemon/live-network.ts'
-import { TestEdges } from '../../overlay/io/testing-channel.ts'
 import { confirmedText } from '../../resolver/delegation/save-confirmed-domains.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { DomainZones } from './domain-zones.ts'
 import { openDomains } from './domains.ts'
+import { openDomainSockets } from './io/domain-sockets.ts'
+import { hostOnDisk } from './testing-domain-host.ts'
 
 test('an edge that starts alone shows the site of a domain at once, and denies nothing', async () => {
   await using stack = new AsyncDisposableStack()
@@ -38,21 +35,11 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
     labelOf: () => 'shop',
     lookup: () => ({ zonehash: '0x' }),
   }
-  const overlay = await stack.use(new TestEdges()).add()
   const none = () => []
-  const alone = {
-    overlay,
-    follower: { registry },
-    members: none,
-    liveEdges: none,
-    self: () => ({}),
-    onChange() {},
-  }
-  const network = alone as unknown as Network
-  const settings = settingsFrom([{ source: 'test', values: { 'domains.roots': '127.0.0.99' } }])
-  const context = { settings, folder, log: silentLog, meter: createMeter(), stack, onReload() {} }
+  const host = hostOnDisk(stack, folder, registry)
+  const sockets = openDomainSockets(host.settings)
   const names = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
-  const domains = await openDomains(context, network, names, 'test')
+  const domains = await openDomains(host, names, sockets)
   const published = {
     zones: none,
     zoneOf: () => undefined,
@@ -61,12 +48,11 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
     onChange() {},
   }
   const zones = await DomainZones.open({
-    context,
-    network,
+    host,
     names,
     domains,
     published,
-    rttMs: () => undefined,
+    sockets,
   })
   const lookUp = createZoneLookup(domains.zones(zones.zones()))
   for (const [name, type, kind] of [

@@ -7,43 +7,41 @@
 // exists, the domain gets SERVFAIL: an answer from a later one would deny the owner's records.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { realClock } from '../../base/io/clock.ts'
-import { startInterval } from '../../base/io/interval.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { memoize } from '../../base/memoize.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { End } from '../../daemon/health/warnings.ts'
-import type { Network } from '../../daemon/live-network.ts'
+import type { Routes } from '../../edge/dependencies.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
-import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver/zone/zone.ts'
+import type { BaseHost, Service } from '../host.ts'
 import { AliasTargets } from './alias-targets.ts'
-import { BuiltZones } from './built-zones.ts'
+import { BuiltZones, type SignatureEnd } from './built-zones.ts'
 import { type Claimant, logKey } from './change-logs.ts'
+import { domainRoutes } from './domain-routes.ts'
 import type { Domains } from './domains.ts'
+import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
 import { ServerHealth } from './server-health.ts'
 import { ZoneProtocols } from './zone-protocols.ts'
 import { ZoneSecrets } from './zone-secrets.ts'
 
 export interface DomainZonesOptions {
-  readonly context: EdgeContext
-  readonly network: Network
+  readonly host: BaseHost
   readonly names: Names
   readonly domains: Domains
   readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
-  readonly rttMs: (peer: string, client: ClientPrefix) => number | undefined
+  readonly sockets: DomainSockets
 }
 
 const roundIntervalMs = 1000
 /** Missing secrets are asked for this often. */
 const repairIntervalMs = 5000
 
-export class DomainZones {
+export class DomainZones implements Service {
+  readonly routes: Routes
   readonly exchange: LogExchange
   readonly protocols: ZoneProtocols
   readonly secrets: ZoneSecrets
@@ -58,15 +56,15 @@ export class DomainZones {
   #updateAt = 0
 
   private constructor(options: DomainZonesOptions, secrets: ZoneSecrets, aliases: AliasTargets) {
-    const { context, network, names, domains, rttMs } = options
+    const { host, names, domains, sockets } = options
     const { logs } = domains
     const guard = memoize(
-      () => context.settings['origin.privateNetworks'],
+      () => host.settings['origin.privateNetworks'],
       allowed => createGuard({ allowed: allowed === '' ? [] : allowed.split(','), isOurs: () => false }),
     )
     const permits = (address: string): boolean => guard().permits(address)
     const peers = memoize(
-      network.members,
+      host.peers.members,
       edges => new Map(edges.map(({ address, peer }) => [address, peer])),
     )
     this.#options = options
@@ -74,31 +72,32 @@ export class DomainZones {
     this.secrets = secrets
     this.#aliases = aliases
     this.#health = new ServerHealth(
-      context,
-      network,
+      host,
       () => this.#built.all().flatMap(({ checked }) => checked),
       permits,
+      sockets.probe,
     )
     this.#built = new BuiltZones({
-      context,
-      network,
+      host,
       names,
       secrets,
       aliases,
       knowledge: {
         healthy: this.#health.healthy,
-        rttMs: (edge, client) => (peers().has(edge) ? rttMs(peers().get(edge)!, client) : undefined),
+        rttMs: (edge, client) =>
+          peers().has(edge) ? host.peers.rttMs(peers().get(edge)!, client) : undefined,
       },
     })
-    this.exchange = new LogExchange(context, network, logs, () => this.#invalidate())
+    this.exchange = new LogExchange(host, logs, () => this.#invalidate())
     const { exchange } = this
+    this.routes = domainRoutes(domains, exchange, host.settings['edge.suffix'])
     this.protocols = new ZoneProtocols({
-      context,
-      network,
+      host,
       logs,
       exchange,
       secrets,
       permits,
+      sockets,
       built: this.#built,
       blankOf: domain => this.#blankOf(domain),
     })
@@ -106,24 +105,19 @@ export class DomainZones {
 
   /** Fault config/unreadable. */
   static async open(options: DomainZonesOptions): Promise<DomainZones> {
-    const { context, network, domains, published } = options
-    const aliases = await AliasTargets.open(context, domains.resolver, () => zones.#postpone())
-    const zones: DomainZones = new DomainZones(
-      options,
-      await ZoneSecrets.open(context, network, domains.logs),
-      aliases,
-    )
+    const { host, domains, published } = options
+    const aliases = await AliasTargets.open(host, domains.resolver, () => zones.#postpone())
+    const zones: DomainZones = new DomainZones(options, await ZoneSecrets.open(host, domains.logs), aliases)
     zones.#updateAll()
     domains.logs.onChange(({ domain }) => {
       zones.#invalidate()
       zones.#update(domain)
     })
     domains.onChange(() => zones.#updateAll())
-    network.onChange(() => zones.#postpone())
+    host.peers.onChange(() => zones.#postpone())
     published.onChange(() => zones.#postpone())
-    const onBug = (err: unknown): void => context.log.error({ err }, 'updating the zones of domains failed')
-    context.stack.defer(startInterval(roundIntervalMs, async () => zones.#round(), onBug))
-    context.stack.defer(startInterval(repairIntervalMs, () => zones.#repair(), onBug))
+    host.every(roundIntervalMs, 'updating the zones of domains', async () => zones.#round())
+    host.every(repairIntervalMs, 'fetching the secrets of domains', () => zones.#repair())
     return zones
   }
 
@@ -149,7 +143,7 @@ export class DomainZones {
     })
   }
 
-  signatureEnds(): End[] {
+  signatureEnds(): SignatureEnd[] {
     return this.#built.signatureEnds()
   }
 
@@ -164,7 +158,7 @@ export class DomainZones {
   }
 
   #choose(): Zone[] {
-    const { context, domains, published } = this.#options
+    const { host, domains, published } = this.#options
     const zones = new Map(published.zones().map(zone => [zone.apex, zone]))
     const unavailable = new Map<Name, Zone>()
     const refuse = (apex: Name): void => {
@@ -179,7 +173,7 @@ export class DomainZones {
     }
     for (const label of published.awaited()) {
       const apex = /^[a-z0-9-]+$/.test(label)
-        ? parseName(`${label}.${context.settings['edge.suffix']}`)
+        ? parseName(`${label}.${host.settings['edge.suffix']}`)
         : undefined
       if (apex !== undefined && !reservedLabels.has(label) && published.awaits(label, apex)) refuse(apex)
     }
@@ -189,7 +183,7 @@ export class DomainZones {
 
   /** `file` is a zone file that is loaded for the domain. Returns undefined if the zone may be generated. */
   #zoneOf(domain: string, file: Zone | undefined): Zone | 'unavailable' | undefined {
-    const { network, domains, published } = this.#options
+    const { host, domains, published } = this.#options
     const { claim, delegation } = domains.confirmedOf(domain)!
     const claimant = { domain, owner: claim.owner }
     const log = domains.logs.find(claimant)
@@ -198,12 +192,12 @@ export class DomainZones {
     if (log?.hasZone) return built ?? 'unavailable'
     if (domains.logs.isUnstored(claimant)) return 'unavailable'
     if (file !== undefined) return file
-    const { registry } = network.follower
+    const { registry } = host
     const label = registry.labelOf(claim.site)
     // No term has ended at time 0.
     const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
     const isAwaited =
-      hasFile && (network.name(label) === undefined || published.awaits(label, parseName(domain)))
+      hasFile && (host.sites.ownerOf(label) === undefined || published.awaits(label, parseName(domain)))
     if (isAwaited) return 'unavailable'
     if (this.exchange.hasCaughtUp) return undefined
     // The site stays online over a restart. A log may have begun since, so nothing is denied or left unsigned.
@@ -224,7 +218,7 @@ export class DomainZones {
     const { domains } = this.#options
     this.#invalidate()
     // Names expire, and serials count hours.
-    this.#updateAt = realClock.now() + 60_000
+    this.#updateAt = this.#options.host.clock.now() + 60_000
     for (const { log } of this.#built.all())
       if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
     for (const { claim } of domains.confirmed()) this.#update(claim.name)
@@ -235,10 +229,7 @@ export class DomainZones {
     try {
       this.#rebuild(domain)
     } catch (err) {
-      this.#options.context.log.error(
-        { err, domain },
-        'building the zone of a domain failed because of a bug',
-      )
+      this.#options.host.log.error({ err, domain }, 'building the zone of a domain failed because of a bug')
     }
   }
 
@@ -246,7 +237,7 @@ export class DomainZones {
     const { domains, published } = this.#options
     const confirmed = domains.confirmedOf(domain)
     const log = confirmed && domains.logs.find({ domain, owner: confirmed.claim.owner })
-    const label = confirmed && this.#options.network.follower.registry.labelOf(confirmed.claim.site)
+    const label = confirmed && this.#options.host.registry.labelOf(confirmed.claim.site)
     const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
     if (log?.hasZone) {
       if (this.#built.update(log, confirmed!)) {
@@ -268,7 +259,7 @@ export class DomainZones {
   }
 
   #round(): void {
-    if (realClock.now() >= this.#updateAt) this.#updateAll()
+    if (this.#options.host.clock.now() >= this.#updateAt) this.#updateAll()
     this.#aliases.round(this.#built.wantedTargets())
     this.#health.round()
     this.protocols.round()

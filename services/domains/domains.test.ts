@@ -3,19 +3,18 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
-import { silentLog } from '../../base/io/log.ts'
-import { createMeter } from '../../base/meter.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import { confirmedText } from '../../resolver/delegation/save-confirmed-domains.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import { TestNetwork } from '../testing-host.ts'
 import { openDomains } from './domains.ts'
+import { openDomainSockets } from './io/domain-sockets.ts'
+import { hostOnDisk } from './testing-domain-host.ts'
 
 const claim = (name: string, site: string): ClaimEntry => {
   return { domain: `0x${name}`, name, owner: '0xme', site, token: 'a'.repeat(32) }
@@ -36,35 +35,21 @@ const kept = (one: ClaimEntry, ds: Uint8Array[] = []): ConfirmedClaim => ({
   clearAt: 4e12,
 })
 
-/** The registry is minimal. Nobody answers at the address of the root servers, so every look-up fails. */
-async function open(
-  folder: string,
-  given: { meter?: EdgeContext['meter']; names?: Map<string, string> } = {},
-) {
+async function open(folder: string) {
   const stack = new AsyncDisposableStack()
-  const names = given.names ?? new Map([['0xshop', 'shop']])
-  let changed = (): void => {}
-  const meter = given.meter ?? createMeter()
-  const settings = settingsFrom([{ source: 'test', values: { 'domains.roots': '127.0.0.99' } }])
-  const network = {
-    follower: {
-      registry: { claims: () => claims, edges: () => [], labelOf: (node: string) => names.get(node) },
-    },
-    liveEdges: () => [{ address: '192.0.2.1', ipv6: '' }],
-    onChange: (action: () => void) => {
-      changed = action
-    },
-  } as unknown as Network
-  const domains = await openDomains(
-    { settings, folder, log: silentLog, meter, stack, onReload() {} },
-    network,
-    {
-      site: () => ({ contentCid: 'bafy', sequence: 3 }),
-      serial: () => 1,
-    },
-    'test',
-  )
-  return { domains, meter, names, changed: () => changed(), close: () => stack.disposeAsync() }
+  const names = new Map([['0xshop', 'shop']])
+  const registry = { claims: () => claims, edges: () => [], labelOf: (node: string) => names.get(node) }
+  const network = new TestNetwork()
+  const host = hostOnDisk(stack, folder, registry, network)
+  const sites = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
+  const domains = await openDomains({ ...host, clock: realClock }, sites, openDomainSockets(host.settings))
+  return {
+    domains,
+    meter: host.meter,
+    names,
+    changed: () => network.changed(),
+    close: () => stack.disposeAsync(),
+  }
 }
 
 test('each host shows the site that the zone names for it or for a wildcard above it', async t => {

@@ -7,14 +7,7 @@
 // query was refused is looked up soon: resolvers send queries as soon as the parent names this edge, which is when the
 // owner waits for it.
 
-import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { realClock } from '../../base/io/clock.ts'
-import { realRandom } from '../../base/io/secure-random.ts'
-import { openStateFile } from '../../base/io/state-file.ts'
-import type { Settings } from '../../config/all-settings.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
@@ -25,7 +18,6 @@ import {
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
 import { delegationFault, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
-import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { withRefusedQueryHook } from '../../resolver/delegation/report-refused-names.ts'
@@ -34,10 +26,12 @@ import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
-import { ChangeLogs, type ChangeLogsOptions, type Claimant, logKey } from './change-logs.ts'
+import type { BaseHost } from '../host.ts'
+import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
 import { leadsToEdges, serversOfClaim } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
+import type { DomainSockets } from './io/domain-sockets.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
 export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf'> {
@@ -58,39 +52,32 @@ export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'cou
   status(more?: readonly Problem[]): EdgeStatus['domains']
 }
 
-const questionTimeoutMs = 2000
-const lookUpTimeoutMs = 15_000
 const problemsMax = 50
 
 /** Loads the saved domains before it returns. */
 export async function openDomains(
-  context: EdgeContext,
-  network: Network,
+  host: BaseHost,
   names: Names,
-  networkId: string,
-  access?: ChangeLogsOptions['access'],
+  { lookup }: Pick<DomainSockets, 'lookup'>,
 ): Promise<Domains> {
-  const { settings, folder, stack, meter, log } = context
-  const { registry } = network.follower
+  const { settings, stack, meter, log, registry } = host
   const suffix = settings['edge.suffix']
-  const lookup = createDelegationLookup({
-    roots: settings['domains.roots'].split(','),
-    timeoutMs: questionTimeoutMs,
-    totalMs: lookUpTimeoutMs,
-  })
-  const monitor = monitorFrom(settings)
+  const monitor = monitorFrom(host)
   const ttls = { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
   const served = createServedDomains({ registry, names, ttls })
   const codec = { parse: parseConfirmed, text: () => confirmedText(served.confirmed()) }
-  const state = await openStateFile(join(folder, 'domains.json'), codec, log)
+  const state = await host.openStateFile('domains.json', codec)
   const logs = await ChangeLogs.open({
-    ...context,
-    network: networkId,
-    access,
-    rights: new ChangeRights(network.team, ({ domain, owner }) => {
-      const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
-      return claim && registry.labelOf(claim.site)
-    }),
+    ...host,
+    network: host.networkId,
+    rights: new ChangeRights(
+      host.team,
+      ({ domain, owner }) => {
+        const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
+        return claim && registry.labelOf(claim.site)
+      },
+      host.date,
+    ),
     standingOf({ domain, owner }) {
       if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
       return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined
@@ -114,14 +101,14 @@ export async function openDomains(
     })
   }
   const liveNow = (): Set<string> =>
-    new Set(network.liveEdges().flatMap(({ address, ipv6 }) => [address, ipv6]))
+    new Set(host.peers.live().flatMap(({ address, ipv6 }) => [address, ipv6]))
   const problemIn = (claimStatus: ClaimStatus<ClaimEntry>, live: Set<string>): Problem | undefined => {
     const { domain } = claimStatus
     const label = served.labelOf(domain)
     const what = problemOf(claimStatus, { label, security: served.securityOf(claimStatus), live })
     return what === undefined ? undefined : { domain, site: label ?? '', what }
   }
-  const warn = createWarning(context)
+  const warn = createWarning(host)
   let questions = 0
   const lost = new Set<string>()
   const running = runClaimMonitor({
@@ -129,11 +116,11 @@ export async function openDomains(
     // The registry decides about names under our own suffix, whatever a parent zone says.
     find: async domain =>
       `.${domain}`.endsWith(`.${suffix}`) ? { kind: 'undelegated' } : await find(domain),
-    clock: realClock,
+    clock: host.clock,
     onChanges(changes) {
       served.change(changes)
       for (const { domain, after } of changes) after === undefined ? lost.add(domain) : lost.delete(domain)
-      for (const change of changes) logChange(context, change, served.labelOf(change.domain))
+      for (const change of changes) logChange(host, change, served.labelOf(change.domain))
       state.write()
     },
     onResult(domain) {
@@ -157,7 +144,7 @@ export async function openDomains(
   }
   const restored = new Set(state.restored.map(logKey))
   readClaims(state.restored)
-  network.onChange(() => readClaims())
+  host.peers.onChange(() => readClaims())
   stack.defer(async () => {
     running.stop()
     lookup.close()
@@ -199,9 +186,9 @@ export async function openDomains(
 
 type Problem = EdgeStatus['domains']['problems'][number]
 
-function monitorFrom(settings: Settings): ClaimMonitor<ClaimEntry> {
+function monitorFrom({ settings, random }: BaseHost): ClaimMonitor<ClaimEntry> {
   return new ClaimMonitor<ClaimEntry>({
-    random: realRandom,
+    random,
     countMax: settings['domains.countMax'],
     lookupsMax: settings['domains.lookupsMax'],
     perMinMax: settings['domains.perMinMax'],
@@ -213,7 +200,7 @@ function monitorFrom(settings: Settings): ClaimMonitor<ClaimEntry> {
 }
 
 function logChange(
-  { log, meter }: EdgeContext,
+  { log, meter }: BaseHost,
   { domain, before, after }: Change<ClaimEntry>,
   site: string | undefined,
 ): void {
@@ -229,7 +216,7 @@ function logChange(
 }
 
 /** Logs each problem once when it begins and once when it ends. */
-function createWarning({ log, meter }: EdgeContext): (domain: string, problem: Problem | undefined) => void {
+function createWarning({ log, meter }: BaseHost): (domain: string, problem: Problem | undefined) => void {
   const reported = new Map<string, string>()
   return (domain, problem) => {
     if (reported.get(domain) === problem?.what) return

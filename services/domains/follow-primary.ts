@@ -7,29 +7,27 @@
 import * as v from 'valibot'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { dataOfEntry, recordsOfSet, setsInSteps } from '../../resolver/changes/record-sets.ts'
-import { requestTransfer } from '../../resolver/transfer/io/request-transfer.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import type { BaseHost } from '../host.ts'
 import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs } from './change-logs.ts'
 import type { ChangeWithKey } from './change-with-key.ts'
+import type { DomainSockets } from './io/domain-sockets.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface FollowerOptions {
-  readonly context: EdgeContext
-  readonly network: Network
+  readonly host: BaseHost
   readonly logs: ChangeLogs
   readonly built: BuiltZones
   readonly secrets: ZoneSecrets
   readonly permits: (address: string) => boolean
+  readonly sockets: Pick<DomainSockets, 'requestTransfer'>
   readonly change: ChangeWithKey
 }
 
@@ -55,14 +53,14 @@ export class PrimaryFollower {
 
   constructor(options: FollowerOptions) {
     this.#options = options
-    this.#ask = openJsonRequests(options.network.overlay.channel, options.context.log, {
+    this.#ask = openJsonRequests(options.host.peers.channel, options.host.log, {
       name: 'domain-primary',
       request,
       response,
       bytesMax: 1024,
       timeoutMs: 30_000,
       answer: async ({ domain }, from) => {
-        const caller = options.network.members().find(({ peer }) => peer === from)
+        const caller = options.host.peers.members().find(({ peer }) => peer === from)
         if (caller === undefined || !options.built.get(domain)?.log.admits(caller.address))
           throw new Fault('access/denied', `${domain} does not admit this edge`)
         await this.#pull(domain)
@@ -77,21 +75,21 @@ export class PrimaryFollower {
   }
 
   round(): void {
-    const { context, network, built } = this.#options
+    const { host, built } = this.#options
     for (const domain of this.#states.keys())
       if (!built.get(domain)?.log.settings.primary) this.#states.delete(domain)
     for (const { log } of built.all()) {
-      if (!log.settings.primary || !log.admits(context.settings['edge.address'])) continue
+      if (!log.settings.primary || !log.admits(host.settings['edge.address'])) continue
       const state = this.#stateOf(log.id.domain)
-      if (state.isRunning || state.dueAt > realClock.now()) continue
-      const admitted = network.members().flatMap(({ peer, address }) => (log.admits(address) ? peer : []))
+      if (state.isRunning || state.dueAt > host.clock.now()) continue
+      const admitted = host.peers.members().flatMap(({ peer, address }) => (log.admits(address) ? peer : []))
       const candidates = rendezvous(log.id.domain, admitted, candidatesMax)
-      const isDuty = state.dueAt === 0 || candidates.includes(network.overlay.peer)
-      state.dueAt = realClock.now() + refreshMsOf(log)
+      const isDuty = state.dueAt === 0 || candidates.includes(host.peers.self)
+      state.dueAt = host.clock.now() + refreshMsOf(log)
       if (!isDuty) continue
       state.isRunning = true
       void this.#refresh(log.id.domain, candidates, state)
-        .catch(err => context.log.error({ err }, 'following a primary failed because of a bug'))
+        .catch(err => host.log.error({ err }, 'following a primary failed because of a bug'))
         .finally(() => {
           state.isRunning = false
         })
@@ -110,11 +108,11 @@ export class PrimaryFollower {
   }
 
   async #refresh(domain: string, candidates: readonly string[], state: State): Promise<void> {
-    const { context, network } = this.#options
+    const { host } = this.#options
     let problem = 'no admitted edge is alive'
     for (const peer of candidates) {
       try {
-        await (peer === network.overlay.peer ? this.#pull(domain) : this.#ask(peer, { domain }))
+        await (peer === host.peers.self ? this.#pull(domain) : this.#ask(peer, { domain }))
         state.problem = undefined
         return
       } catch (error) {
@@ -123,9 +121,9 @@ export class PrimaryFollower {
       }
     }
     if (problem !== state.problem)
-      context.log.warn({ domain, what: problem }, 'a transfer from a primary failed')
+      host.log.warn({ domain, what: problem }, 'a transfer from a primary failed')
     state.problem = problem
-    state.dueAt = Math.min(state.dueAt, realClock.now() + 1000 * refreshS.min)
+    state.dueAt = Math.min(state.dueAt, host.clock.now() + 1000 * refreshS.min)
   }
 
   #pull(domain: string): Promise<void> {
@@ -140,7 +138,7 @@ export class PrimaryFollower {
   }
 
   async #transfer(domain: string): Promise<void> {
-    const { logs, built, secrets, permits, change } = this.#options
+    const { logs, built, secrets, permits, sockets, change } = this.#options
     const id = built.get(domain)?.log.id
     const log = id && logs.get(id)
     const primary = log?.settings.primary
@@ -150,9 +148,9 @@ export class PrimaryFollower {
       throw new Fault('access/denied', `${primary.address} is not public, and not in origin.privateNetworks`)
     const { apex } = log
     const known = await runInSlices(recordsOf(log))
-    const records = await requestTransfer(primary, { apex, key, known }).catch(error => {
+    const records = await sockets.requestTransfer(primary, { apex, key, known }).catch(error => {
       if (!isFault(error) || error.code === 'net/unreachable') throw error
-      return requestTransfer(primary, { apex, key })
+      return sockets.requestTransfer(primary, { apex, key })
     })
     if (records === known) return
     const sets = await runInSlices(setsInSteps(records, apex))

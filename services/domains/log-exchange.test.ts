@@ -4,15 +4,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
+import { realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
 import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
 import { adding, changeOf, dataAt } from '../../resolver/changes/testing-changes.ts'
+import type { BaseHost } from '../host.ts'
 import { ChangeLogs } from './change-logs.ts'
 import { createChangeWithKey } from './change-with-key.ts'
 import { LogExchange } from './log-exchange.ts'
@@ -33,16 +34,23 @@ async function start(t: TestContext, { areApart = false, bytesMax = 2 ** 25 } = 
     const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
     stack.defer(() => rm(folder, { recursive: true }))
     const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
-    const context = { settings, folder, log: silentLog, meter: createMeter(), stack }
+    const context = { settings, folder, log: silentLog, meter: createMeter(), stack, date: Date.now }
     const reopen = () => ChangeLogs.open({ ...context, network: 'test', standingOf: () => 'served' })
     const logs = await reopen()
     const registry = { claims: () => [claimant], edges: () => [{ address: 'other' }] }
     const registered = () => all.map(({ peer }, i) => ({ peer, address: `10.0.0.${i}` }))
-    const network = { overlay, follower: { registry }, members: () => members, registered, self: () => ({}) }
-    const exchange = new LogExchange(context as EdgeContext, network as unknown as Network, logs, () => {})
+    const peers = {
+      self: overlay.peer,
+      channel: overlay.channel,
+      members: () => members,
+      live: () => all,
+      registered,
+    }
+    const host = { ...context, clock: realClock, random: realRandom, registry, peers } as unknown as BaseHost
+    const exchange = new LogExchange(host, logs, () => {})
     const add = async (line: string, log = logs.get(claimant)) =>
       exchange.propose(claimant, [], (await changeOf(log, adding(line), owner)).signed)
-    const change = createChangeWithKey({ context, logs, exchange, peer: overlay.peer })
+    const change = createChangeWithKey({ host, logs, exchange, peer: overlay.peer })
     const update = (edit: (draft: Draft) => void) => change(logs.get(claimant), { secret }, 'update', edit)
     return { logs, exchange, add, update, reopen, texts: () => dataAt(logs.get(claimant), 'a', 'TXT') }
   }

@@ -7,23 +7,21 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { realRandom } from '../../base/io/secure-random.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { shuffle } from '../../base/random.ts'
 import { wholeNumber } from '../../base/schema.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOf } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
+import type { BaseHost } from '../host.ts'
 import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 
 const claimant = { domain: v.string(), owner: v.string() }
@@ -67,9 +65,8 @@ interface Summary {
 }
 
 export class LogExchange {
-  readonly #network: Network
   readonly #logs: ChangeLogs
-  readonly #context: EdgeContext
+  readonly #host: BaseHost
   readonly #onCaughtUp: () => void
   readonly #ask: Ask<typeof request, typeof response>
   /** These members were alive at the last round. */
@@ -81,18 +78,17 @@ export class LogExchange {
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
 
-  constructor(context: EdgeContext, network: Network, logs: ChangeLogs, onCaughtUp: () => void) {
-    this.#context = context
-    this.#network = network
+  constructor(host: BaseHost, logs: ChangeLogs, onCaughtUp: () => void) {
+    this.#host = host
     this.#logs = logs
     this.#onCaughtUp = onCaughtUp
-    const address = context.settings['edge.address']
-    this.#hasCaughtUp = network.follower.registry.edges().every(edge => edge.address === address)
-    this.#ask = openJsonRequests(network.overlay.channel, context.log, {
+    const address = host.settings['edge.address']
+    this.#hasCaughtUp = host.registry.edges().every(edge => edge.address === address)
+    this.#ask = openJsonRequests(host.peers.channel, host.log, {
       name: 'domain-changes',
       request,
       response,
-      bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
+      bytesMax: 3 * host.settings['zones.bytesMax'] + 2 ** 20,
       timeoutMs: 20_000,
       answer: async (asked, from) => {
         if (asked.kind === 'give') {
@@ -113,9 +109,8 @@ export class LogExchange {
       this.#summary = undefined
     })
     const pauseMs = (): number => (this.#hasCaughtUp ? roundIntervalMs : firstRoundsMs)
-    const onBug = (err: unknown): void =>
-      context.log.error({ err }, 'comparing the changes of domains failed')
-    context.stack.defer(startInterval(pauseMs, () => this.round(), onBug))
+    const onBug = (err: unknown): void => host.log.error({ err }, 'comparing the changes of domains failed')
+    host.stack.defer(startInterval(pauseMs, () => this.round(), onBug, host.clock))
   }
 
   /** It is false after a start, until this edge knows which domains have changes. */
@@ -125,17 +120,15 @@ export class LogExchange {
 
   /** Whether all registered edges are alive, and have said that they can compact. */
   isInStep(): boolean {
-    const { overlay, registered } = this.#network
+    const { self, registered } = this.#host.peers
     const alive = new Set(this.#others())
-    return registered().every(
-      ({ peer }) => peer === overlay.peer || (alive.has(peer) && this.#compacting.has(peer)),
-    )
+    return registered().every(({ peer }) => peer === self || (alive.has(peer) && this.#compacting.has(peer)))
   }
 
   /** This edge may have been restored from a backup, and then lacks changes that only these edges have. */
   unheard(): string[] {
-    const { overlay, registered } = this.#network
-    const isHeard = (peer: PeerId): boolean => peer === overlay.peer || this.#heard.has(peer)
+    const { self, registered } = this.#host.peers
+    const isHeard = (peer: PeerId): boolean => peer === self || this.#heard.has(peer)
     return registered()
       .flatMap(({ peer, address }) => (isHeard(peer) ? [] : address))
       .slice(0, unheardMax)
@@ -160,25 +153,25 @@ export class LogExchange {
   async spread({ domain, owner }: Claimant, changes: readonly SignedChange[]): Promise<void> {
     const take = { kind: 'take', domain, owner, changes } as const
     const sent = Promise.all(this.#others().map(peer => this.#ask(peer, take).catch(withoutFault)))
-    const over = new AbortController()
-    await Promise.race([sent, delay(spreadMs, over.signal)]).finally(() => over.abort())
+    await within(this.#host.clock, spreadMs, sent)
   }
 
   async round(): Promise<void> {
     // A network without claims has no logs, and the changes of a later claim are sent to this edge.
-    if (this.#network.follower.registry.claims().length === 0 && !this.#logs.rights.expectsKeyLogs()) {
+    if (this.#host.registry.claims().length === 0 && !this.#logs.rights.expectsKeyLogs()) {
       this.#hasCaughtUp = true
       for (const peer of this.#others()) this.#heard.add(peer)
       return
     }
-    const others = shuffle(realRandom, this.#others())
+    const others = shuffle(this.#host.random, this.#others())
     const appeared = others.filter(peer => !this.#known.has(peer) || !this.#hasCaughtUp)
     this.#known = new Set(others)
     const partners = appeared.length > 0 ? appeared.slice(0, partnersMax) : others.slice(0, 1)
     const results = await Promise.all(partners.map(peer => this.#catchUpWith(peer)))
     if (this.#hasCaughtUp) return
-    if (this.#network.self() !== undefined) this.#aloneSince ??= realClock.now()
-    const isAlone = realClock.now() - (this.#aloneSince ?? Number.POSITIVE_INFINITY) > aloneMs
+    const { peers, clock } = this.#host
+    if (peers.live().some(({ peer }) => peer === peers.self)) this.#aloneSince ??= clock.now()
+    const isAlone = clock.now() - (this.#aloneSince ?? Number.POSITIVE_INFINITY) > aloneMs
     this.#hasCaughtUp = isAlone || (results.length > 0 && results.every(Boolean))
     if (this.#hasCaughtUp) this.#onCaughtUp()
   }
@@ -202,14 +195,14 @@ export class LogExchange {
           // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
           if (!isFault(error)) throw error
           if (error.code === 'access/denied') isWhole = false
-          else this.#context.meter.count('domains.unstored')
+          else this.#host.meter.count('domains.unstored')
         })
       }
       if (isWhole) this.#heard.add(peer)
       return isWhole
     } catch (error) {
       if (!isFault(error)) throw error
-      this.#context.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
+      this.#host.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
       return error instanceof EarlierEdgeFault
     }
   }
@@ -228,7 +221,7 @@ export class LogExchange {
    */
   #take(from: PeerId, claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
     const logs = this.#logs
-    const sender = this.#network.members().find(({ peer }) => peer === from)
+    const sender = this.#host.peers.members().find(({ peer }) => peer === from)
     const own = logs.find(claimant)
     const isListed = Array.isArray(own?.settings.edges) && own.admits(sender?.address ?? '')
     const isTrusted =
@@ -243,8 +236,8 @@ export class LogExchange {
   }
 
   #others(): PeerId[] {
-    const self = this.#network.overlay.peer
-    return this.#network.members().flatMap(({ peer }) => (peer === self ? [] : peer))
+    const self = this.#host.peers.self
+    return this.#host.peers.members().flatMap(({ peer }) => (peer === self ? [] : peer))
   }
 }
 

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import { TestClock } from '../testing-clock.ts'
 import type { Built } from './built-zones.ts'
 import { Secondaries, type SecondariesOptions } from './serve-secondaries.ts'
 
@@ -21,7 +22,9 @@ function builtBy(owner: string, serial: number): Built {
 
 test('the next owner of a domain gets no record of the one before, whatever its serial', async () => {
   await using stack = new AsyncDisposableStack()
-  const secondaries = new Secondaries({ context: { stack } } as unknown as SecondariesOptions)
+  const secondaries = new Secondaries({
+    host: { stack, clock: new TestClock(), date: Date.now },
+  } as unknown as SecondariesOptions)
   const transferOf = async (built: Built) => {
     await secondaries.prepare(domain, () => built)
     return secondaries.zoneOf(built, true)

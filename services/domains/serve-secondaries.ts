@@ -3,24 +3,23 @@
 // A version is made in slices when a secondary first asks for its serial. So a domain without secondaries costs
 // nothing, and the records of a serial stay the same although signatures and edges change.
 
-import { isIPv6 } from 'node:net'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { type EdgeContext, listenAddresses } from '../../daemon/edge-context.ts'
 import { serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
-import { notify } from '../../resolver/transfer/io/notify.ts'
 import { createJournal, type Journal } from '../../resolver/transfer/ixfr-journal.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 import type { Rrset } from '../../resolver/zone/rrset.ts'
 import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
+import type { BaseHost } from '../host.ts'
 import type { Built } from './built-zones.ts'
+import type { DomainSockets } from './io/domain-sockets.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface SecondariesOptions {
-  readonly context: EdgeContext
+  readonly host: BaseHost
   readonly secrets: ZoneSecrets
+  readonly sockets: Pick<DomainSockets, 'notify'>
   readonly permits: (address: string) => boolean
 }
 
@@ -45,7 +44,7 @@ export class Secondaries {
 
   constructor(options: SecondariesOptions) {
     this.#options = options
-    options.context.stack.defer(() => {
+    options.host.stack.defer(() => {
       for (const { stop } of this.#notified.values()) stop.abort()
     })
   }
@@ -63,25 +62,27 @@ export class Secondaries {
   /** Makes a version of the present zone, unless its serial has one. Throws a Fault for invalid records. */
   prepare(domain: string, present: () => Built | undefined): Promise<void> {
     return this.#mutex(domain, async () => {
-      const endsAt = realClock.now() + lookUpMs
-      while (present()?.isLookingUp && realClock.now() < endsAt) await delay(100)
+      const { clock, date } = this.#options.host
+      const endsAt = clock.now() + lookUpMs
+      while (present()?.isLookingUp && clock.now() < endsAt)
+        await new Promise<void>(resolve => clock.after(100, resolve))
       const built = present()
       if (built === undefined || built.zone.isUnavailable) return
       const last = this.#versionOf(built)
       const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
-      if (isCurrent && Math.abs(Date.now() - last.madeAt) < versionMsMax) return
+      if (isCurrent && Math.abs(date() - last.madeAt) < versionMsMax) return
       const zone = await runInSlices(fixedCopy(built.zone))
       const journal = last?.journal ?? createJournal()
       if (last !== undefined) await runInSlices(journal.record(last.zone, zone))
       const { owner } = built.log.id
       if (present()?.log.id.owner === owner)
-        this.#versions.set(domain, { owner, zone, journal, madeAt: Date.now() })
+        this.#versions.set(domain, { owner, zone, journal, madeAt: date() })
     })
   }
 
   /** Announces the zone if its serial is new. */
   notify({ log, zone }: Built): void {
-    const { context, secrets, permits } = this.#options
+    const { host, secrets, permits, sockets } = this.#options
     const { secondaries = [] } = log.settings
     const last = this.#notified.get(log.id.domain)
     if (secondaries.length === 0 || zone.isUnavailable) return void this.#stopNotifying(log.id.domain)
@@ -93,9 +94,11 @@ export class Secondaries {
     const keys = secrets.tsigKeys(log)
     for (const to of secondaries) {
       const key = keys.get(to.key)
-      const from = listenAddresses(context.settings).find(address => isIPv6(address) === isIPv6(to.address))
+      const from = host.addresses.listening.find(
+        address => address.includes(':') === to.address.includes(':'),
+      )
       if (key === undefined || from === undefined) continue
-      if (permits(to.address)) void notify({ to, from, soa, key }, now.stop.signal, context.log)
+      if (permits(to.address)) void sockets.notify({ to, from, soa, key }, now.stop.signal, host.log)
       else
         now.problems.push(`has the secondary ${to.address}, which gets no NOTIFY: see origin.privateNetworks`)
     }

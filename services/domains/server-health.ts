@@ -3,16 +3,13 @@
 
 import * as v from 'valibot'
 import { withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { checkPattern } from '../../resolver/changes/change.ts'
 import type { Server } from '../../resolver/changes/zone-records.ts'
 import { createObservers, FailureReports, healthiest } from '../health-reports.ts'
-import { probe } from '../io/health-check.ts'
-import { type Checks, createChecks } from '../run-health-checks.ts'
+import type { BaseHost } from '../host.ts'
+import { type Checks, type ChecksOptions, createChecks } from '../run-health-checks.ts'
 
 const request = v.object({ failing: v.array(v.string()) })
 /** An observer repeats its report every ten seconds while a server fails. */
@@ -24,20 +21,22 @@ export class ServerHealth {
   readonly #reports = new FailureReports()
   readonly #checks: Checks
   readonly #observersOf: (id: string) => readonly string[]
+  readonly #now: () => number
   #sequence = 0
 
   /** `servers` returns all servers with a check. `permits` says whether this edge may connect to an address. */
   constructor(
-    { log }: EdgeContext,
-    network: Network,
+    host: BaseHost,
     servers: () => readonly Server[],
     permits: (address: string) => boolean,
+    probe: ChecksOptions['probe'],
   ) {
-    const self = network.overlay.peer
+    const self = host.peers.self
+    this.#now = host.clock.now
     const observers = createObservers()
-    const peers = memoize(network.members, members => members.map(({ peer }) => peer))
+    const peers = memoize(host.peers.members, members => members.map(({ peer }) => peer))
     this.#observersOf = id => observers(id, peers())
-    const tell = openJsonRequests(network.overlay.channel, log, {
+    const tell = openJsonRequests(host.peers.channel, host.log, {
       name: 'domain-health',
       request,
       response: v.object({}),
@@ -55,7 +54,7 @@ export class ServerHealth {
           .flatMap(checkOf),
       permits,
       probe,
-      now: realClock.now,
+      now: this.#now,
       onReport: failing => {
         this.#report(self, failing)
         for (const peer of peers())
@@ -65,7 +64,7 @@ export class ServerHealth {
   }
 
   round(): void {
-    this.#reports.expire(realClock.now())
+    this.#reports.expire(this.#now())
     this.#checks.round()
   }
 
@@ -84,7 +83,7 @@ export class ServerHealth {
       observer,
       failing,
       sequence: ++this.#sequence,
-      expiresAt: realClock.now() + reportMs,
+      expiresAt: this.#now() + reportMs,
     })
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { TestEdges } from '../../overlay/io/testing-channel.ts'
@@ -25,9 +26,16 @@ test('a peer has one transfer of a zone at a time, and a revoked key fails at on
   const keys = new Map([['second', key]])
   const orphaned = new Set<string>()
   const built = new Map([['example.com', builtWith(1)]])
+  const { peer: self, channel } = await stack.use(new TestEdges()).add()
   const { transfer } = new ZoneProtocols({
-    context: { stack, log: silentLog, meter: createMeter() },
-    network: { overlay: await stack.use(new TestEdges()).add() },
+    host: {
+      stack,
+      log: silentLog,
+      meter: createMeter(),
+      clock: realClock,
+      date: Date.now,
+      peers: { self, channel },
+    },
     logs: {
       get() {},
       keyLogsFor: () => [],

@@ -1,10 +1,8 @@
 // The DNS messages with a TSIG for the zones of domains: dynamic updates, NOTIFY from a primary, and transfers to
 // secondaries. All other messages go to the responder.
 
-import { setImmediate } from 'node:timers/promises'
 import { isFault } from '../../base/fault.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
+import { afterThisTurn } from '../../base/io/yield.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
 import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -20,21 +18,23 @@ import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
 import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
 import { foldCase, nameText, parentOf, readName, rootName } from '../../resolver/wire/name.ts'
 import { Reader } from '../../resolver/wire/reader.ts'
+import type { BaseHost } from '../host.ts'
 import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { type ChangeWithKey, createChangeWithKey } from './change-with-key.ts'
 import { PrimaryFollower } from './follow-primary.ts'
+import type { DomainSockets } from './io/domain-sockets.ts'
 import type { LogExchange } from './log-exchange.ts'
 import { Secondaries } from './serve-secondaries.ts'
 import type { UpdateKey, ZoneSecrets } from './zone-secrets.ts'
 
 export interface ZoneProtocolsOptions {
-  readonly context: EdgeContext
-  readonly network: Network
+  readonly host: BaseHost
   readonly logs: ChangeLogs
   readonly exchange: LogExchange
   readonly secrets: ZoneSecrets
   readonly built: BuiltZones
+  readonly sockets: DomainSockets
   /** Returns the claim of a served domain that has neither records nor a zone file. */
   readonly blankOf: (domain: string) => Claimant | undefined
   /** Whether this edge may connect to an address. */
@@ -61,7 +61,7 @@ export class ZoneProtocols {
   constructor(options: ZoneProtocolsOptions) {
     this.#options = options
     this.#secondaries = new Secondaries(options)
-    this.#change = createChangeWithKey({ ...options, peer: options.network.overlay.peer })
+    this.#change = createChangeWithKey({ ...options, peer: options.host.peers.self })
     this.#follower = new PrimaryFollower({ ...options, change: this.#change })
   }
 
@@ -96,18 +96,18 @@ export class ZoneProtocols {
     packet: Uint8Array,
     client: ClientAddress,
   ): Generator<Uint8Array | Promise<void>, void> {
-    const { built, context } = this.#options
+    const { built, host } = this.#options
     yield this.#secondaries
       .prepare(domain, () => built.get(domain))
       .catch(err => {
-        context.log.error({ err, domain }, 'preparing a transfer failed')
+        host.log.error({ err, domain }, 'preparing a transfer failed')
         throw err
       })
     const messages = handler.transfer(packet, client)
     try {
       for (let next = messages?.next(); next?.done === false; next = messages!.next()) {
         yield next.value
-        yield setImmediate()
+        yield new Promise<void>(resolve => afterThisTurn(resolve))
       }
     } finally {
       messages?.return?.()
@@ -149,7 +149,7 @@ export class ZoneProtocols {
   }
 
   #createHandler(domain: string, respond: Respond): TransferHandler {
-    const { built, context } = this.#options
+    const { built, host } = this.#options
     const keys = (): UpdateKey[] => {
       const log = this.#logOfDomain(domain)
       return log === undefined ? [] : [...this.#keysOf(log).values()]
@@ -164,8 +164,8 @@ export class ZoneProtocols {
         return keys()
       },
       respond,
-      now: Date.now,
-      meter: context.meter,
+      now: host.date,
+      meter: host.meter,
     })
   }
 
@@ -207,13 +207,13 @@ export class ZoneProtocols {
   }
 
   async #answerLater(packet: Uint8Array, zone: ChangeLog, opcode: number): Promise<Uint8Array> {
-    const { log, meter } = this.#options.context
+    const { log, meter, date } = this.#options.host
     const { domain } = zone.id
     if (this.#waiting >= waitingMax) return bareReply(packet, rcodes.SERVFAIL)
     this.#waiting++
     try {
       const keys = this.#keysOf(zone)
-      const known = { keys: [...keys.values()], date: Date.now }
+      const known = { keys: [...keys.values()], date }
       if (opcode === opcodes.NOTIFY) {
         const { primary } = zone.settings
         return await answerSigned(packet, known, async (_, key) => {

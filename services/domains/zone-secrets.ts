@@ -7,10 +7,7 @@ import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { realRandom } from '../../base/io/secure-random.ts'
 import { shuffle } from '../../base/random.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
 import { keyAuthor, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
@@ -18,6 +15,7 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import type { BaseHost } from '../host.ts'
 import { type EncryptedFiles, openEncryptedFiles } from '../io/encrypted-files.ts'
 import type { ChangeLogs } from './change-logs.ts'
 
@@ -31,23 +29,21 @@ export interface UpdateKey extends TsigKey {
 }
 
 export class ZoneSecrets {
-  readonly #context: EdgeContext
-  readonly #network: Network
+  readonly #host: BaseHost
   readonly #files: EncryptedFiles
   readonly #ask: Ask<typeof request, typeof response>
   /** The key is the name of the file. A box that holds no valid secret gives null. */
   readonly #secrets = new Map<string, Uint8Array | null>()
 
-  private constructor(context: EdgeContext, network: Network, logs: ChangeLogs) {
-    const { overlay } = network
-    this.#context = context
-    this.#network = network
+  private constructor(host: BaseHost, logs: ChangeLogs) {
+    const { peers } = host
+    this.#host = host
     const seal = {
-      seal: (text: Uint8Array, purpose: string) => overlay.seal(overlay.peer, text, purpose),
-      open: overlay.openSealed,
+      seal: (text: Uint8Array, purpose: string) => peers.seal(peers.self, text, purpose),
+      open: peers.open,
     }
-    this.#files = openEncryptedFiles(join(context.folder, 'domains', 'secrets'), seal, context.log)
-    this.#ask = openJsonRequests(overlay.channel, context.log, {
+    this.#files = openEncryptedFiles(join(host.folder, 'domains', 'secrets'), seal, host.log)
+    this.#ask = openJsonRequests(peers.channel, host.log, {
       name: 'domain-secrets',
       request,
       response,
@@ -55,7 +51,7 @@ export class ZoneSecrets {
       timeoutMs: 3000,
       answer: (asked, from) => {
         const log = logs.find(asked)
-        const caller = network.members().find(({ peer }) => peer === from)
+        const caller = host.peers.members().find(({ peer }) => peer === from)
         const wanted = log && secretsOf(log).find(({ id }) => id === asked.id)
         const secret = wanted && caller && log.admits(caller.address) ? this.#get(log, wanted) : undefined
         if (secret === undefined)
@@ -66,8 +62,8 @@ export class ZoneSecrets {
   }
 
   /** Fault config/unreadable. */
-  static async open(context: EdgeContext, network: Network, logs: ChangeLogs): Promise<ZoneSecrets> {
-    const secrets = new ZoneSecrets(context, network, logs)
+  static async open(host: BaseHost, logs: ChangeLogs): Promise<ZoneSecrets> {
+    const secrets = new ZoneSecrets(host, logs)
     for (const [name, text] of await secrets.#files.read())
       secrets.#secrets.set(name, Buffer.from(String(text), 'base64'))
     return secrets
@@ -110,11 +106,11 @@ export class ZoneSecrets {
 
   async #fetch(log: ChangeLog, id: string): Promise<boolean> {
     const { domain, owner } = log.id
-    const self = this.#network.overlay.peer
-    const admitted = this.#network
+    const self = this.#host.peers.self
+    const admitted = this.#host.peers
       .members()
       .filter(({ peer, address }) => peer !== self && log.admits(address))
-    for (const { peer } of shuffle(realRandom, admitted).slice(0, askedMax)) {
+    for (const { peer } of shuffle(this.#host.random, admitted).slice(0, askedMax)) {
       const answer = await this.#ask(peer, { domain, owner, id }).catch(withoutFault)
       const secret = answer && Buffer.from(answer.secret, 'base64')
       if (secret === undefined || !isSecretOf(log, id, secret)) continue
@@ -126,19 +122,19 @@ export class ZoneSecrets {
   }
 
   #isAdmitted(log: ChangeLog): boolean {
-    return log.admits(this.#context.settings['edge.address'])
+    return log.admits(this.#host.settings['edge.address'])
   }
 
   #get(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {
     const name = nameOf(log, id)
-    const own = boxes.find(({ peer }) => peer === this.#network.overlay.peer)
+    const own = boxes.find(({ peer }) => peer === this.#host.peers.self)
     if (own !== undefined && !this.#secrets.has(name)) this.#secrets.set(name, this.#open(log, id, own.box))
     return (this.#isAdmitted(log) && this.#secrets.get(name)) || undefined
   }
 
   #open(log: ChangeLog, id: string, box: string): Uint8Array | null {
     try {
-      const secret = this.#network.overlay.openSealed(Buffer.from(box, 'base64'), secretPurpose(log.id, id))
+      const secret = this.#host.peers.open(Buffer.from(box, 'base64'), secretPurpose(log.id, id))
       return isSecretOf(log, id, secret) ? secret : null
     } catch (error) {
       if (isFault(error)) return null

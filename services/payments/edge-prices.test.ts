@@ -3,9 +3,10 @@ import { test } from 'node:test'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
-import type { Overlay } from '../../daemon/overlay/overlay.ts'
 import { freshIdentity } from '../../overlay/io/testing-identity.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import type { Peers } from '../host.ts'
+import { TestClock } from '../testing-clock.ts'
 import { PriceLists } from './edge-prices.ts'
 
 test('prices come from records and from the newest reports of earlier edges, when they are needed', async () => {
@@ -15,8 +16,11 @@ test('prices come from records and from the newest reports of earlier edges, whe
   const records = {
     publish: async (_: string, value: Uint8Array) => stored.push({ publisher: self.id, value }),
     range: async () => (++reads > 0 ? stored : []),
-  } as unknown as Overlay['records']
-  const lists = new PriceLists({ peer: self.id, records }, { gb: 15n }, silentLog)
+  } as unknown as Peers['records']
+  const lists = new PriceLists(
+    { peers: { self: self.id, records }, clock: new TestClock(), log: silentLog },
+    { gb: 15n },
+  )
   for (const start of [2, 1])
     lists.addReported({ peerKey: '0xold', start, prices: { gb: `${start}` } } as unknown as UsageReport)
   assert.equal(reads, 0)

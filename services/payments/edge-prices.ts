@@ -4,9 +4,6 @@
 
 import { fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
-import type { Log } from '../../base/io/log.ts'
-import type { Overlay } from '../../daemon/overlay/overlay.ts'
 import { pricePrefix } from '../../overlay/offers/offer.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import {
@@ -16,6 +13,7 @@ import {
   pricesText,
 } from '../../registry-contract/payments/prices.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import type { BaseHost, Peers } from '../host.ts'
 
 const ttlMs = 6 * 3_600_000
 const readMs = 60_000
@@ -23,25 +21,27 @@ const recordsMax = 20_000
 /** Limits the traffic of large networks. */
 const recordsPerS = 5
 
+interface PriceHost extends Pick<BaseHost, 'clock' | 'log'> {
+  readonly peers: Pick<Peers, 'self' | 'records'>
+}
+
 export class PriceLists {
-  readonly #overlay: Pick<Overlay, 'peer' | 'records'>
-  readonly #log: Pick<Log, 'error'>
+  readonly #host: PriceHost
   /** Edges of release 42b76520 send their prices in reports. */
   readonly #reported = new Map<string, UsageReport>()
   #lists: ReadonlyMap<string, Prices> = new Map()
   #readAt = Number.NEGATIVE_INFINITY
 
-  constructor(overlay: Pick<Overlay, 'peer' | 'records'>, own: Prices, log: Pick<Log, 'error'>) {
-    this.#overlay = overlay
-    this.#log = log
+  constructor(host: PriceHost, own: Prices) {
+    this.#host = host
+    const { records, self } = host.peers
     const text = pricesText(own)
-    if (text !== '')
-      overlay.records.publish(pricePrefix + overlay.peer, utf8(text), ttlMs).catch(this.#logError)
+    if (text !== '') records.publish(pricePrefix + self, utf8(text), ttlMs).catch(this.#logError)
   }
 
   /** Returns the prices by the key of the edge. It is the same map until they are read again. */
   readonly current = (): ReadonlyMap<string, Prices> => {
-    if (realClock.now() >= this.#readAt) this.#read().catch(this.#logError)
+    if (this.#host.clock.now() >= this.#readAt) this.#read().catch(this.#logError)
     return this.#lists
   }
 
@@ -52,8 +52,8 @@ export class PriceLists {
   }
 
   async #read(): Promise<void> {
-    this.#readAt = realClock.now() + readMs
-    const records = await this.#overlay.records.range(pricePrefix, recordsMax)
+    this.#readAt = this.#host.clock.now() + readMs
+    const records = await this.#host.peers.records.range(pricePrefix, recordsMax)
     this.#readAt += (1000 * records.length) / recordsPerS
     const lists = new Map(
       [...this.#reported].map(([peerKey, { prices }]) => [peerKey, pricesFromJson(prices)]),
@@ -68,5 +68,5 @@ export class PriceLists {
   }
 
   readonly #logError = (err: unknown): void =>
-    this.#log.error({ err }, 'exchanging the prices of edges failed')
+    this.#host.log.error({ err }, 'exchanging the prices of edges failed')
 }

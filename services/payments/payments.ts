@@ -3,38 +3,32 @@
 
 import { toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
-import { dateOf, realClock } from '../../base/io/clock.ts'
 import { isEnvironmental } from '../../base/io/database.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
-import { agreedViews } from '../../daemon/chain/agreed-calls.ts'
-import type { ChainPart } from '../../daemon/chain/chain.ts'
-import type { ServiceContext } from '../../daemon/edge-context.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
-import type { Reputation } from '../../daemon/reputation/reputation.ts'
-import type { EdgePrices } from '../../daemon/selection/admitted-edges.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../../registry-contract/payments/prices.ts'
-import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
+import type { BaseHost, Peer, Peers, Service } from '../host.ts'
 import { Billing } from './billing.ts'
 import { PriceLists } from './edge-prices.ts'
-import { createSender, openEdgeWallet } from './io/claim-sender.ts'
+import { createSender, openEdgeWallet, type SendingChain } from './io/claim-sender.ts'
 import { Ledger, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
 import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
-import { statementRoute } from './statement-route.ts'
+import { type StatementParts, statementRoute } from './statement-route.ts'
 import type { Neighbour, VoucherExchange } from './voucher-exchange.ts'
 
-export interface PaymentPart {
+export interface PaymentChain extends SendingChain, Pick<StatementParts, 'contractOwners'> {}
+
+export interface PaymentPart extends Service {
   readonly routes: Routes
   /** Whether this edge refuses a site because its owner does not pay. */
   readonly isRefused: (name: { readonly label: string; readonly owner: string }) => boolean
-  readonly prices: EdgePrices
+  readonly prices: PriceLists['current']
   /** Calls `action` when other sites are refused. */
   readonly onChange: (action: () => void) => void
 }
@@ -45,21 +39,13 @@ const creditMs = 60_000
 const marginMs = 20
 const retryMs = 2000
 
-const nowMs = (): number => dateOf(realClock.now())
-const nowS = (): number => Math.floor(nowMs() / 1000)
-
 /** Faults as `openDatabase`, and `config/invalid` for prices. */
-export async function openPayments(
-  context: ServiceContext,
-  chain: ChainPart,
-  network: Network,
-  reputation: Reputation,
-): Promise<PaymentPart> {
-  const { settings, log, stack, usage } = context
-  const { addresses, endpoints, follower } = chain
-  const { overlay } = network
+export async function openPayments(host: BaseHost, chain: PaymentChain): Promise<PaymentPart> {
+  const { settings, log, stack, usage, peers, registry, clock, networkId } = host
+  const { addresses, endpoints, contractOwners } = chain
+  const nowS = (): number => Math.floor(host.date() / 1000)
   const prices = parsePrices(settings['payments.prices'])
-  const lists = new PriceLists(overlay, prices, log)
+  const lists = new PriceLists(host, prices)
   if (addresses.contracts.EdgePayments === undefined)
     return { routes: {}, isRefused: () => false, prices: lists.current, onChange() {} }
   const rpc = {
@@ -67,21 +53,22 @@ export async function openPayments(
       firstAnswer(endpoints, one => one.call(method, params)),
   }
   const contracts = new PaymentContracts({ rpc, addresses })
-  const database = await openLedgerFile(context.folder, log)
+  const database = await openLedgerFile(host.folder, log)
   stack.defer(() => database.close())
-  const [peerKey, networkId] = [`0x${toHex(overlay.publicKey)}`, networkIdOf(addresses)]
+  const peerKey = `0x${toHex(publicKeyOf(peers.self))}`
   const entryOf = (key = peerKey): EdgeEntry | undefined =>
-    follower.registry.edges().find(edge => edge.peerKey === key)
-  const copies = new LedgerCopies({ database, overlay, members: network.members, networkId, log })
-  const [sender, ownerOf] = [createSender(context, chain), (site: string) => network.name(site)?.owner]
+    registry.edges().find(edge => edge.peerKey === key)
+  const copies = new LedgerCopies({ database, peers, members: peers.members, networkId, log })
+  const [sender, ownerOf] = [createSender(host, chain), host.sites.ownerOf]
   const reports: ReportParts = {
     contracts,
     prices,
     entryOf,
     now: nowS,
-    sign: overlay.sign,
+    steadyNow: clock.now,
+    sign: peers.sign,
     vouchers: () => vouchers,
-    onReport: report => (report ? lists.addReported(report) : context.meter.count('payments.reportsRefused')),
+    onReport: report => (report ? lists.addReported(report) : host.meter.count('payments.reportsRefused')),
   }
   const vouchers: VoucherExchange | undefined =
     contracts.voucherContract === undefined
@@ -95,10 +82,10 @@ export async function openPayments(
           sender,
           ownerOf,
           now: nowS,
-          registered: () => follower.registry.edges(),
-          neighbours: () => neighboursOf(network, reputation),
+          registered: () => registry.edges(),
+          neighbours: () => neighboursOf(peers),
           signReport: facts => signReport(reports, facts),
-          openWallet: () => openEdgeWallet(context, addresses, endpoints[0]!),
+          openWallet: () => openEdgeWallet(host, chain, endpoints[0]!),
         })
   // The length of a period is on the chain, which need not answer at the start.
   let opened: { billing: Billing; ledger: Ledger; periodS: number } | undefined
@@ -126,7 +113,7 @@ export async function openPayments(
       sender,
       ownerOf,
       registeredOwner: () => entryOf()?.owner,
-      passesAudits: () => !reputation.of(overlay.peer).excluded,
+      passesAudits: () => !peers.isExcluded(peers.self),
     })
     billing.count(nowS())
     vouchers?.step().catch(logError)
@@ -135,7 +122,7 @@ export async function openPayments(
   const untilCountMs = (): number => {
     if (opened === undefined) return retryMs
     const stepMs = (1000 * opened.periodS) / countsPerPeriod
-    return stepMs - (nowMs() % stepMs) + marginMs
+    return stepMs - (host.date() % stepMs) + marginMs
   }
   const count = async (): Promise<void> => (await open()).billing.count(nowS())
   const actions: (() => void)[] = []
@@ -145,22 +132,19 @@ export async function openPayments(
   }
   open().catch(logError)
   stack.defer(() => opened && count().catch(logError))
-  stack.defer(startInterval(untilCountMs, count, logError))
-  stack.defer(startInterval(untilCountMs, async () => opened?.billing.settle(nowS()), logError))
-  if (vouchers !== undefined)
-    stack.defer(startInterval(untilCountMs, async () => opened && vouchers.step(), logError))
+  const repeat = (pauseMs: () => number, task: () => Promise<void>): void =>
+    stack.defer(startInterval(pauseMs, task, logError, clock))
+  repeat(untilCountMs, count)
+  repeat(untilCountMs, async () => opened?.billing.settle(nowS()))
+  if (vouchers !== undefined) repeat(untilCountMs, async () => opened && vouchers.step())
   const credit = parseAmount(settings['payments.credit'])
   if (credit !== undefined)
-    stack.defer(
-      startInterval(
-        () => Math.min(creditMs, untilCountMs()),
-        () => checkCredit(credit),
-        logError,
-      ),
+    repeat(
+      () => Math.min(creditMs, untilCountMs()),
+      () => checkCredit(credit),
     )
   const isOperator = (account: string): boolean =>
     [entryOf()?.owner, entryOf()?.operatorKey].includes(account)
-  const contractOwners = new ContractOwners(agreedViews(endpoints), realClock.now)
   return {
     routes: {
       ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator, contractOwners }),
@@ -172,13 +156,14 @@ export async function openPayments(
   }
 }
 
-function neighboursOf({ overlay, members }: Network, reputation: Reputation): Neighbour[] {
-  const distance = ({ peer }: LiveEdge): number => overlay.rttMs(peer) ?? Number.MAX_VALUE
-  return members()
-    .filter(({ peer }) => peer !== overlay.peer)
+function neighboursOf(peers: Peers): Neighbour[] {
+  const distance = ({ peer }: Peer): number => peers.rttMs(peer) ?? Number.MAX_VALUE
+  return peers
+    .members()
+    .filter(({ peer }) => peer !== peers.self)
     .sort((a, b) => distance(a) - distance(b))
-    .map(edge => {
-      const { excluded, evidence } = reputation.of(edge.peer)
-      return { ...edge, isVerified: !excluded && evidence.some(({ kind }) => kind === 'verified-data') }
-    })
+    .map(edge => ({
+      ...edge,
+      isVerified: !peers.isExcluded(edge.peer) && peers.hasSentVerifiedData(edge.peer),
+    }))
 }

@@ -3,7 +3,6 @@
 import { paymentApi, privateUse } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -19,6 +18,8 @@ export interface ReportParts {
   readonly prices: Prices
   /** Returns the time in seconds. */
   readonly now: () => number
+  /** Returns the time of a monotonic clock in ms. */
+  readonly steadyNow: () => number
   /** Without a key, it returns the entry of this edge. */
   readonly entryOf: (
     peerKey?: string,
@@ -43,7 +44,7 @@ export function signReport(
 
 export function reportRoutes(parts: ReportParts): Routes {
   const { contracts, now, entryOf, vouchers, onReport } = parts
-  const limits = createClientLimits(realClock.now)
+  const limits = createClientLimits(parts.steadyNow)
   const active = (): VoucherExchange | undefined => (vouchers()?.isActive ? vouchers() : undefined)
   return {
     ...serve(paymentApi.reports, async ({ query: { from, until } }) => {

@@ -50,7 +50,7 @@ const clients = await openEdgeSelector(
     coordinateOf: () => undefined,
     self: edges[0]!.peer,
     records: { get: async () => [], publish: async () => 0, withdraw: async () => 0 },
-    requestLoad: async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
+    openRequests: () => async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
     ownLoad: () => 0,
   },

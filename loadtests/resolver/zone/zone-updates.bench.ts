@@ -85,7 +85,7 @@ async function importOf(logs: ChangeLogs, records: number) {
 }
 
 async function measure(records: number, folder: string): Promise<string[]> {
-  const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter() }
+  const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), date: Date.now }
   const open = () => ChangeLogs.open({ ...context, network: 'bench', standingOf: () => 'served' })
   const logs = await open()
   let built: BuiltZone | undefined

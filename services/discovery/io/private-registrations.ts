@@ -9,7 +9,7 @@ import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import { hasEnded } from '../../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../../overlay/records/record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
-import type { Host } from '../../host.ts'
+import type { BaseHost } from '../../host.ts'
 import type { Labelled } from '../../statement-table.ts'
 import { discoveryApi } from '../api.ts'
 import { isPrivate, registrationPlace } from '../read-registration.ts'
@@ -51,7 +51,7 @@ const labelled = (texts: readonly string[]): Labelled<string>[] =>
   texts.flatMap(text => [read(text)].flatMap(one => (one ? [[one.site, text] as const] : [])))
 
 export async function openPrivateRegistrations(
-  host: Host,
+  host: BaseHost,
   known: KnownServices,
 ): Promise<PrivateRegistrations> {
   const statements = await host.statements.open<string>({

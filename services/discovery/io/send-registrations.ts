@@ -6,7 +6,7 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
 import type { SignedRecord } from '../../../overlay/records/record.ts'
-import type { Host, Peer } from '../../host.ts'
+import type { BaseHost, Peer } from '../../host.ts'
 import { discoveryApi, recordsPerRequestMax } from '../api.ts'
 import { GossipQueue, spreading } from '../gossip-queue.ts'
 import { recordText } from '../record-text.ts'
@@ -18,7 +18,7 @@ export interface Exchange {
   send(record: SignedRecord): void
 }
 
-export function createExchange({ meter, stack, peers, clock }: Host): Exchange {
+export function createExchange({ meter, stack, peers, clock }: BaseHost): Exchange {
   const queue = new GossipQueue<string>()
   let sentAt = Number.NEGATIVE_INFINITY
   let cancel: (() => void) | undefined

@@ -4,7 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
-import type { Host } from '../../host.ts'
+import type { BaseHost } from '../../host.ts'
 import { isAllowed } from '../access-lists.ts'
 import type { Instance } from '../instance.ts'
 
@@ -21,12 +21,12 @@ const keepAliveMs = 30_000
 const startByte = Uint8Array.of(0)
 
 export class TcpTunnels {
-  readonly #edge: Host
+  readonly #edge: BaseHost
   readonly #options: TcpTunnelOptions
   readonly #ports = new Map<string, Promise<Server[]>>()
   readonly #sockets = new Set<Socket>()
 
-  constructor(edge: Host, options: TcpTunnelOptions) {
+  constructor(edge: BaseHost, options: TcpTunnelOptions) {
     this.#edge = edge
     this.#options = options
   }

@@ -12,7 +12,7 @@ import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to
 import { withoutEdgeFields } from '../../../edge/proxy/edge-fields.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
-import type { Host, Peers, Service } from '../../host.ts'
+import type { BaseHost, HostedSites, Peers, Service } from '../../host.ts'
 import { closeWithoutRight } from '../../io/close-without-right.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
@@ -34,10 +34,11 @@ type Connection = ReturnType<typeof acceptConnection>['secure']
 type Client = ReturnType<typeof createOrigin>
 
 export function openTunnels(
-  edge: Host,
+  edge: BaseHost,
   registered: Catalogue['tunnelled'],
+  isUnpaid: HostedSites['isUnpaid'],
 ): Required<Pick<Service, 'routes' | 'tunnels'>> {
-  const { settings, stack, meter, sites, clock } = edge
+  const { settings, stack, meter, clock } = edge
   const suffix = `.${settings['edge.suffix']}`
   const waiting = new TunnelConnections<Connection>(clock.after)
   const clients = new Map<string, Client>()
@@ -48,7 +49,7 @@ export function openTunnels(
   }
   const accept = acceptConnections(edge.peers, registered)
   const serviceOf = (host: string) => registered(host).find(({ state }) => state === 'passing')
-  const paidServiceOf = (host: string) => [serviceOf(host)].find(one => one && !sites.isUnpaid(one.site))
+  const paidServiceOf = (host: string) => [serviceOf(host)].find(one => one && !isUnpaid(one.site))
   const tcp = stack.use(
     new TcpTunnels(edge, { serviceOf: paidServiceOf, take: host => waiting.take(host, waitMs) }),
   )
@@ -101,7 +102,7 @@ export function openTunnels(
         const service = origin && (serviceOf(name) ?? registered(name)[0])
         if (origin === undefined || service === undefined) return undefined
         if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
-        if (sites.isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
+        if (isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
         if (service.state !== 'passing') {
           const what =
             service.state === 'critical' ? 'it does not pass its health check' : 'it is in maintenance'
@@ -146,7 +147,7 @@ function acceptConnections(
 
 function openClient(
   host: string,
-  settings: Host['settings'],
+  settings: BaseHost['settings'],
   waiting: TunnelConnections<Connection>,
 ): Client {
   return createOrigin({

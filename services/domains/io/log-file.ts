@@ -8,11 +8,12 @@
 //
 // A new line is written over the closing brackets. So a power failure can damage only a line that was never confirmed.
 
-import { open } from 'node:fs/promises'
+import { open, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import * as v from 'valibot'
 import { changeBytesMax, type SignedChange, signedChange } from '../../../base/api/domains.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { fileLimits, isSystemError, readWholeFile, writeWhole } from '../../../base/io/file.ts'
+import { fileLimits, isSystemError, readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
@@ -32,6 +33,20 @@ const closing = ']}'
 /** A file is written anew when it has twice the size that it needs, and this much more. */
 const slackBytes = 64 * 1024
 const chunkBytes = 128 * 1024
+
+/** Fault config/unreadable. */
+export async function logFilesIn(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT') return []
+    throw unreadable(folder, cause)
+  })
+  return names.filter(name => name.endsWith('.json')).map(name => join(folder, name))
+}
+
+/** A file that stays is read at the next start, and removed again when its room is needed. */
+export function removeLogFile(path: string): Promise<void> {
+  return rm(path, { force: true }).catch(() => {})
+}
 
 /** Calls must not overlap. */
 export class LogFile {

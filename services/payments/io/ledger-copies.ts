@@ -12,16 +12,16 @@ import { isEnvironmental } from '../../../base/io/database.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { parseJson, wholeNumber } from '../../../base/schema.ts'
-import type { Overlay } from '../../../daemon/overlay/overlay.ts'
 import type { PeerChannel } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { periodsMax } from '../../../registry-contract/payments/bills.ts'
+import type { Peers } from '../../host.ts'
 import type { Ledger, Page } from './ledger.ts'
 
 export interface CopyParts {
   readonly database: DatabaseSync
-  readonly overlay: Pick<Overlay, 'peer' | 'seal' | 'openSealed' | 'sign'> & {
+  readonly peers: Pick<Peers, 'self' | 'seal' | 'open' | 'sign'> & {
     readonly channel: Pick<PeerChannel, 'connect' | 'listen'>
   }
   /** Returns the edges that are alive. */
@@ -48,11 +48,11 @@ export class LedgerCopies {
   readonly #purpose: string
 
   constructor(parts: CopyParts) {
-    const { database, overlay, networkId, log } = parts
+    const { database, peers, networkId, log } = parts
     this.#parts = parts
     this.#sql = database.createTagStore()
-    this.#purpose = toHex(overlay.sign(utf8(`INXT ledger copies\n${networkId}`)))
-    this.#requests = new PeerRequests(overlay.channel, {
+    this.#purpose = toHex(peers.sign(utf8(`INXT ledger copies\n${networkId}`)))
+    this.#requests = new PeerRequests(peers.channel, {
       name: 'ledger',
       bytesMax: 8 * 1024 * 1024,
       timeoutMs: 30_000,
@@ -63,12 +63,12 @@ export class LedgerCopies {
 
   /** Copies the periods before `until`. Returns false if no other edge took one of them. */
   async send(ledger: Ledger, until: number): Promise<boolean> {
-    const { overlay } = this.#parts
+    const { peers } = this.#parts
     for (const start of ledger.uncopied(until)) {
       const page = gzipSync(JSON.stringify(ledger.page(start)))
-      const box = Buffer.from(overlay.seal(overlay.peer, page, this.#purpose)).toString('base64')
+      const box = Buffer.from(peers.seal(peers.self, page, this.#purpose)).toString('base64')
       let copies = 0
-      for (const holder of this.#holdersOf(overlay.peer, holdersMax))
+      for (const holder of this.#holdersOf(peers.self, holdersMax))
         if (copies < copiesWanted && (await this.#ask(holder, { start, box }).catch(withoutFault))) copies++
       if (copies === 0) return false
       ledger.markCopied(start)
@@ -78,7 +78,7 @@ export class LedgerCopies {
 
   /** Fetches the periods since `from` that the ledger lacks, and returns their number. */
   async restore(ledger: Ledger, from: number): Promise<number> {
-    const { overlay } = this.#parts
+    const { peers } = this.#parts
     let restored = 0
     const restoreFrom = async (holder: PeerId): Promise<void> => {
       const listed = parseJson(
@@ -89,12 +89,12 @@ export class LedgerCopies {
       )
       for (const start of listed) {
         if (start < from || ledger.isCopied(start)) continue
-        const page = overlay.openSealed(await this.#ask(holder, { start }), this.#purpose)
+        const page = peers.open(await this.#ask(holder, { start }), this.#purpose)
         ledger.restore(JSON.parse(gunzipSync(page).toString()) as Page)
         restored++
       }
     }
-    for (const holder of this.#holdersOf(overlay.peer, holdersMax))
+    for (const holder of this.#holdersOf(peers.self, holdersMax))
       await restoreFrom(holder).catch(withoutFault)
     return restored
   }
@@ -127,7 +127,7 @@ export class LedgerCopies {
 
   #store(from: PeerId, start: number, box: Uint8Array): Uint8Array {
     // Two edges may see different members for a moment.
-    if (!this.#holdersOf(from, 2 * holdersMax).includes(this.#parts.overlay.peer))
+    if (!this.#holdersOf(from, 2 * holdersMax).includes(this.#parts.peers.self))
       throw new Fault('access/denied', 'other edges hold the copies of this ledger')
     const { count, own, all } = this.#sql.get`
       SELECT total(peer = ${from}) AS count, total(iif(peer = ${from}, length(box), 0)) AS own,
