@@ -1,8 +1,8 @@
 // `npm run load -- dashboard`: how long the dashboard takes to list many sites, in Chromium.
 //
-//   npm run load -- dashboard [--json] [--sites 1000] [--rounds 5]
+//   npm run load -- dashboard [--json] [--sites 1000] [--edges 1] [--rounds 5]
 //
-// A private network has three edges. One site is published, and the other names are registered with its content.
+// On a private network, one site is published, and the other names are registered with its content.
 // `inxt dashboard` runs as their publisher. Each round loads the page without the browser's cache, turns to the second
 // page, and searches. Times end when the cards are in the page. The first round also pays for a cold server.
 // The sequencer has core 0, and all other processes share core 1.
@@ -19,6 +19,7 @@ const { values: flags } = parseArgs({
   options: {
     json: { type: 'boolean', default: false },
     sites: { type: 'string', default: '1000' },
+    edges: { type: 'string', default: '1' },
     rounds: { type: 'string', default: '5' },
   },
 })
@@ -31,7 +32,7 @@ const nameOf = (i: number): string => `site-${String(i).padStart(6, '0')}`
 
 await using stack = new AsyncDisposableStack()
 const network = stack.use(new PrivateNetwork(undefined))
-await network.start()
+await network.start(Number(flags.edges))
 await network.publishPage(nameOf(0))
 const { registrar } = await stack.use(await openChainFor({})).openRegistrar()
 const { contenthash } = await registrar.record(nameOf(0))

@@ -60,15 +60,14 @@ export class PrivateNetwork implements AsyncDisposable {
     process.once('SIGINT', () => void this[Symbol.asyncDispose]().finally(() => process.exit(130)))
   }
 
-  /** Founds the network with three edges, and joins it as a publisher. */
-  async start(): Promise<void> {
+  /** Founds the network, and joins it as a publisher. */
+  async start(edges = 3): Promise<void> {
     const found = ['network', 'create', '--domain', suffix, '--authority', 'none', ...this.#setUpFlags(1)]
     const { child, output } = await this.#serve(this.#sequencerNode, found, /(inxt1_\S+\s.*){2}/s)
     const [ofEdges, ofPublishers] = output.match(/inxt1_\S+/g)!
     this.sequencer = child
     this.#edgeInvitation = ofEdges!
-    await this.addEdge()
-    await this.addEdge()
+    while (this.#edgeCount < edges) await this.addEdge()
     await this.command('network', 'join', ofPublishers!)
   }
 
