@@ -238,16 +238,21 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('every page is accessible, and fits on a phone', async () => {
     const parts = 'overview versions traffic logs domains dns secrets values services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
-    const size = operator.viewportSize()!
+    const size = owner.viewportSize()!
+    // The README shows the overview of this version.
+    await writeFile(join(folder, 'site', 'index.html'), '<p>Winter offers\n'.repeat(500))
+    await publishFrom(owner, join(folder, 'site'), 'shop', 'Add the winter offers')
+    for (let i = 0; i < 40; i++) await textAt('shop')
     for (const place of ['sites', 'sites/_new', ...ofSites, 'network', `network/${edge.address}`]) {
-      await visit(operator, place)
-      await operator.getByRole('heading', { level: 1 }).waitFor()
-      const loading = operator.locator('.loading').filter({ hasNotText: /Measuring|Waiting/ })
+      const page = place.startsWith('sites') ? owner : operator
+      await visit(page, place)
+      await page.getByRole('heading', { level: 1 }).waitFor()
+      const loading = page.locator('.loading').filter({ hasNotText: /Measuring|Waiting/ })
       await until(`${place} has loaded`, 120_000, async () => (await loading.count()) === 0 || undefined)
-      await inspect(operator, place.replaceAll('/', '-'))
-      await operator.setViewportSize({ width: 375, height: 720 })
-      assert.ok(await operator.evaluate('document.documentElement.scrollWidth <= innerWidth'), place)
-      await operator.setViewportSize(size)
+      await inspect(page, place.replaceAll('/', '-'))
+      await page.setViewportSize({ width: 375, height: 720 })
+      assert.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), place)
+      await page.setViewportSize(size)
     }
   })
 
