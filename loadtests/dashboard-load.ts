@@ -10,9 +10,10 @@
 import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
 import { chromium } from 'playwright-core'
-import { openChainFor } from '../cli/open-chain.ts'
+import { useBuild } from '../test/use-build.ts'
 import { cpuTimeUs } from './server-process.ts'
 import { PrivateNetwork } from './steady/private-network.ts'
+import { registerMany } from './steady/register-many.ts'
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -30,13 +31,15 @@ if (!(sites >= 24 && rounds >= 1)) {
 }
 const nameOf = (i: number): string => `site-${String(i).padStart(6, '0')}`
 
+useBuild()
 await using stack = new AsyncDisposableStack()
 const network = stack.use(new PrivateNetwork(undefined))
 await network.start(Number(flags.edges))
 await network.publishPage(nameOf(0))
-const { registrar } = await stack.use(await openChainFor({})).openRegistrar()
-const { contenthash } = await registrar.record(nameOf(0))
-for (let i = 1; i < sites; i++) await registrar.register(nameOf(i), { contenthash })
+await registerMany(
+  nameOf(0),
+  Array.from({ length: sites - 1 }, (_, i) => nameOf(i + 1)),
+)
 await network.settle()
 
 const address = /http:\S+code=\S+(?=\s)/

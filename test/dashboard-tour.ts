@@ -16,6 +16,7 @@ import { confirm, errorCodeOf, expectAccessible, expectSmall, publishFrom, visit
 import { fetchSite } from './e2e/reader.ts'
 import { removeFolder } from './remove-folder.ts'
 import { toolsMissing } from './tools.ts'
+import { useBuild } from './use-build.ts'
 
 const edge = { address: '127.0.77.2', httpPort: 18_080 }
 const markup = '<img src=x>'
@@ -43,6 +44,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   before(async () => {
+    useBuild()
     folder = await mkdtemp(join(tmpdir(), 'inxt-dashboard-'))
     stack.defer(() => removeFolder(folder))
     const settings = [

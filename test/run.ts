@@ -11,15 +11,13 @@
 // A file that fails beside others is run once more alone: the result tells a fault from a busy machine. A few such
 // files do not fail the run, but are named at its end.
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { run } from 'node:test'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
-import { commitOf } from '../base/io/version.ts'
-import { isBuildCurrent } from '../cli/current-build.mjs'
 import {
   failedFile,
   isSystemTest,
@@ -32,6 +30,7 @@ import {
 } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { searchPath } from './tools.ts'
+import { useBuild } from './use-build.ts'
 
 const testMs = 600_000
 /** Most end-to-end tests wait for networks to form. */
@@ -90,9 +89,7 @@ async function runGroups(): Promise<number> {
     spawnSync(process.execPath, [join(root, 'test', 'install-tools.ts')], { stdio: 'inherit' })
   if (files.some(file => kindOf(file) === 'e2e')) {
     // The program as it is installed: an edge starts with three quarters of the CPU time.
-    if (!isBuildCurrent(commitOf(root)))
-      execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })
-    process.env['INXT_BUILT'] = 'on'
+    useBuild()
   }
   const processes = [...processesOf(files, 'unit'), ...processesOf(files, 'e2e')]
   const totals = await runProcesses(processes, availableParallelism(), signal)

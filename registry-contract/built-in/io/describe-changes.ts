@@ -11,6 +11,7 @@ import { nameOf } from '../../names/rights.ts'
 import type { RosterEvent } from '../../names/roster.ts'
 import { Team, type TeamEvent } from '../../names/team.ts'
 import type { Sites, TeamChange, TeamRole } from '../../names/team-change.ts'
+import { scopesKey } from '../../signed/access-rules.ts'
 import { addressAt, argumentsOf, numberAt, selector, textAt, wordAt } from '../call-data.ts'
 import { roles } from '../invitation.ts'
 import { type NewestFilter, newestTransactions, type PastTransaction } from '../newest-transactions.ts'
@@ -111,8 +112,11 @@ export class ChainHistory {
 
   #callText({ to, input, logs: [log] }: PastTransaction): string | undefined {
     const values = argumentsOf(input)
-    if (input.startsWith(setText) && log !== undefined)
-      return `changed the setting ${textAt(log.data.slice(2), 0).slice(0, 80)} of ${this.#siteOf(wordAt(values, 0))}`
+    if (input.startsWith(setText) && log !== undefined) {
+      const name = textAt(log.data.slice(2), 0).slice(0, 80)
+      const what = name.startsWith(scopesKey('')) ? 'the scopes of a deploy key' : `the setting ${name}`
+      return `changed ${what} of ${this.#siteOf(wordAt(values, 0))}`
+    }
     if (to !== this.#addresses.builtIn!.members) return undefined
     const key = addressAt(values, 0)
     if (input.startsWith(revoke)) return `revoked the invitation ${key.slice(2, 10)}`
