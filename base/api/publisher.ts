@@ -252,4 +252,3 @@ export const publisherApi = defineRoutes({
 
 export type UsageResponse = ResponseOf<typeof publisherApi.usage>
 export type FunctionLogResponse = ResponseOf<typeof publisherApi.logs>
-export type SecretListResponse = ResponseOf<typeof publisherApi.secretNames>
