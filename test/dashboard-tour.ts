@@ -224,19 +224,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.notEqual(await textAt('blog'), cached)
   })
 
-  test('the operator checks the edge and refuses a site', async () => {
-    await visit(operator, `network/${edge.address}`)
-    await operator.getByText('the built-in chain answers').waitFor()
-    await confirm(operator, 'Refuse content', { 'Name, domain or CID': 'blog' }, 'Refuse')
-    await operator.getByRole('cell', { name: 'blog' }).waitFor()
-    await until(
-      'the site is refused',
-      60_000,
-      async () => (await fetchSite(edge, 'blog.cdn.test', '/')).status === 451 || undefined,
-    )
-    await expectAccessible(operator)
-  })
-
   test('every page is accessible, and fits on a phone', async () => {
     const parts = 'overview versions traffic logs domains dns secrets values services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
@@ -251,11 +238,25 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       await page.getByRole('heading', { level: 1 }).waitFor()
       const loading = page.locator('.loading').filter({ hasNotText: /Measuring|Waiting/ })
       await until(`${place} has loaded`, 120_000, async () => (await loading.count()) === 0 || undefined)
+      assert.deepEqual(await page.getByRole('alert').allTextContents(), [], place)
       await inspect(page, place.replaceAll('/', '-'))
       await page.setViewportSize({ width: 375, height: 720 })
       assert.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), place)
       await page.setViewportSize(size)
     }
+  })
+
+  test('the operator checks the edge and refuses a site', async () => {
+    await visit(operator, `network/${edge.address}`)
+    await operator.getByText('the built-in chain answers').waitFor()
+    await confirm(operator, 'Refuse content', { 'Name, domain or CID': 'blog' }, 'Refuse')
+    await operator.getByRole('cell', { name: 'blog' }).waitFor()
+    await until(
+      'the site is refused',
+      60_000,
+      async () => (await fetchSite(edge, 'blog.cdn.test', '/')).status === 451 || undefined,
+    )
+    await expectAccessible(operator)
   })
 
   test("an administrator invites a viewer on the edge's page, who sees one site and changes nothing", async () => {

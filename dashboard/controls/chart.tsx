@@ -67,7 +67,9 @@ function optionsOf(
         ...axis,
         size: 34,
         gap: 10,
-        space: 72,
+        // A chart of several days has no ticks within a day, which would show only hours.
+        space: (_, __, min, max, width) =>
+          max - min > 2 * stepsMs.day ? Math.max(72, (0.9 * width * stepsMs.day) / (max - min)) : 72,
         grid: { show: false },
         values: (_, ticks, __, ___, spacing) => ticks.map(at => tickText(at, step, spacing)),
       },

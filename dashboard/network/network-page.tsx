@@ -53,10 +53,12 @@ export function NetworkPage() {
         <Card class="wide" title="Edges">
           <EdgeTable edges={edges} rates={rates} selected={selected} />
         </Card>
-        <Card class="map" title="Map" note="Distances match the round trips between the edges.">
-          <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={dns.answer} />
-        </Card>
-        <Card title="Which edges does a reader get?">
+        {edges.length > 1 && (
+          <Card class="map" title="Map" note="Distances match the round trips between the edges.">
+            <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={dns.answer} />
+          </Card>
+        )}
+        <Card class={edges.length > 1 ? '' : 'wide'} title="Which edges does a reader get?">
           <Answer {...dns} />
         </Card>
       </div>
