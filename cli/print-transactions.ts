@@ -27,7 +27,7 @@ export function printingWallet(
       import('../registry-contract/io/wallet/printing-wallet.ts'),
       import('../registry-contract/io/wallet/wallet.ts'),
       import('../registry-contract/io/wallet/wallet-file.ts'),
-      import('./commands/wallet/parse-address.ts'),
+      import('../client/wallet/parse-address.ts'),
     ])
     let signer: ReturnType<OpenWallet> | undefined
     const openSigner = (): ReturnType<OpenWallet> =>

@@ -27,14 +27,14 @@ export interface OwnSite {
   readonly domains: readonly string[]
 }
 
-/** Faults of the chain. */
-export async function ownSites(chain: OpenChain, account: string): Promise<OwnSite[]> {
+/** Outside a private team, `countMax` keeps the newest names of each owner. Faults of the chain. */
+export async function ownSites(chain: OpenChain, account: string, countMax = Number.POSITIVE_INFINITY): Promise<OwnSite[]> {
   const owner = account.toLowerCase()
   const team = await readTeam(chain.rpc, chain.addresses)
   if (team?.rosterOf(owner) !== undefined) return teamSites(chain, team, owner)
-  const [own, teams] = await Promise.all([sitesOf(chain, owner), teamsOf(chain, owner)])
+  const [own, teams] = await Promise.all([sitesOf(chain, owner, countMax), teamsOf(chain, owner)])
   for (const { address, roster, rights } of teams)
-    for (const site of await sitesOf(chain, address)) {
+    for (const site of await sitesOf(chain, address, countMax)) {
       const allows = (action: Action): boolean =>
         may(rights, owner, action, { label: site.name, owner: address }, Date.now())
       if (site.isOwner && actions.some(allows))
@@ -43,10 +43,10 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
   return own.sort((a, b) => a.name.localeCompare(b.name))
 }
 
-async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
+async function sitesOf(chain: OpenChain, owner: string, countMax: number): Promise<OwnSite[]> {
   const { rpc, addresses } = chain
   const [names, claimed] = await Promise.all([
-    namesHeldBy(chain, owner, addresses.builtIn && Number.POSITIVE_INFINITY),
+    namesHeldBy(chain, owner, countMax),
     domainsClaimedBy(rpc, addresses, owner),
   ])
   const domains = await Promise.all(

@@ -7,6 +7,7 @@
 //
 // In a private network, an heir uses the key of the owner before it (registry-contract/names/team.ts).
 
+import { offerMs } from '../base/api/handover.ts'
 import { skewsMsMax } from '../base/signed-texts.ts'
 import type { Succession } from '../registry-contract/names/team.ts'
 
@@ -37,8 +38,6 @@ export interface TenureOptions {
   readonly save: (records: readonly TenureRecord[]) => Promise<void>
 }
 
-/** An offer ends before the grace period of 90 days can, so nobody gets data by registering an expired name. */
-export const offerMs = 30 * 86_400_000
 /** The clocks of the owner and of the edge may differ by this. */
 export const offerSkewMsMax = skewsMsMax['hand-over of data']
 

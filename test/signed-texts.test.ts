@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { offerText } from '../base/api/handover.ts'
 import { orderText } from '../base/api/hosting.ts'
 import { statementText } from '../base/api/payments.ts'
 import { receiptText } from '../base/publication-receipt.ts'
@@ -16,7 +17,6 @@ import { grantText } from '../registry-contract/signed/upload-grant.ts'
 import { noteText } from '../registry-contract/signed/version-note.ts'
 import { certificateText, changeText } from '../resolver/changes/change.ts'
 import { admissionText } from '../services/discovery/discovery-admission.ts'
-import { offerText } from '../services/handover/api.ts'
 import { recoveryText } from '../services/key-value/api.ts'
 
 const [network, name, at] = ['1:0xaa', 'shop', 1_700_000_000_000]

@@ -12,6 +12,7 @@ import {
 import { paidEdges } from '../../client/payments/paid-edges.ts'
 import type { Review } from '../../client/payments/review-edges.ts'
 import { payingTeam } from '../../client/team/change-open-team.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { approvalCall, createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { callAsTeam } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -24,7 +25,6 @@ import { confirmExpenses } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
-import { requireAddress } from './wallet/parse-address.ts'
 import { type SendingOptions, sendSteps } from './wallet/send-steps.ts'
 
 interface RuleOptions {

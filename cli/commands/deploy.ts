@@ -10,6 +10,7 @@ import { readJson, writeWhole } from '../../base/io/file.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { type PublicNetwork, writeProfile } from '../../client/network-profile.ts'
 import { openEndpoints } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import type { Addresses, ContractName } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   deploymentPresets,
@@ -45,7 +46,6 @@ import { confirmSpending, sendConfirmed } from '../cost-confirmation.ts'
 import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { readPassphrase } from '../passphrase-prompt.ts'
 import { createTerminal, noticeTerminal, printJson, resultTerminal, type Terminal } from '../terminal.ts'
-import { requireAddress } from './wallet/parse-address.ts'
 
 type Roles = { readonly [K in keyof Receivers]?: string }
 

@@ -13,6 +13,7 @@ import { openLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { faultJson, json } from '../../edge/json-response.ts'
@@ -22,7 +23,6 @@ import { tokenCalls } from '../../registry-contract/deployment/contract-function
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal } from '../terminal.ts'
-import { requireAddress } from './wallet/parse-address.ts'
 
 const calls = new Interface(tokenCalls)
 const requestsPerDay = 3

@@ -3,17 +3,15 @@
 import type { LoggedRequest } from '../../base/api/proxy.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'
-import type { LogRequest } from '../../client/edge-logs.ts'
-import { openFunctionLog } from '../../client/function-log.ts'
-import { openRequestLog } from '../../client/proxy/request-log.ts'
+import type { FunctionLogLine } from '../../client/function-log.ts'
+import { followLogs, followRequests, type RequestLogLine, readLogs } from '../../client/site-logs.ts'
+import type { SiteRequest } from '../../client/site-request.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
-import { currentCaller } from '../command-caller.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson, printWarning } from '../terminal.ts'
+import { requestFor } from '../request-for.ts'
+import { createTerminal, printJson } from '../terminal.ts'
 
 interface LogOptions extends AccountOptions {
   readonly json: boolean
@@ -23,55 +21,35 @@ interface LogOptions extends AccountOptions {
   readonly isApplication?: boolean
 }
 
-const pauseMs = 1000
-
 /** With `follow` or `requests`, it runs until a signal arrives. */
 export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
   if (options.fullAddresses && !options.requests)
     throw new Fault('input/invalid', '--full-addresses is only for --requests')
-  const show = options.requests ? followRequests : showOutput
-  await withLogRequest(await siteLabel(typed), options, request => show(request, options))
+  const site = await siteLabel(typed)
+  const request = { ...(await requestFor(options)), site }
+  await (options.requests ? showRequests : showOutput)(request, options)
 }
 
-async function withLogRequest<T>(
-  name: string,
-  options: AccountOptions,
-  use: (request: LogRequest) => Promise<T>,
-): Promise<T> {
-  await using stack = new AsyncDisposableStack()
-  const way = await openPrivateWay(options, stack)
-  const onMissing = ({ message }: Error): void => printWarning(`the lines of an edge are missing: ${message}`)
-  return await use({ ...way, name, now: Date.now, onMissing })
-}
-
-async function showOutput(request: LogRequest, options: LogOptions): Promise<void> {
-  const { name } = request
-  const read = openFunctionLog(request)
-  const lines = await read()
-  if (options.json && !options.follow) return printJson({ name, lines })
-  const print = printer<(typeof lines)[number]>(options, ({ level, text, request, requestId }) => [
+async function showOutput(request: SiteRequest, options: LogOptions): Promise<void> {
+  const print = printer<FunctionLogLine>(options, ({ level, text, request, requestId }) => [
     printableText(`  ${level.padEnd(5)}${request === undefined ? '' : `  ${request} ${requestId}`}`),
     printableLines(text),
   ])
+  if (options.follow) return followLogs({ ...request, ...untilSignal(print) })
+  const name = request.site
+  const lines = await readLogs(request)
+  if (options.json) return printJson({ name, lines })
   lines.forEach(print)
   const source = options.isApplication ? 'services' : 'functions'
-  if (options.follow) await follow(read, print)
-  else if (lines.length === 0) createTerminal().line(`The ${source} of ${name} have printed nothing yet.`)
+  if (lines.length === 0) createTerminal().line(`The ${source} of ${name} have printed nothing yet.`)
 }
 
-async function followRequests(request: LogRequest, options: LogOptions): Promise<void> {
-  const read = openRequestLog({
-    ...request,
-    addresses: options.fullAddresses ? 'full' : 'short',
-    onDropped: (edge, count) =>
-      printWarning(`${count} requests at ${edge} are missing, because there were too many`),
-  })
-  await read()
-  createTerminal(process.stderr).line(`Following the requests for ${request.name}. Ctrl-C stops.`)
-  await follow(
-    read,
-    printer<LoggedRequest & { edge: string }>(options, line => ['', requestText(line)]),
+function showRequests(request: SiteRequest, options: LogOptions): Promise<void> {
+  const following = untilSignal(
+    printer<RequestLogLine>(options, line => ['', requestText(line)]),
+    () => createTerminal(process.stderr).line(`Following the requests for ${request.site}. Ctrl-C stops.`),
   )
+  return followRequests({ ...request, ...following, fullAddresses: options.fullAddresses })
 }
 
 function requestText({ client, status, cache, ms, bytes, method, url }: LoggedRequest): string {
@@ -100,12 +78,17 @@ function printer<Line extends { readonly edge: string; readonly at: number }>(
   }
 }
 
-async function follow<Line>(read: () => Promise<Line[]>, print: (line: Line) => void): Promise<void> {
+/** Until the edges have answered, Ctrl-C ends the process at once. */
+function untilSignal<Line>(print: (line: Line) => void, onStart = () => {}) {
   const stop = new AbortController()
-  const signal = currentCaller()?.signal ?? stop.signal
-  if (signal === stop.signal) void shutdownSignal().then(() => stop.abort())
-  while (!signal.aborted) {
-    await delay(pauseMs, signal)
-    if (!signal.aborted) for (const line of await read()) print(line)
+  let hasStarted = false
+  const onLines = (lines: readonly Line[]): void => {
+    if (!hasStarted) {
+      hasStarted = true
+      void shutdownSignal().then(() => stop.abort())
+      onStart()
+    }
+    for (const line of lines) print(line)
   }
+  return { signal: stop.signal, onLines }
 }

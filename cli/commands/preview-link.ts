@@ -2,11 +2,10 @@
 
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
-import { awaitAccessChange } from '../../client/await-access-change.ts'
-import { linkPreviews, revokeLinksCall } from '../../client/publish/preview-links.ts'
-import { sendConfirmed } from '../cost-confirmation.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import { listPreviewLinks, revokePreviewLinks } from '../../client/publish/preview-link-requests.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
+import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { listed, timeText } from './publication-options.ts'
 
@@ -19,9 +18,7 @@ interface LinkOptions extends AccountOptions {
 export async function previewLink(typed: string | undefined, options: LinkOptions): Promise<void> {
   const name = await siteLabel(typed)
   if (options.revoke) return revoke(name, options)
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  const previews = await linkPreviews(chain, await chain.openWallet(), edges, name)
+  const previews = await listPreviewLinks({ ...(await requestFor(options)), site: name })
   if (options.json) return printJson(previews)
   if (previews.length === 0)
     throw new Fault('input/invalid', `${name} has no previews`, {
@@ -37,17 +34,7 @@ export async function previewLink(typed: string | undefined, options: LinkOption
 }
 
 async function revoke(name: string, options: LinkOptions): Promise<void> {
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  const wallet = await chain.openWallet()
-  const { generation, call } = await revokeLinksCall(chain, wallet.address, name)
-  const { blockNumber } = await sendConfirmed(
-    wallet,
-    `revoke all links to previews of ${name}`,
-    call,
-    options,
-  )
-  const unconfirmed = await awaitAccessChange(edges, blockNumber)
+  const { generation, unconfirmed } = await revokePreviewLinks({ ...(await requestFor(options)), site: name })
   if (options.json) return printJson({ name, generation, unconfirmed })
   createTerminal().line(
     `\n  The links to previews of ${name} have ended. To get new ones: inxt preview-link ${name}\n`,

@@ -1,12 +1,9 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
 import * as words from '../../base/text/counted.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
-import { formatCid, parseCid } from '../../content/dag/cid.ts'
-import { withoutLinkToken } from '../../edge/sites/version-hosts.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
@@ -43,29 +40,6 @@ export function sessionOptions(
     skipTrial: options.skipTrial,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
   }
-}
-
-/** A CID, `/ipfs/…`, `ipfs://…`, or the address of a preview; undefined for other text. */
-export function versionIn(text: string): string | undefined {
-  const [, cid] =
-    /^(?:\/ipfs\/|ipfs:\/\/|https?:\/\/)?([a-zA-Z0-9]{46,})(?:\.ipfs\.[\w.:-]+)?\/?$/.exec(
-      withoutLinkToken(text),
-    ) ?? []
-  if (cid === undefined) return undefined
-  try {
-    return formatCid(parseCid(cid))
-  } catch (error) {
-    return withoutFault(error)
-  }
-}
-
-/** Fault input/invalid. */
-export function requireVersion(text: string): string {
-  const cid = versionIn(text)
-  if (cid !== undefined) return cid
-  throw new Fault('input/invalid', `${JSON.stringify(text.slice(0, 80))} is not a version of a site`, {
-    hint: 'Use a CID from `inxt history NAME`, or the address of a preview.',
-  })
 }
 
 export const { counted, listed } = words

@@ -7,31 +7,21 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
-import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
-import { addressesOf, type Network } from '../../client/network-profile.ts'
-import { ownSites } from '../../client/own-sites.ts'
+import type { Network } from '../../client/network-profile.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { commitSubjects } from '../../client/project/git-source.ts'
 import { compareVersions, type SiteTree } from '../../client/publish/compare-versions.ts'
+import { requireVersion, versionAt, versionIn } from '../../client/publish/find-version.ts'
 import { liveVersion } from '../../client/publish/follow-source.ts'
 import { hashFiles } from '../../client/publish/hash-folder.ts'
-import { keepsPrivate, seesVersions } from '../../client/publish/preview-links.ts'
-import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
+import type { SwitchedVersion } from '../../client/publish/promote-or-rollback.ts'
 import { localTree } from '../../client/publish/read-local-folder.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
-import {
-  describeVersions,
-  earlierVersion,
-  previousPosition,
-  versionsRead,
-} from '../../client/publish/version-history.ts'
+import * as operations from '../../client/publish/site-versions.ts'
 import type { VersionSource } from '../../client/publish/version-notes.ts'
-import { withSizes } from '../../client/publish/version-sizes.ts'
-import { readRights } from '../../client/rights.ts'
-import { liveEdges } from '../../client/status.ts'
+import { listSites } from '../../client/team/team-requests.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
-import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import {
   type AccountOptions,
@@ -41,17 +31,15 @@ import {
   openChainFor,
 } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
+import { requestFor, requestOn } from '../request-for.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
-import { type NameOptions, nameSet } from './name/name.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
   browserUrl,
   type PublishingOptions,
   printAddresses,
-  requireVersion,
   sessionOptions,
   timeText,
-  versionIn,
 } from './publication-options.ts'
 import { keepReceipts, printReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
@@ -67,10 +55,10 @@ export async function promote(
   options: SwitchOptions,
 ): Promise<void> {
   const network = await findEdges(options)
-  const hosted = await versionAt(version ?? site ?? '', network, options)
+  const hosted = await versionAt(version ?? site ?? '', requestOn(network, options))
   if (hosted !== undefined) {
     const name = version === undefined ? hosted.name : await siteLabel(site)
-    return change({ network, name, root: hosted.root, options, done: 'is live' })
+    return promoteTo(name, hosted.root, network, options)
   }
   const previews = (await listPreviews()).filter(({ suffix }) => suffix === network.suffix)
   const named = site === undefined || version !== undefined ? undefined : versionIn(site)
@@ -91,23 +79,17 @@ export async function promote(
     })
   }
   const root = version === undefined ? known!.cid : requireVersion(version)
-  await change({ network, name, root, options, done: 'is live' })
+  await promoteTo(name, root, network, options)
 }
 
-/** Returns undefined unless `text` is the address of a version or branch. Fault input/invalid if it is not kept. */
-async function versionAt(text: string, network: Network, options: NetworkOptions) {
-  const label = /^(?:https?:\/\/)?([a-z0-9-]+)\.ipfs\./.exec(text)?.[1]
-  const name = label && splitVersionLabel(label)?.site
-  if (!name) return undefined
-  await using chain = await openChainFor(options)
-  const { versions, previews } = await describeVersions(chain, network.edges, name, versionsRead)
-  const isIt = (url: string | null): boolean => url?.includes(`//${label}.`) === true
-  const found =
-    previews.find(one => isIt(one.branchUrl)) ?? [...previews, ...versions].find(one => isIt(one.url))
-  if (found?.cid) return { name, root: found.cid }
-  throw new Fault('input/invalid', `${name} has no version at this address`, {
-    hint: `See all versions with \`inxt history ${name}\`.`,
-  })
+async function promoteTo(
+  name: string,
+  version: string,
+  network: Network,
+  options: SwitchOptions,
+): Promise<void> {
+  const changed = await operations.promote({ ...(await switchRequest(name, network, options)), version })
+  await printSwitch(changed, network, options, { done: 'is live' })
 }
 
 /** `version` is a number in the history, a CID, or the address of a version. */
@@ -118,32 +100,16 @@ export async function rollback(
 ): Promise<void> {
   const name = await siteLabel(typed)
   const network = await findEdges(options)
-  // A rollback is urgent, and its version has been live.
-  const request = {
-    network,
-    name,
-    options: { ...options, skipTrial: true },
+  const { first, ...changed } = await operations.rollback({
+    ...(await switchRequest(name, network, options)),
+    version: /^\d{1,4}$/.test(version ?? '') ? Number(version) : version,
+  })
+  const about = first && [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
+  await printSwitch(changed, network, options, {
     done: 'is live again',
     undo: `inxt rollback ${name} 1`,
-  }
-  if (version !== undefined && !/^\d{1,4}$/.test(version)) {
-    const root = (await versionAt(version, network, options))?.root ?? requireVersion(version)
-    return change({ ...request, root })
-  }
-  await using chain = await openChainFor(options)
-  const countMax = Math.max(versionsRead, Number(version ?? 0) + 1)
-  const { versions } = await describeVersions(chain, network.edges, name, countMax)
-  const position = version === undefined ? previousPosition(versions) : Number(version)
-  const root = earlierVersion(versions, position)
-  const first = versions.findLast(({ cid }) => cid === root)!
-  const about = [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
-  await change({ ...request, root, about })
-  const rights = await readRights(chain, name)
-  if (rights.roster !== undefined && rights.refusal(first.by, 'publish') !== undefined)
-    printWarning(
-      `This version is by ${first.byName}, who may no longer publish ${name}. Its code reads the secrets. ` +
-        `If you distrust it, choose another from \`inxt history ${name}\`.`,
-    )
+    about,
+  })
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
@@ -164,47 +130,32 @@ async function siteIn(typed: string) {
   return { ...(await prepareFolder(project, folder, { skipUnsupported: true })), ignore: file.ignore ?? [] }
 }
 
-async function change(request: {
-  network: Network
-  name: string
-  root: string
-  options: SwitchOptions
-  done: string
-  undo?: string
-  /** It says when the version was first published, and from what. */
-  about?: string
-}): Promise<void> {
-  const { network, name, root, options, done, undo } = request
+async function switchRequest(site: string, network: Network, options: SwitchOptions) {
   const terminal = resultTerminal(options)
-  await (await import('../../client/applications/read-application.ts')).refuseVolumeMove(network, name, root)
-  const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
-  if (builtFor !== 'production')
-    printWarning(
-      `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
-        '`inxt publish` builds it anew.',
-    )
   terminal.line()
-  const changed = await switchVersion({
-    ...sessionOptions(options, network, terminal),
-    name,
-    root,
-    ...(options.folder !== undefined && (await siteIn(options.folder))),
-  })
+  const files = options.folder !== undefined && (await siteIn(options.folder))
+  return { ...sessionOptions(options, network, terminal), onWarning: printWarning, site, ...files }
+}
+
+/** `about` says when the version was first published, and from what. */
+async function printSwitch(
+  changed: SwitchedVersion,
+  network: Network,
+  options: SwitchOptions,
+  { done, undo, about }: { done: string; undo?: string; about?: string | undefined },
+): Promise<void> {
+  const { name, root } = changed
+  const terminal = resultTerminal(options)
   warnOfExpiry(name, changed)
   const receiptFile = await keepReceipts(changed, network.suffix)
   if (options.json) return printJson({ ...changed, receiptFile })
   const { transaction, urls } = changed
   terminal.line(`\n  ${name}: version ${root} ${transaction === undefined ? 'was live already' : done}`)
-  if (request.about !== undefined) terminal.line(`  published ${request.about}`)
+  if (about !== undefined) terminal.line(`  published ${about}`)
   if (transaction !== undefined && undo !== undefined) terminal.line(`  To undo this: ${undo}`)
   printReceipts(terminal, changed, receiptFile)
   printAddresses(terminal, urls, network)
   terminal.line()
-}
-
-/** `inxt rollback` brings it back. */
-export async function unpublish(typed: string | undefined, options: NameOptions): Promise<void> {
-  await nameSet(await siteLabel(typed), { ...options, content: 'none', force: true })
 }
 
 export async function history(
@@ -212,15 +163,9 @@ export async function history(
   options: NetworkOptions & { json: boolean; limit: number; previews: boolean },
 ): Promise<void> {
   const name = await siteLabel(typed)
-  await using chain = await openChainFor(options)
   const network = await findNetwork(options)
-  const described = await describeVersions(chain, network.edges, name, options.limit)
-  const [versions, previews] = await Promise.all([
-    withSizes(network.edges, described.versions, chain),
-    withSizes(network.edges, described.previews, chain),
-  ])
-  if (!(await seesVersions(chain, name)))
-    printWarning(`${name} shows its previews and messages only to its team, so they are left out.`)
+  const request = { ...requestOn(network, options), site: name, limit: options.limit }
+  const { versions, previews, isPrivate } = await operations.listVersions(request)
   if (options.json) return printJson(options.previews ? previews : versions)
   const terminal = createTerminal()
   const texts = await sourceTexts([...versions, ...previews])
@@ -256,15 +201,14 @@ export async function history(
         texts[versions.length + i]!,
       ]),
     )
-    if (await keepsPrivate(chain)) terminal.line(`\n  A preview opens with a link: inxt preview-link ${name}`)
+    if (isPrivate) terminal.line(`\n  A preview opens with a link: inxt preview-link ${name}`)
   }
   terminal.line()
 }
 
 export async function sites(options: AccountOptions & { json: boolean }): Promise<void> {
-  await using chain = await openChainFor(options)
   const network = await findNetwork(options)
-  const own = await ownSites(chain, (await chain.openWallet()).address)
+  const own = await listSites(requestOn(network, options))
   const all = own.map(site => ({
     ...site,
     url:
@@ -295,24 +239,21 @@ export async function diff(
   after: string,
   options: NetworkOptions & { json: boolean },
 ): Promise<void> {
-  const network = await findEdges(options)
-  // Two CIDs of an open network can be compared without its chain.
-  await using chain =
-    (await addressesOf(network)).builtIn === undefined ? undefined : await openChainFor(options)
-  using blocks = readBlocksFrom(await liveEdges(network), chain)
-  const treeOf = async (text: string, other: string): Promise<SiteTree> => {
-    const cid = versionIn(text) ?? (await versionAt(text, network, options))?.root
-    if (cid !== undefined) return { root: parseCid(cid), get: blocks.get }
+  const request = await requestFor(options)
+  const treeOf = async (text: string, other: string, get: SiteTree['get']): Promise<SiteTree> => {
+    const cid = versionIn(text) ?? (await versionAt(text, request))?.root
+    if (cid !== undefined) return { root: parseCid(cid), get }
     // In `inxt diff mysite ./mysite`, the first word is the name, although a folder has this name too.
     const containsOther = isPath(other) && `${resolve(other)}${sep}`.startsWith(`${resolve(text)}${sep}`)
     if (isPath(text) || (!containsOther && (await isFolder(text)))) {
       const site = await siteIn(text)
       return localTree(await hashFiles(await scanFolder(site.folder, site)))
     }
-    return { root: await liveRoot(await siteLabel(text), options), get: blocks.get }
+    return { root: await liveRoot(await siteLabel(text), options), get }
   }
-  const [left, right] = [await treeOf(before, after), await treeOf(after, before)]
-  const changes = await compareVersions(left, right)
+  const changes = await operations.withBlocks(request, async get =>
+    compareVersions(await treeOf(before, after, get), await treeOf(after, before, get)),
+  )
   if (options.json) return printJson(changes)
   const terminal = createTerminal()
   terminal.line()

@@ -23,11 +23,11 @@ import { describeVersions } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
 import { browserUrl } from '../commands/publication-options.ts'
-import { requireAddress } from '../commands/wallet/parse-address.ts'
 import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
@@ -95,7 +95,7 @@ export class NetworkAnswers {
   async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
-    return await this.#withUrls(await ownSites(chain, account))
+    return await this.#withUrls(await ownSites(chain, account, chain.addresses.builtIn ? undefined : 200))
   }
 
   async sitePage(owner: string, search: string, first: string): Promise<SitePage<ListedSite>> {

@@ -13,7 +13,6 @@ import { parse } from '../../base/schema.ts'
 import { type CommandRequest, commandWords, consentMethod } from '../../client/dashboard/action-events.ts'
 import { requireRight } from '../../client/rights.ts'
 import { type CommandCaller, runFor } from '../command-caller.ts'
-import { versionIn } from '../commands/publication-options.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { serversOf } from './own-servers.ts'
@@ -33,27 +32,11 @@ interface PageCommand {
 }
 
 const site = /^[a-z0-9][a-z0-9-]{0,62}$/
-/** `inxt diff` would take a word that only looks like a CID for a folder. */
-const cid = { test: (word: string) => /^b[a-z2-7]{45,120}$/.test(word) && versionIn(word) !== undefined }
 /** The command must never take such an argument for a path. */
 const text = /^/
 const repeatedMax = 500
 
 export const pageCommands: Readonly<Record<string, PageCommand>> = {
-  logs: { arguments: [site], options: ['follow', 'requests'] },
-  doctor: { arguments: [site] },
-  diff: { arguments: [cid, cid] },
-  promote: { arguments: [site, cid] },
-  rollback: { arguments: [site, cid] },
-  unpublish: { arguments: [site] },
-  'name renew': { arguments: [site], options: ['years'] },
-  'name hand-over': { arguments: [site, text] },
-  'name transfer': { arguments: [site, text], options: ['yes'] },
-  proxy: { arguments: [site, text], options: ['host', 'replace'] },
-  origin: { arguments: [site], options: ['url', 'rules=-'] },
-  purge: { arguments: [site], more: text, options: ['prefix', 'tag', 'all'] },
-  'preview-link': { arguments: [site], options: ['revoke'] },
-  'purge-key': { arguments: [site], options: ['revoke'] },
 }
 
 /** These run with the data folder and the settings of an edge. Until a conversion, only it can change members. */

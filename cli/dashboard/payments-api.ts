@@ -6,10 +6,10 @@ import type { AccountOverview, EarningsOverview, Receipt } from '../../client/da
 import { newestTime } from '../../client/payments/owner-account.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
-import { requireAddress } from '../commands/wallet/parse-address.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 
 /** Methods throw the Faults of `PaymentOverviews`. */

@@ -36,7 +36,18 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
     await using chain = await openChainFor(options)
     await requireRight(chain, visitor.address, 'manage', input.site as string)
   }
+  const { network, data, rpc, addresses, knownEdges } = options
   const given = {
+    commandOptions: {
+      network,
+      data,
+      rpc,
+      addresses,
+      knownEdges,
+      wallet: devNull,
+      openWallet: walletOf(context),
+    },
+    onLines: (lines: readonly object[]) => page.emit({ lines }),
     request: requestOf(context),
     account: visitor.address,
     signal: page.signal,

@@ -12,8 +12,8 @@ import { LRUCache } from 'lru-cache'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { TeamRights } from '../../client/dashboard/network-overview.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
-import { requireAddress } from '../commands/wallet/parse-address.ts'
 import type { Membership } from './membership.ts'
 
 /** A visitor has this long to confirm the request in the wallet. */

@@ -11,6 +11,7 @@ import { rememberPreview } from '../../client/io/preview-list.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
 import { createSteps, type OnProgress } from '../../client/progress.ts'
+import { requireVersion } from '../../client/publish/find-version.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
@@ -22,7 +23,7 @@ import {
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { localUrls, requireVersion } from '../commands/publication-options.ts'
+import { localUrls } from '../commands/publication-options.ts'
 import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'

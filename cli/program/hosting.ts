@@ -149,5 +149,5 @@ export function addHosting(program: Command): void {
   example(spending(app.command('remove')), 'inxt app remove myapp')
     .description('end an application; its name and history remain, and its volumes are deleted after a week')
     .argument(...nameWords)
-    .action(async (name, options) => (await import('../commands/versions.ts')).unpublish(name, options))
+    .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
 }

@@ -153,7 +153,7 @@ function addVersions(program: Command): void {
   example(spending(program.command('unpublish')), 'inxt unpublish mysite')
     .description('take a site off the network; the name and its history remain')
     .argument(...siteWords)
-    .action(async (name, options) => (await versions()).unpublish(name, options))
+    .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
 
   example(withWallet(onChain(program.command('sites'))), 'inxt sites')
     .description('list the sites that you can publish')

@@ -13,6 +13,7 @@ import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
 import { openToRead } from '../open-to-read.ts'
 import { bestUrl, siteUrls } from '../publish/site-urls.ts'
+import type { OpenWallet } from '../wallet/chain-access.ts'
 
 export type Published = Application & { readonly states: ApplicationResponse['machines'] }
 
@@ -33,18 +34,26 @@ export async function readApplication({ edges }: Network, name: string): Promise
 }
 
 /** The version that is published now; undefined if there is none. */
-export async function readBefore(network: Network, name: string): Promise<Published | undefined> {
+export async function readBefore(
+  network: Network,
+  name: string,
+  openWallet?: OpenWallet,
+): Promise<Published | undefined> {
   try {
     const { root, machines } = await readApplication(network, name)
-    return { ...parseApplication(await readPublished(network, root)), states: machines }
+    return { ...parseApplication(await readPublished(network, root, openWallet)), states: machines }
   } catch (error) {
     if (isFault(error, 'name/invalid')) return undefined
     throw error
   }
 }
 
-export async function readPublished(network: Network, root: string): Promise<string> {
-  await using chain = await openToRead(network)
+export async function readPublished(
+  network: Network,
+  root: string,
+  openWallet?: OpenWallet,
+): Promise<string> {
+  await using chain = await openToRead(network, openWallet)
   using reader = readBlocksFrom(network.edges, chain)
   const { get } = reader
   const found = await resolvePath(get, parseCid(root), applicationFile)
@@ -53,9 +62,15 @@ export async function readPublished(network: Network, root: string): Promise<str
 }
 
 /** Fault input/invalid if the version `root` is an application that would not find the data of the published one. */
-export async function refuseVolumeMove(network: Network, name: string, root: string): Promise<void> {
-  const before = await readBefore(network, name).catch(withoutFault)
-  const next = before && (await readPublished(network, root).then(parseApplication).catch(withoutFault))
+export async function refuseVolumeMove(
+  network: Network,
+  name: string,
+  root: string,
+  openWallet?: OpenWallet,
+): Promise<void> {
+  const before = await readBefore(network, name, openWallet).catch(withoutFault)
+  const next =
+    before && (await readPublished(network, root, openWallet).then(parseApplication).catch(withoutFault))
   if (next === undefined || !areVolumesApart(before!, next)) return
   throw new Fault(
     'input/invalid',

@@ -45,6 +45,7 @@ export type ActionEvent =
   | { readonly progress: ProgressEvent }
   | { readonly wallet: WalletRequest }
   | { readonly warning: string }
+  | { readonly lines: readonly object[] }
   | { readonly output: string }
   | { readonly note: string }
   | { readonly result: unknown }

@@ -11,6 +11,7 @@ import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields
 import { Difference } from './lists.tsx'
 import { useOnChange } from './on-change.tsx'
 import { type SiteAction, useMay } from './site-rights.tsx'
+import { Warnings } from './states.tsx'
 import { toast } from './toasts.tsx'
 
 export interface ButtonProps<Result> {
@@ -28,6 +29,8 @@ export interface ButtonProps<Result> {
   readonly typed?: string
   /** The commands that do the same in a terminal. They are only shown. */
   readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
+  /** Warnings keep the dialog open. */
+  readonly warningsOf?: (result: Result) => readonly string[]
   /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
   readonly done: string | ((result: Result) => ComponentChildren)
   readonly children: ComponentChildren
@@ -98,7 +101,7 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
   const hasStarted = useRef(false)
   const [values, setValues] = useState<FormValues>()
   const [difference, setDifference] = useState<readonly string[]>()
-  const [outcome, setOutcome] = useState<{ readonly shown: ComponentChildren }>()
+  const [outcome, setOutcome] = useState<{ readonly shown: ComponentChildren; readonly warnings: readonly string[] }>()
   const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
   const isToReview = review !== undefined && difference === undefined
 
@@ -109,7 +112,8 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
     const result = await props.run(given, action)
     if (result === undefined) return
     const shown = typeof done === 'string' ? done : done(result)
-    if (typeof shown !== 'string' || action.hasWarned()) return setOutcome({ shown })
+    const warnings = props.warningsOf?.(result) ?? []
+    if (typeof shown !== 'string' || action.hasWarned() || warnings.length > 0) return setOutcome({ shown, warnings })
     toast(shown)
     close()
   }
@@ -130,7 +134,8 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
         <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
           {outcome ? (
             <div class="stack" role="status">
-              {typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
+{typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
+<Warnings texts={outcome.warnings} />
             </div>
           ) : (
             <fieldset class="stack" disabled={action.isRunning}>

@@ -26,3 +26,7 @@ test('encrypted files are one line, and the own files of a folder _private keep 
     '+ functions or protected files (encrypted)',
   ])
 })
+
+test('the generated file of functions is called server code', () => {
+  assert.deepEqual(changeLines([file('_functions.json', 'changed')]), ['~ server code'])
+})

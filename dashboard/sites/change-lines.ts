@@ -5,9 +5,12 @@ import { bytesText } from '../format-text.ts'
 
 /** These paths say nothing to people (content/private-files.ts). */
 const encryptedPath = /^_private\/(?:index|[0-9a-f]{2}\/[0-9a-f]{30})$/
+/** A publication generates this file from the functions of a site (edge/sites/function-routes.ts). */
+const codeFile = '_functions.json'
 const signs = { added: '+', changed: '~', removed: '-' } as const
 
 function lineOf({ path, change, bytes, bytesBefore }: FileChange): string {
+  if (path === codeFile) return `${signs[change]} server code`
   if (change === 'changed') return `~ ${path} (${bytesText(bytesBefore)} → ${bytesText(bytes)})`
   return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
 }

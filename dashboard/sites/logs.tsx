@@ -1,19 +1,20 @@
 // The requests of a site and the output of its functions, as they happen.
 
 import { useEffect, useState } from 'preact/hooks'
-import type { LoggedRequest } from '../../base/api/proxy.ts'
+import type { InputOf, OperationName } from '../../cli/dashboard/operations/all-operations.ts'
 import type { FunctionLogLine } from '../../client/function-log.ts'
+import type { RequestLogLine } from '../../client/site-logs.ts'
 import { Search } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { bytesText, msText, timeText } from '../format-text.ts'
-import { warningIn } from '../wallet/action.tsx'
 import { Locked } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet, useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 type Kind = 'requests' | 'output'
-type Line = ((LoggedRequest & { readonly edge: string }) | FunctionLogLine) & { readonly id: number }
+type LogLine = RequestLogLine | FunctionLogLine
+type Line = LogLine & { readonly id: number }
 
 const kinds = [
   ['requests', 'Requests'],
@@ -65,17 +66,20 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
       received = []
       if (added.length > 0) setLines(before => [...added, ...before].slice(0, linesMax))
     }, drawMs)
-    const request = {
-      command: 'logs',
-      arguments: [name],
-      options: { follow: true, requests: kind === 'requests' },
-    }
-    act('command', request, {
-      signal: left.signal,
-      onOutput: text => void received.push({ ...JSON.parse(text), id: count++ }),
-      onNote: note =>
-        setState(before => ({ ...before, isReady: true, warning: warningIn(note) ?? before.warning })),
-    }).catch(
+    const operation: OperationName = kind === 'output' ? 'site.follow-output' : 'site.follow-requests'
+    const input: InputOf<typeof operation> = { site: name }
+    act(
+      'operation',
+      { name: operation, input },
+      {
+        signal: left.signal,
+        onLines(lines) {
+          for (const line of lines as readonly LogLine[]) received.push({ ...line, id: count++ })
+          setState(before => (before.isReady ? before : { ...before, isReady: true }))
+        },
+        onWarning: warning => setState(before => ({ ...before, warning })),
+      },
+    ).catch(
       ({ message }) => left.signal.aborted || setState({ isReady: false, warning: '', problem: message }),
     )
     return () => {

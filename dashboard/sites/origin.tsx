@@ -1,15 +1,14 @@
 // The server behind a site: its settings, its rules, and purging what the edges have cached of it.
 
-import type { PurgeResult } from '../../base/api/proxy.ts'
 import type { OriginSettings } from '../../client/proxy/origin-settings.ts'
-import { CommandButton } from '../controls/command-button.tsx'
+import type { Purged } from '../../client/proxy/purge-site.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card, Facts } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { ReadCard } from '../wallet/use-operation.tsx'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
 import { isPublished, type SiteProps } from './site-state.tsx'
 
@@ -26,7 +25,7 @@ const linesOf = (text = ''): string[] =>
 
 export function Origin({ site }: SiteProps) {
   const { name } = site
-  const settings = useCommand<OriginSettings>({ command: 'origin', arguments: [name] })
+  const settings = useOperation('origin.read', { site: name })
   const found = settings.result
   const props = found?.isEditable ? { ...found, name } : undefined
   const note =
@@ -122,7 +121,7 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
     }),
   })
   return (
-    <CommandButton
+    <OperationButton
       needs="publish"
       label="Edit"
       title="Edit the origin"
@@ -131,13 +130,17 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
         const { url, text } = changeOf(values)
         return (url === undefined ? [] : [`- ${origin}`, `+ ${url}`]).concat(changedLines(rules, text))
       }}
+      operation="origin.change"
+      input={values => {
+        const { url, text } = changeOf(values)
+        return { site: name, url, rules: text === rules ? undefined : text }
+      }}
       command={values => {
         const { url, text } = changeOf(values)
         return {
-          command: 'origin',
+          command: 'proxy',
           arguments: [name],
           options: { url, rules: text === rules ? undefined : '-' },
-          input: text,
         }
       }}
       done="The settings are live."
@@ -165,33 +168,32 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
         <Check name="shield" label="Let one edge fetch for all others" isOn={fields.shield} />
         <Check name="httpsOnly" label="Redirect visitors to HTTPS" isOn={fields.httpsOnly} />
       </div>
-    </CommandButton>
+    </OperationButton>
   )
 }
 
 function EditRules({ name, rules }: EditProps) {
   return (
-    <CommandButton
+    <OperationButton
       needs="publish"
       label="Edit the rules"
       title="Edit _proxy.json"
       confirm="Publish"
       review={({ text = '' }) => changedLines(rules, text)}
-      command={({ text = '' }) => ({
-        command: 'origin',
+      operation="origin.change"
+      input={({ text = '' }) => ({ site: name, rules: text })}
+      command={() => ({
+        command: 'proxy',
         arguments: [name],
         options: { rules: '-' },
-        input: text,
       })}
       done="The rules are live."
     >
       <p>{newVersion} Everybody can read the file, so name secrets in it and never write their values.</p>
       <Field label="Rules" name="text" rows={14} value={rules || '{}'} required />
-    </CommandButton>
+    </OperationButton>
   )
 }
-
-type Purged = PurgeResult & { readonly offline: string[] }
 
 function purged({ confirmed, unconfirmed, unsupported, offline }: Purged) {
   const away = [...unconfirmed, ...offline]
@@ -213,11 +215,18 @@ function purged({ confirmed, unconfirmed, unsupported, offline }: Purged) {
 function Purge({ name }: { readonly name: string }) {
   return (
     <>
-      <CommandButton
+      <OperationButton
         needs="purge"
         label="Purge some"
         title="Purge some responses"
         confirm="Purge"
+        operation="origin.purge"
+        input={({ urls, prefixes, tags }) => ({
+          site: name,
+          urls: linesOf(urls),
+          prefixes: linesOf(prefixes),
+          tags: linesOf(tags),
+        })}
         command={({ urls, prefixes, tags }) => ({
           command: 'purge',
           arguments: [name, ...linesOf(urls)],
@@ -234,13 +243,15 @@ function Purge({ name }: { readonly name: string }) {
           rows={2}
           hint="Your server sets them in Cache-Tag or Surrogate-Key."
         />
-      </CommandButton>
-      <CommandButton
+      </OperationButton>
+      <OperationButton
         needs="purge"
         label="Purge everything"
         title={`Purge everything of ${name}`}
         confirm="Purge"
         isDangerous
+        operation="origin.purge"
+        input={() => ({ site: name, all: true })}
         command={() => ({ command: 'purge', arguments: [name], options: { all: true } })}
         done={purged}
       >
@@ -248,7 +259,7 @@ function Purge({ name }: { readonly name: string }) {
           All edges drop all cached responses of this site. Your server gets every request until the caches
           are full again.
         </p>
-      </CommandButton>
+      </OperationButton>
     </>
   )
 }
@@ -257,18 +268,25 @@ function Purge({ name }: { readonly name: string }) {
 export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
   const isReplaced = site !== undefined && isPublished(site)
   return (
-    <CommandButton
+    <OperationButton
       needs="publish"
       label="Connect a server"
       title="Connect an existing server"
       confirm="Connect"
       isDangerous={isReplaced}
+      operation="origin.connect"
+      input={({ name = site?.name ?? '', url = '', host }) => ({
+        site: name.trim().toLowerCase(),
+        origin: url.trim(),
+        host: host || undefined,
+        replace: isReplaced,
+      })}
       command={({ name = site?.name ?? '', url = '', host }) => ({
         command: 'proxy',
         arguments: [name.trim().toLowerCase(), url.trim()],
         options: { host: host || undefined, replace: isReplaced },
       })}
-      done={({ name }: { name: string }) => (
+      done={({ name }) => (
         <p>
           <a href={`#sites/${name}/origin`}>{name}</a> comes from your server now.
         </p>
@@ -286,6 +304,6 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
         placeholder="visitor"
         hint="The server gets the host that the visitor asked for. Write origin for its own."
       />
-    </CommandButton>
+    </OperationButton>
   )
 }

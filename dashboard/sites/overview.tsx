@@ -1,14 +1,12 @@
 // The first part of a site's page: its live version, its health, and its recent traffic.
 
 import { neverExpires } from '../../base/text/name-expiry.ts'
-import type { CheckResult } from '../../client/check-result.ts'
 import { Card, Facts, SiteLink } from '../controls/layout.tsx'
 import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
 import { isPublished, type SiteProps, useVersions } from './site-state.tsx'
 import { TrafficSummary, useTraffic } from './traffic.tsx'
@@ -17,9 +15,7 @@ import { VersionSource } from './versions.tsx'
 export function Overview(props: SiteProps) {
   const { name } = props.site
   const isLive = isPublished(props.site)
-  const health = useCommand<{ checks: CheckResult[] }>(
-    isLive ? { command: 'doctor', arguments: [name] } : undefined,
-  )
+  const health = useOperation('site.check', isLive ? { site: name } : undefined)
   return (
     <>
       <Card
@@ -32,7 +28,7 @@ export function Overview(props: SiteProps) {
       {isLive && (
         <Card title="Health">
           <Read of={health} what="checks">
-            {({ checks }) => <Checks checks={checks} />}
+            {checks => <Checks checks={checks} />}
           </Read>
         </Card>
       )}

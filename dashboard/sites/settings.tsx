@@ -1,10 +1,10 @@
 // The name of a site: its renewal, its transfer, and taking the site offline.
 
 import { neverExpires } from '../../base/text/name-expiry.ts'
-import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
-import { dayText } from '../format-text.ts'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { dayText, lateEdges } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
@@ -50,17 +50,19 @@ export function Settings(props: SiteProps) {
 
 function Renew({ site: { name } }: SiteProps) {
   return (
-    <CommandButton
+    <OperationButton
       label="Renew"
       class="main"
       title={`Renew ${name}`}
       confirm="Show the cost"
+      operation="name.renew"
+      input={({ years }) => ({ site: name, years: Number(years) })}
       command={({ years }) => ({ command: 'name renew', arguments: [name], options: { years } })}
       done={`${name} is renewed.`}
     >
       <p>The years are added to the present term. You see the rent and the fee before anything is paid.</p>
       <Field label="Years" name="years" type="number" min={1} value={1} required />
-    </CommandButton>
+    </OperationButton>
   )
 }
 
@@ -71,24 +73,30 @@ function Transfer({ site: { name } }: SiteProps) {
   const others = Object.keys(members).filter(account => account !== address)
   const commands = ({ to = '', data }: FormValues) => {
     const given = [name, to.trim()]
-    // This dialog is the consent in a private network. Elsewhere the command asks about the fee.
-    const transfer = { command: 'name transfer', arguments: given, options: { yes: isPrivate } }
+    const transfer = { command: 'name transfer', arguments: given }
     return data === undefined ? [transfer] : [{ command: 'name hand-over', arguments: given }, transfer]
   }
   return (
-    <CommandButton
+    <OperationButton
       label="Transfer"
       class="danger"
       title={`Transfer ${name}`}
       isDangerous
       typed={name}
+      operation="name.transfer"
+      input={({ to = '', data }) => ({ site: name, to: to.trim(), handsOver: data !== undefined })}
       command={commands}
       done={`${name} is transferred.`}
+      warningsOf={({ offer, applied }) => [
+        ...lateEdges(offer?.unconfirmed, 'the hand-over'),
+        ...lateEdges(applied?.unconfirmedEdges),
+      ]}
     >
       <p>The new owner gets the name with its live version and its zone. Only they can give it back.</p>
       <p>
         They get none of its secrets. Its stored values, logs, statistics and volumes start empty and the
-        present ones are deleted later, unless you hand them over.
+        present ones are deleted later, unless you hand them over. Its encrypted functions fail until the new
+        owner publishes.
       </p>
       {isPrivate ? (
         <Field
@@ -104,18 +112,20 @@ function Transfer({ site: { name } }: SiteProps) {
         <Field label="Address of the new owner" name="to" placeholder="0x…" required />
       )}
       <Check name="data" label="Hand over the stored values, logs, statistics and volumes" />
-    </CommandButton>
+    </OperationButton>
   )
 }
 
 function Unpublish({ site: { name, domains } }: SiteProps) {
   return (
-    <CommandButton
+    <OperationButton
       label="Unpublish"
       class="danger"
       title={`Unpublish ${name}`}
       isDangerous
       typed={name}
+      operation="site.unpublish"
+      input={() => ({ site: name })}
       command={() => ({ command: 'unpublish', arguments: [name] })}
       done={`${name} is offline.`}
     >
@@ -126,6 +136,6 @@ function Unpublish({ site: { name, domains } }: SiteProps) {
       <p>
         A rollback brings the site back while edges still store it. After that, you publish its folder again.
       </p>
-    </CommandButton>
+    </OperationButton>
   )
 }

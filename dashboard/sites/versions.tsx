@@ -3,15 +3,13 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { SiteOverview } from '../../client/dashboard/network-overview.ts'
-import type { FileChange } from '../../client/publish/compare-versions.ts'
-import { CommandButton } from '../controls/command-button.tsx'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Card, SiteLink, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Loading, Problem } from '../controls/states.tsx'
-import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
-import { useCommand } from '../wallet/use-command.tsx'
-import { Read } from '../wallet/use-operation.tsx'
+import { agoText, bytesText, countText, lateEdges, timeText, versionText } from '../format-text.ts'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { changeLines } from './change-lines.ts'
 import { type Content, isPublished, type SiteProps, useVersions } from './site-state.tsx'
@@ -75,17 +73,20 @@ export function Versions(props: SiteProps) {
 
 function RevokeLinks({ name }: { readonly name: string }) {
   return (
-    <CommandButton
+    <OperationButton
       needs="manage"
       label="Revoke the links"
       title="Revoke all links to previews"
       confirm="Revoke"
       isDangerous
+      operation="preview-link.revoke"
+      input={() => ({ site: name })}
       command={() => ({ command: 'preview-link', arguments: [name], options: { revoke: true } })}
       done="The links have ended."
+      warningsOf={({ unconfirmed }) => lateEdges(unconfirmed)}
     >
       <p>Links that were passed on stop working. The previews stay, and this page gets new links to them.</p>
-    </CommandButton>
+    </OperationButton>
   )
 }
 
@@ -157,7 +158,7 @@ function Row({ version, before, isLive, children }: RowProps) {
 }
 
 function Changes({ before, after }: { readonly before: string; readonly after: string }) {
-  const changes = useCommand<FileChange[]>({ command: 'diff', arguments: [before, after] })
+  const changes = useOperation('version.diff', { before, after })
   return (
     <Read of={changes} what="changes">
       {all => {
@@ -187,17 +188,19 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
   const cid = version.cid!
   const label = isPreview ? 'Promote' : 'Roll back'
   return (
-    <CommandButton
+    <OperationButton
       needs="publish"
       label={label}
       class="small"
       title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}
+      operation={isPreview ? 'version.promote' : 'version.rollback'}
+      input={() => ({ site: name, version: cid })}
       command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
       done={`Version ${versionText(cid)} is live.`}
     >
       <p>All visitors of {name} get this version. Secrets, stored values and DNS records stay as they are.</p>
       <VersionSource version={version} />
       {live && <Changes before={live} after={cid} />}
-    </CommandButton>
+    </OperationButton>
   )
 }

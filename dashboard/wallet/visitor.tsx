@@ -16,7 +16,7 @@ export interface ActionListeners {
   readonly signal?: AbortSignal
   readonly onProgress?: (event: ProgressEvent) => void
   readonly onWarning?: (text: string) => void
-  readonly onOutput?: (line: string) => void
+  readonly onLines?: (lines: readonly object[]) => void
   readonly onNote?: (line: string) => void
   /** Without it, a question of a command is answered with no. */
   readonly ask?: (question: Question) => Promise<boolean>
@@ -198,7 +198,8 @@ export function useVisitorState() {
       const event = JSON.parse(line) as ActionEvent
       if ('progress' in event) listeners.onProgress?.(event.progress)
       else if ('warning' in event) listeners.onWarning?.(event.warning)
-      else if ('output' in event) listeners.onOutput?.(event.output)
+      else if ('lines' in event) listeners.onLines?.(event.lines)
+      else if ('output' in event) continue
       else if ('note' in event) listeners.onNote?.(event.note)
       else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
       else if ('result' in event) return event.result as Result

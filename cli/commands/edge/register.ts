@@ -14,6 +14,7 @@ import { readJson } from '../../../base/io/file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
+import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
@@ -31,7 +32,6 @@ import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.t
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
-import { requireAddress } from '../wallet/parse-address.ts'
 import { identityIn } from './leave.ts'
 
 const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))

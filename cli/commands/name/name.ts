@@ -3,47 +3,38 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
+import {
+  type ChangedName,
+  changeName,
+  dayText,
+  type NameSession,
+  renewName,
+  requireHolder,
+  transferName,
+  unpublish,
+  yearsText,
+} from '../../../client/names/change-name.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { warnOfSource } from '../../../client/publish/source-warning.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
-import { requireRight } from '../../../client/rights.ts'
+import type { SiteRequest } from '../../../client/site-request.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
-import { type Call, revertOf, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
-import { renewalAttempt } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
-import type { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
-import type { Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
-import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
-import { confirmExpenses, requireConsent } from '../../cost-confirmation.ts'
-import { openChainFor } from '../../open-chain.ts'
-import {
-  createTerminal,
-  durationText,
-  printJson,
-  printWarning,
-  quiet,
-  type Terminal,
-} from '../../terminal.ts'
-import { confirmAccessChange } from '../confirm-access-change.ts'
-import { requireAddress } from '../wallet/parse-address.ts'
-import { type SendingOptions, type Step, sendSteps } from '../wallet/send-steps.ts'
+import { type Call, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
+import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
+import { confirmExpenses } from '../../cost-confirmation.ts'
+import { findNetwork, openChainFor } from '../../open-chain.ts'
+import { siteLabel } from '../../project.ts'
+import { requestOn } from '../../request-for.ts'
+import { createTerminal, durationText, printJson, resultTerminal } from '../../terminal.ts'
+import { warnOfLateEdges } from '../confirm-access-change.ts'
+import type { SendingOptions, Step } from '../wallet/send-steps.ts'
 import { hashOf } from './parse-contenthash.ts'
 
 export type NameOptions = SendingOptions
-
-interface NameSession {
-  readonly chain: OpenChain
-  readonly wallet: Wallet
-  readonly registrar: NameTransactions
-  readonly name: NormalizedLabel
-  /** It prints nothing with --json. */
-  readonly terminal: Terminal
-}
-
-/** It is the receipt of the last transaction, or undefined if none was necessary. */
-type Outcome = Receipt | undefined
 
 /** With --print alone, a command acts for the owner of the name, if there is one. */
 async function ownerToPrintFor(options: NameOptions, label: string): Promise<string | undefined> {
@@ -53,48 +44,30 @@ async function ownerToPrintFor(options: NameOptions, label: string): Promise<str
   return expiresAt === 0 ? undefined : owner
 }
 
-/** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
-async function withSession(
+async function nameRequest(
   typed: string,
-  options: NameOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
-  action: (session: NameSession) => Promise<Outcome>,
-): Promise<void> {
-  const name = await normalizeLabel(typed)
-  const account = options.isNew ? options.account : await ownerToPrintFor(options, name.label)
-  await using chain = await openChainFor({ ...options, account })
-  const terminal = options.json ? quiet : createTerminal()
-  if (name.shown !== name.label) terminal.line(`\n  ${name.shown} is ${name.label} in the DNS`)
-  const { wallet, registrar } = await chain.openRegistrar()
-  const outcome = await action({ chain, wallet, registrar, name, terminal })
-  const { transaction = null, blockNumber = 0 } = outcome ?? {}
-  const unconfirmedEdges = options.changesAccess
-    ? await confirmAccessChange(chain, blockNumber, options)
-    : undefined
-  const { owner, expiresAt, sequence, contenthash, zonehash } = await readName(
-    chain.reader,
-    chain.addresses,
-    name.label,
-  )
-  if (options.json) {
-    const done = { name: name.label, owner, expiresAt, sequence, contenthash, zonehash, transaction }
-    printJson({ ...done, unconfirmedEdges })
-    return
-  }
-  terminal.line(
-    `\n  ${name.label}: ${owner}${neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`}, change ${sequence}`,
-  )
-  terminal.line(transaction === null ? '  No change was necessary.\n' : `  transaction ${transaction}\n`)
+  options: NameOptions,
+  { isNew = false } = {},
+): Promise<SiteRequest> {
+  const { label, shown } = await normalizeLabel(typed)
+  const account = isNew ? options.account : await ownerToPrintFor(options, label)
+  const request = requestOn(await findNetwork(options), { ...options, account })
+  if (shown !== label) resultTerminal(options).line(`\n  ${shown} is ${label} in the DNS`)
+  return { ...request, site: label }
 }
 
-/** ECMA-262 section 21.4.1.1: the largest Date. An unknown contract may return any number. */
-const instantMax = 8.64e15
-
-export function dayText(at: number): string {
-  return at > instantMax ? 'an unlimited date' : new Date(at).toISOString().slice(0, 10)
+function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions): void {
+  warnOfLateEdges(applied ?? {})
+  if (json) {
+printJson({ ...changed, unconfirmedEdges: applied?.unconfirmedEdges })
+return
 }
-
-function yearsText(years: number): string {
-  return years === 1 ? '1 year' : `${years} years`
+  const { name, owner, expiresAt, sequence, transaction } = changed
+  const { line } = createTerminal()
+  line(
+    `\n  ${name}: ${owner}${neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`}, change ${sequence}`,
+  )
+  line(transaction === null ? '  No change was necessary.\n' : `  transaction ${transaction}\n`)
 }
 
 export async function nameRegister(
@@ -103,8 +76,8 @@ export async function nameRegister(
 ): Promise<void> {
   const { years } = options
   const contenthash = options.content === undefined ? '0x' : hashOf(options.content, '--content')
-  const forNew = { ...options, isNew: true }
-  await withSession(typed, forNew, async ({ chain, wallet, registrar, name, terminal }) => {
+  const request = await nameRequest(typed, options, { isNew: true })
+  const changed = await changeName(request, async ({ chain, wallet, registrar, name }) => {
     requireNotReserved(name.label)
     await registrar.requireFree(name.label)
     if (!options.force) await warnIfUnserved(chain, contenthash)
@@ -125,7 +98,7 @@ export async function nameRegister(
     ]
     await confirmExpenses(wallet, expenses, options, await registrar.payment.balance())
     const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${yearsText(years)}`}`
-    return terminal.step(done, report => {
+    return resultTerminal(options).step(done, report => {
       const words = {
         committing: () => `committing to ${name.label}`,
         waiting: (ms: number) => `waiting ${durationText(ms)} until the commitment can be used`,
@@ -135,89 +108,35 @@ export async function nameRegister(
       return registrar.register(name.label, { years, contenthash, progress })
     })
   })
-}
-
-async function carryOut(
-  { wallet, registrar }: NameSession,
-  steps: readonly Step[],
-  options: NameOptions,
-): Promise<Outcome> {
-  return (await sendSteps(wallet, steps, options, await registrar.payment.balance())).at(-1)
+  printChange(changed, options)
 }
 
 export async function nameRenew(
   typed: string,
   options: NameOptions & { years: number; within?: number },
 ): Promise<void> {
-  const { years, within } = options
-  await withSession(typed, options, async session => {
-    const { registrar, name } = session
-    if (session.chain.addresses.builtIn !== undefined)
-      throw new Fault('input/invalid', 'The names of a private network do not expire.', {
-        hint: 'Nothing to do.',
-      })
-    const owner = await requireHolder(session)
-    if (within !== undefined && !(await expiresWithin(session, within))) return undefined
-    session.wallet.print?.(await registrar.calls.approveAndRenew(name.label, years))
-    const { rent } = await registrar.price(name.label, years)
-    const call = await registrar.calls.renew(name.label, years)
-    const term = yearsText(years)
-    const done = `${name.label} is renewed for ${term}`
-    const attempt = renewalAttempt(call, name.label, years)
-    const what =
-      owner === registrar.address ? `renew for ${term}` : `renew for ${term}, for its owner ${owner}`
-    return carryOut(session, [{ what, done, call, attempt, inxt: rent }], options).catch(error => {
-      throw termOr(error, name.label)
-    })
-  })
-}
-
-async function expiresWithin({ chain, registrar, name }: NameSession, days: number): Promise<boolean> {
-  const [{ expiresAt }, nowS] = await Promise.all([registrar.record(name.label), chain.reader.now()])
-  return expiresAt - Math.max(1000 * nowS, Date.now()) <= days * 86_400_000
-}
-
-function termOr(error: unknown, label: string): unknown {
-  const revert = revertOf(error)
-  if (revert?.error !== 'NameTermExceeded') return error
-  const day = dayText(Number(revert.values['expiresAtMax']) * 1000)
-  return new Fault('input/invalid', `${label} can be registered until ${day} at most.`, {
-    hint: 'Renew it for fewer years.',
-    cause: error,
-  })
+  const { years, within: withinDays } = options
+  printChange(await renewName({ ...(await nameRequest(typed, options)), years, withinDays }), options)
 }
 
 export async function nameTransfer(typed: string, toTyped: string, options: NameOptions): Promise<void> {
   const to = requireAddress(toTyped, 'an address')
-  await withSession(typed, { ...options, changesAccess: true }, async session => {
-    const { label } = session.name
-    await requireRight(session.chain, session.wallet.address, 'manage', label)
-    const { owner } = await session.registrar.record(label)
-    if (to === owner) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
-    const call = await session.registrar.calls.transfer(label, to, owner)
-    // Standard error, so that the notice also appears with --json.
+  const request = await nameRequest(typed, options)
+  const label = request.site
+  // Standard error, so that the notice also appears with --json.
+  const onAllowed = (): void =>
     createTerminal(process.stderr).line(
       `\n  The new owner gets the content and the zone of ${label}, and none of its secrets.` +
         '\n  Its encrypted functions, and the files that they guard, fail until the new owner publishes.' +
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
         `\n  deleted later. This applies unless you have run: inxt name hand-over ${label} ${to}`,
     )
-    await warnOfSource(session.chain, label, printWarning)
-    // A private network has no cost to confirm.
-    if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)
-    const transfer = { what: `transfer to ${to}`, done: `${label} is transferred`, call }
-    return carryOut(session, [transfer], options).catch(error => {
-      throw receiverOr(error, to)
-    })
-  })
+  printChange(await transferName({ ...request, to, onAllowed }), options)
 }
 
-function receiverOr(error: unknown, to: string): unknown {
-  if (revertOf(error)?.error !== 'ERC721InvalidReceiver') return error
-  return new Fault('input/invalid', `${to} is a contract that does not accept names.`, {
-    hint: 'Give the address of an account, or of a contract that accepts ERC-721 tokens.',
-    cause: error,
-  })
+/** `inxt rollback` brings it back. */
+export async function unpublishSite(typed: string | undefined, options: NameOptions): Promise<void> {
+  printChange(await unpublish(await nameRequest(await siteLabel(typed), options)), options)
 }
 
 /** A name that points to content without an edge would show an error page. */
@@ -248,7 +167,7 @@ interface SetOptions extends NameOptions {
 /** Sends one transaction for each changed value. */
 export async function nameSet(typed: string, options: SetOptions): Promise<void> {
   const { content, zone, delegate, zoneDelegate } = options
-  await withSession(typed, { ...options, changesAccess: delegate !== undefined }, async session => {
+  const set = async (session: NameSession) => {
     await requireHolder(session)
     const { calls } = session.registrar
     const { label } = session.name
@@ -281,19 +200,8 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
         hint: 'Give --content, --zone, --delegate or --zone-delegate; `none` removes the value.',
       })
     }
-    return carryOut(session, steps, options)
-  })
-}
-
-/**
- * Returns the last owner. Rejects names that were never registered. Expired ones can still be renewed for some time,
- * which the contract checks.
- */
-async function requireHolder({ chain, name }: NameSession): Promise<string> {
-  requireNotReserved(name.label)
-  const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name.label)
-  if (expiresAt > 0) return owner
-  throw new Fault('input/invalid', `${name.label} is not registered.`, {
-    hint: `Register it first: inxt name register ${name.label}`,
-  })
+    return session.send(steps)
+  }
+  const request = await nameRequest(typed, options)
+  printChange(await changeName(request, set, { changesAccess: delegate !== undefined }), options)
 }

@@ -6,6 +6,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
+import { dayText } from '../../../client/names/change-name.ts'
 import { cidOf, followsText } from '../../../client/publish/point-name.ts'
 import { changeBlocksOf } from '../../../client/registry-from-edges.ts'
 import { readRights, type SiteRights } from '../../../client/rights.ts'
@@ -21,7 +22,6 @@ import { createQuorumHeaders } from '../../../registry-contract/sync/header-sour
 import { reservedLabels } from '../../../resolver/zone/suffix-zone.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
-import { dayText } from './name.ts'
 
 type Proof = 'verified' | 'failed' | 'unavailable'
 

@@ -1,5 +1,6 @@
 // `inxt team move`: hands the data of a site over to a team, and transfers its name.
 
+import { offerHandOver } from '../../../client/names/hand-over.ts'
 import { findTeam } from '../../../client/team/open-teams.ts'
 import { type MovePlan, planMove } from '../../../client/team/plan-move.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
@@ -7,7 +8,6 @@ import { confirmExpenses } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
-import { offerHandOver } from '../name/hand-over.ts'
 import { listed } from '../publication-options.ts'
 import type { SendingOptions } from '../wallet/send-steps.ts'
 

@@ -4,10 +4,10 @@ import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { type AccountOptions, findNetwork, openChainFor, walletFileOf } from '../../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
-import { requireAddress } from './parse-address.ts'
 
 /** The faucet answers when its transactions are in a block. */
 const timeoutMs = 300_000

@@ -7,12 +7,12 @@ import { Fault } from '../../../base/fault.ts'
 import { makeFolder } from '../../../base/io/file.ts'
 import { readSecretFile } from '../../../base/io/passphrase.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { createKeystore, readSecret } from '../../../registry-contract/io/wallet/keystore.ts'
 import { defaultWalletFile, readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { type AccountOptions, openChainFor, openChainIfAny, walletFileOf } from '../../open-chain.ts'
 import { choosePassphrase, promptSecret } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { requireAddress } from './parse-address.ts'
 
 interface NewOptions {
   wallet?: string

@@ -3,11 +3,16 @@
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
+import type { AccountOptions } from '../../open-chain.ts'
 import type { EdgeOptions } from '../../read-edge-settings.ts'
 
 export interface OperationContext {
   /** Has the network of the dashboard, the visitor's signer, and callbacks that reach the page. */
   readonly request: Required<Omit<SignedRequest, 'passphrase' | 'onEarlier'>>
+  /** The same network and signer, for checks that also read the settings of this machine's edge. */
+  readonly commandOptions: AccountOptions
+  /** Sends lines of a log to the page. */
+  readonly onLines: (lines: readonly object[]) => void
   /** The account of the visitor, in lower case. */
   readonly account: string
   /** Aborts when the page has left. */

@@ -1,9 +1,12 @@
 // The route by which the owner of a name offers its data to the next owner, and the text that the owner signs.
 
 import * as v from 'valibot'
-import { defineRoutes } from '../../base/api/route.ts'
-import { about, type Infer } from '../../base/schema.ts'
-import { textToSign } from '../../base/signed-texts.ts'
+import { about, type Infer } from '../schema.ts'
+import { textToSign } from '../signed-texts.ts'
+import { defineRoutes } from './route.ts'
+
+/** An offer ends after this time. */
+export const offerMs = 30 * 86_400_000
 
 const offer = v.object({
   to: about(

@@ -1,10 +1,10 @@
-// Validates an Ethereum address from the command line before anything is sent: a transfer to a wrong address cannot be
+// Validates an Ethereum address before anything is sent: a transfer to a wrong address cannot be
 // undone. Mixed case is a checksum (EIP-55) and must be correct; an address in one case has no checksum.
 
 import { getAddress } from 'ethers/address'
-import { Fault } from '../../../base/fault.ts'
-import { zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
-import { requireHex } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
+import { Fault } from '../../base/fault.ts'
+import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { requireHex } from '../../registry-contract/io/wallet/encode-name-calls.ts'
 
 /** Returns it in lower case. `what` completes the error "… is not". Fault input/invalid, also for the zero address. */
 export function requireAddress(text: string, what: string): string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isFault } from '../../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { requireAddress } from './parse-address.ts'
 
 // The examples of EIP-55.

@@ -1,0 +1,92 @@
+// Offers the data of a site to the account that will own its name next.
+
+import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { listEdges } from '../registry-from-edges.ts'
+import { requireRight } from '../rights.ts'
+import { labelOf, withWallet } from '../signed-request.ts'
+import type { SiteRequest } from '../site-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { requireAddress } from '../wallet/parse-address.ts'
+
+export interface HandOver {
+  readonly name: string
+  readonly to: string | null
+  /** The offer ends at this time, in ms since the epoch. */
+  readonly untilAt: number
+  /** The number of edges that were asked. */
+  readonly edges: number
+  /** These edges get the offer from the others when they return. */
+  readonly unconfirmed: readonly string[]
+  /** Says why they did not confirm. */
+  readonly report: readonly string[]
+  /** The network has teams, which also get the secrets that their own members have set. */
+  readonly hasTeams: boolean
+}
+
+/** Lets `to` have the data of a site after a transfer. Null withdraws the offer. Faults: access/denied, net/*. */
+export async function handOver(request: SiteRequest & { readonly to: string | null }): Promise<HandOver> {
+  const to = request.to === null ? null : requireAddress(request.to, 'an address or none')
+  const name = await labelOf(request.site)
+  return withWallet(request, async (chain, wallet) => {
+    await requireRight(chain, wallet.address, 'manage', name)
+    if (to === (await readName(chain.reader, chain.addresses, name)).owner)
+      throw new Fault('input/invalid', `${name} belongs to ${to} already.`)
+    const { edges, ...offer } = await offerHandOver(chain, wallet, name, to)
+    return {
+      name,
+      to,
+      ...offer,
+      edges: edges.length,
+      hasTeams: chain.addresses.contracts.TeamRegistry !== undefined,
+    }
+  })
+}
+
+const timeoutMs = 5000
+const concurrentMax = 50
+const listedMax = 10
+
+/** Any edge may hold logs, statistics or a volume, so the result names those that have not confirmed. */
+export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: string, to: string | null) {
+  const edges = await listEdges(chain)
+  const terms = { to, at: Date.now() }
+  const body = {
+    ...terms,
+    signature: await wallet.sign(offerText(networkIdOf(chain.addresses), label, terms)),
+  }
+  const failures: string[] = []
+  const unconfirmed: string[] = []
+  let isShared = false
+  const waiting = edges.values()
+  const send = async (): Promise<void> => {
+    for (const { addresses, httpPort } of waiting) {
+      const address = addresses[0]!
+      const answer = await callEdge({ address, httpPort }, handoverApi.offer, {
+        params: { name: label },
+        body,
+        timeoutMs,
+      }).catch(error => {
+        if (!isFault(error)) throw error
+        failures.push(`${address}: ${error.message}`)
+        unconfirmed.push(address)
+      })
+      if (answer?.isShared) isShared = true
+    }
+  }
+  await Promise.all(Array.from({ length: concurrentMax }, send))
+  const head = `${failures.length} of ${edges.length} edges did not confirm.`
+  const report = [head, ...failures.slice(0, listedMax)]
+  if (failures.length > 0 && !isShared) {
+    const meaning =
+      to === null ? 'may still hand the data over' : 'would not hand over the data that only they hold'
+    throw new Fault('net/unreachable', report.join('\n'), {
+      hint: `These edges ${meaning}. Repeat the command before you transfer the name.`,
+    })
+  }
+  return { untilAt: terms.at + offerMs, edges, unconfirmed, report }
+}

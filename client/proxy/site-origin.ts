@@ -1,0 +1,89 @@
+// Publishes a site that forwards every request to an origin, and reads or changes its settings.
+
+import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { planPublication } from '../publish/dry-run.ts'
+import { liveVersion } from '../publish/follow-source.ts'
+import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
+import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
+import { requestStartPage } from '../publish/start-page.ts'
+import { type SiteRequest, siteOf } from '../site-request.ts'
+import { liveEdges } from '../status.ts'
+import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
+import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
+import { publishRuleFiles, withFiles } from './publish-rule-files.ts'
+
+export interface ProxyRequest extends SiteRequest, SessionOptions {
+  readonly settings: ProxySite
+  /** Replaces the files and rules that the site has now. */
+  readonly replace?: boolean
+}
+
+export interface OriginRequest extends SiteRequest, SessionOptions, OriginChange {}
+
+/** Publishes a site that forwards every request to a server. Faults: input/invalid, and those of `publish`. */
+export async function proxySite(request: ProxyRequest): Promise<Publication> {
+  const files = proxySiteFiles(request.settings)
+  const name = await siteOf(request)
+  const published = await withFiles(files, async folder => {
+    const publication = { ...request, folder, name, isTemporary: true }
+    if (!request.replace) await requireNothingLost(publication)
+    return publishFolder({ ...publication, source: { message: 'Forward requests to the origin' } })
+  })
+  await warnOfFailure(request, published)
+  return published
+}
+
+/** Returns the origins and the rules of the live version. Faults: chain/*, content/*. */
+export async function readOrigin(request: SiteRequest): Promise<OriginSettings> {
+  return (await readRuleFiles(request)).settings
+}
+
+/** Publishes a site of `proxySite` with another server or other rules. Faults as `proxySite`. */
+export async function changeOrigin(request: OriginRequest): Promise<Publication> {
+  const files = (await readRuleFiles(request)).changed(request)
+  const source = { message: 'Change the origin settings' }
+  const published = await publishRuleFiles(files, { ...request, name: await siteOf(request), source })
+  for (const note of published.ruleNotes) request.onWarning?.(note)
+  await warnOfFailure(request, published)
+  return published
+}
+
+async function readRuleFiles(request: SiteRequest): Promise<RuleFiles> {
+  const { network } = request
+  const name = await siteOf(request)
+  await using chain = await openChainOf(request, network.edges)
+  using blocks = readBlocksFrom(await liveEdges(network), chain)
+  const { contenthash } = await readName(chain.reader, chain.addresses, name)
+  return await RuleFiles.read(blocks.get, await liveVersion(network.edges, name, contenthash))
+}
+
+/** Only a request shows whether the edges may contact the origin, and whether it answers. */
+async function warnOfFailure(
+  { network: { edges }, onWarning }: SiteRequest,
+  { urls: [url], holders }: Publication,
+): Promise<void> {
+  const edge = edges.find(({ address }) => address === holders[0])
+  if (edge === undefined || url === undefined) return
+  const { status, about } = await requestStartPage(edge, new URL(url).hostname)
+  if (status === null || status >= 500)
+    onWarning?.(printableLines(`The start page answers ${status ?? 'nothing:'} ${about}`))
+}
+
+/** The live version may have pages, or access rules without which the origin would be open to all. */
+async function requireNothingLost(request: PublishRequest): Promise<void> {
+  const { changes, ownership } = await planPublication({ ...request, onProgress() {} }, true)
+  const lost = changes.filter(({ change }) => change !== 'added').map(({ path }) => path)
+  if (lost.length === 0 || ownership === 'taken') return
+  throw new Fault(
+    'input/invalid',
+    `${request.name} has a site already, with other content in ${listed(lost)}`,
+    {
+      meaning: 'Its files and its cache and access rules would be replaced, so nothing was published.',
+      hint: 'Add --replace if you want that. To keep them, edit the folder of the site and run inxt publish.',
+    },
+  )
+}

@@ -1,0 +1,131 @@
+// The versions of a site: lists them, compares two, and makes one live.
+
+import { Fault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { listPreviews } from '../io/preview-list.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { addressesOf } from '../network-profile.ts'
+import { readRights } from '../rights.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import { type SiteRequest, siteOf } from '../site-request.ts'
+import { liveEdges } from '../status.ts'
+import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
+import { requireVersion, versionAt } from './find-version.ts'
+import { keepsPrivate, seesVersions } from './preview-links.ts'
+import { type SwitchedVersion, type SwitchRequest, switchVersion } from './promote-or-rollback.ts'
+import { openChainOf } from './publication-session.ts'
+import {
+  describeVersions,
+  earlierVersion,
+  previousPosition,
+  type SitePreview,
+  type DescribedVersion,
+  versionsRead,
+} from './version-history.ts'
+import { withSizes } from './version-sizes.ts'
+
+type Sized<Version> = Version & { readonly bytes: number | null }
+
+export interface SiteHistory {
+  /** The live version is the first. */
+  readonly versions: readonly Sized<DescribedVersion>[]
+  readonly previews: readonly Sized<SitePreview>[]
+  /** The previews open only with a link. */
+  readonly isPrivate: boolean
+}
+
+export interface VersionRequest extends SiteRequest, Omit<SwitchRequest, 'name' | 'root'> {}
+
+/** Lists the newest versions of a site and its previews. Faults: name/*, chain/*. */
+export async function listVersions(request: SiteRequest & { readonly limit?: number }): Promise<SiteHistory> {
+  const {
+    limit = versionsRead,
+    network: { edges },
+  } = request
+  const name = await siteOf(request)
+  await using chain = await openChainOf(request, edges)
+  const described = await describeVersions(chain, edges, name, limit)
+  const [versions, previews] = await Promise.all([
+    withSizes(edges, described.versions, chain),
+    withSizes(edges, described.previews, chain),
+  ])
+  if (!(await seesVersions(chain, name)))
+    request.onWarning?.(`${name} shows its previews and messages only to its team, so they are left out.`)
+  return { versions, previews, isPrivate: await keepsPrivate(chain) }
+}
+
+/** Lists the files that differ between two versions. Each is a CID or an address. Faults: input/invalid, content/*. */
+export function diffVersions(
+  request: SignedRequest & { readonly before: string; readonly after: string },
+): Promise<FileChange[]> {
+  return withBlocks(request, async get => {
+    const treeOf = async (text: string) => ({ root: parseCid(await rootOf(text, request)), get })
+    return compareVersions(await treeOf(request.before), await treeOf(request.after))
+  })
+}
+
+export async function withBlocks<T>(
+  request: SignedRequest,
+  use: (get: SiteTree['get']) => Promise<T>,
+): Promise<T> {
+  const { network } = request
+  // Two CIDs of an open network can be compared without its chain.
+  await using chain =
+    (await addressesOf(network)).builtIn === undefined ? undefined : await openChainOf(request, network.edges)
+  using blocks = readBlocksFrom(await liveEdges(network), chain)
+  return await use(blocks.get)
+}
+
+async function rootOf(text: string, request: SignedRequest): Promise<string> {
+  return (await versionAt(text, request))?.root ?? requireVersion(text)
+}
+
+/** Makes a preview live. `version` is its CID or its address. Faults: input/invalid, content/missing, publish/*. */
+export async function promote(
+  request: VersionRequest & { readonly version: string },
+): Promise<SwitchedVersion> {
+  const name = await siteOf(request)
+  const root = await rootOf(request.version, request)
+  const { refuseVolumeMove } = await import('../applications/read-application.ts')
+  await refuseVolumeMove(request.network, name, root, request.openWallet)
+  const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
+  if (builtFor !== 'production')
+    request.onWarning?.(
+      `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
+        '`inxt publish` builds it anew.',
+    )
+  return switchVersion({ ...request, name, root })
+}
+
+/**
+ * Makes an earlier version live: by its CID, its address or its number in the history, or else the previous one. For
+ * the last two, `first` is its first publication. Faults as `promote`.
+ */
+export async function rollback(
+  request: VersionRequest & { readonly version?: string | number | undefined },
+): Promise<SwitchedVersion & { readonly first?: DescribedVersion }> {
+  const { version, network } = request
+  // A rollback is urgent, and its version has been live.
+  const makeLive = (root: string) => promote({ ...request, version: root, skipTrial: true })
+  if (typeof version === 'string') return makeLive(version)
+  if (version !== undefined && !(Number.isInteger(version) && version >= 0 && version <= 9999))
+    throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)
+  const name = await siteOf(request)
+  await using chain = await openChainOf(request, network.edges)
+  const { versions } = await describeVersions(
+    chain,
+    network.edges,
+    name,
+    Math.max(versionsRead, (version ?? 0) + 1),
+  )
+  const root = earlierVersion(versions, version ?? previousPosition(versions))
+  const first = versions.findLast(({ cid }) => cid === root)!
+  const switched = await makeLive(root)
+  const rights = await readRights(chain, name)
+  if (rights.roster !== undefined && rights.refusal(first.by, 'publish') !== undefined)
+    request.onWarning?.(
+      `This version is by ${first.byName}, who may no longer publish ${name}. Its code reads the secrets. ` +
+        `If you distrust it, choose another from \`inxt history ${name}\`.`,
+    )
+  return { ...switched, first }
+}

@@ -1,0 +1,70 @@
+// Reads and follows what the code of a site prints, and the requests of its visitors, at all edges.
+
+import type { LoggedRequest } from '../base/api/proxy.ts'
+import { delay } from '../base/io/clock.ts'
+import type { LogRequest } from './edge-logs.ts'
+import { type FunctionLogLine, openFunctionLog } from './function-log.ts'
+import { openRequestLog } from './proxy/request-log.ts'
+import { openWayToEdges } from './signed-request.ts'
+import { type SiteRequest, siteOf } from './site-request.ts'
+
+export type RequestLogLine = LoggedRequest & { readonly edge: string }
+
+export interface FollowRequest<Line> extends SiteRequest {
+  /** The operation runs until it aborts. */
+  readonly signal: AbortSignal
+  /** Called once when the edges have answered, perhaps without lines, and then with new lines. */
+  readonly onLines: (lines: readonly Line[]) => void
+}
+
+const pauseMs = 1000
+
+/** Returns the recent output of a site's functions and services. Faults: access/denied, net/*. */
+export function readLogs(request: SiteRequest): Promise<FunctionLogLine[]> {
+  return withLog(request, log => openFunctionLog(log)())
+}
+
+/** Passes on the recent output, and then new lines. Faults as `readLogs`. */
+export function followLogs(request: FollowRequest<FunctionLogLine>): Promise<void> {
+  return withLog(request, async log => {
+    const read = openFunctionLog(log)
+    request.onLines(await read())
+    await follow(read, request)
+  })
+}
+
+/** Passes on the requests of visitors. Edges record them only during the call. Faults as `readLogs`. */
+export function followRequests(
+  request: FollowRequest<RequestLogLine> & { readonly fullAddresses?: boolean },
+): Promise<void> {
+  return withLog(request, async log => {
+    const read = openRequestLog({
+      ...log,
+      addresses: request.fullAddresses ? 'full' : 'short',
+      onDropped: (edge, count) =>
+        request.onWarning?.(`${count} requests at ${edge} are missing, because there were too many`),
+    })
+    await read()
+    request.onLines([])
+    await follow(read, request)
+  })
+}
+
+async function withLog<T>(request: SiteRequest, use: (log: LogRequest) => Promise<T>): Promise<T> {
+  const name = await siteOf(request)
+  await using stack = new AsyncDisposableStack()
+  const onMissing = ({ message }: Error): void =>
+    request.onWarning?.(`the lines of an edge are missing: ${message}`)
+  return await use({ ...(await openWayToEdges(request, stack)), name, now: Date.now, onMissing })
+}
+
+async function follow<Line>(
+  read: () => Promise<Line[]>,
+  { signal, onLines }: FollowRequest<Line>,
+): Promise<void> {
+  while (!signal.aborted) {
+    await delay(pauseMs, signal)
+    const lines = signal.aborted ? [] : await read()
+    if (lines.length > 0) onLines(lines)
+  }
+}
