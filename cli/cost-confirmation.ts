@@ -16,16 +16,16 @@ import {
 import type { CostSummary, Expense } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import { canAsk, currentCaller } from './command-caller.ts'
+import { canAsk } from './standard-streams.ts'
 import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
 /** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
 export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: boolean): Promise<void> {
   const question = costQuestion(cost)
   if (question === undefined) return
-  if (currentCaller() === undefined) printCost(terminal, question)
+  printCost(terminal, question)
   requireBalance(cost)
-  if (!yes) await promptForConsent(question)
+  if (!yes) await promptForConsent()
   terminal.line()
 }
 
@@ -85,7 +85,7 @@ export function payerOf(options: SpendingOptions) {
   }
 }
 
-async function promptForConsent(question: CostQuestion): Promise<void> {
+async function promptForConsent(): Promise<void> {
   if (!canAsk()) {
     throw new Fault(
       'wallet/refused',
@@ -95,7 +95,7 @@ async function promptForConsent(question: CostQuestion): Promise<void> {
       },
     )
   }
-  if (!(await (currentCaller()?.ask(question) ?? askYesOrNo('  Continue?'))))
+  if (!(await askYesOrNo('  Continue?')))
     throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Answer y, or use --yes.' })
 }
 
@@ -106,8 +106,6 @@ export async function requireConsent(yes: boolean): Promise<void> {
 }
 
 export async function askYesOrNo(question: string): Promise<boolean> {
-  const caller = currentCaller()
-  if (caller !== undefined) return caller.ask({ kind: 'consent', text: question.trim() })
   using input = createInterface({ input: process.stdin, output: process.stderr })
   return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
 }

@@ -7,7 +7,6 @@ import { Fault } from '../base/fault.ts'
 import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
 import { passphraseLengthMin as lengthMin } from '../registry-contract/io/wallet/keystore.ts'
-import { currentCaller } from './command-caller.ts'
 
 const otherSources = `Name a file with --passphrase-file, or set ${passphraseVariable}.`
 
@@ -18,7 +17,7 @@ export async function readPassphrase(source: PassphraseSource, file: string): Pr
 
 /** The passphrase of a new wallet, typed twice. Fault input/invalid if it is too short or the two differ. */
 export async function choosePassphrase(source: PassphraseSource): Promise<string> {
-  const given = currentCaller()?.input ?? (await configuredPassphrase(source))
+  const given = await configuredPassphrase(source)
   const chosen = given ?? (await prompt('New passphrase: '))
   if (chosen.length < lengthMin) {
     throw new Fault('input/invalid', `The passphrase has ${chosen.length} characters.`, {
@@ -37,7 +36,7 @@ export async function promptSecret(question: string): Promise<string> {
 }
 
 async function prompt(question: string, instead = otherSources): Promise<string> {
-  if (!process.stdin.isTTY || currentCaller() !== undefined) {
+  if (!process.stdin.isTTY) {
     const what = `${question.replace(/: $/, '')}: standard input is not a terminal, so no prompt is possible.`
     throw new Fault('wallet/locked', what, { hint: instead })
   }

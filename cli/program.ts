@@ -4,7 +4,6 @@ import { Argument, Command, type Option, type ParseOptionsResult } from 'command
 import { Fault } from '../base/fault.ts'
 import { versionText } from '../base/io/version.ts'
 import { withoutKeys } from '../base/text/endpoint-url.ts'
-import { acceptCallers } from './command-caller.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDomains } from './program/domains.ts'
 import { respelled } from './program/earlier-spellings.ts'
@@ -126,4 +125,3 @@ function addJsonErrors(command: Command): void {
 }
 
 program.commands.forEach(addJsonErrors)
-acceptCallers(program)

@@ -2,7 +2,6 @@
 
 import type { Network } from '../client/network-profile.ts'
 import type { SignedRequest } from '../client/signed-request.ts'
-import { canAsk } from './command-caller.ts'
 import { askYesOrNo, confirmCost } from './cost-confirmation.ts'
 import {
   type AccountOptions,
@@ -13,6 +12,7 @@ import {
   walletFileOf,
 } from './open-chain.ts'
 import { printingWallet } from './print-transactions.ts'
+import { canAsk } from './standard-streams.ts'
 import { noticeTerminal, printWarning, resultTerminal } from './terminal.ts'
 
 type RequestOptions = AccountOptions & { readonly json?: boolean; readonly yes?: boolean }

@@ -7,7 +7,6 @@ import { stripVTControlCharacters, styleText } from 'node:util'
 import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
 import { createSteps, type OnProgress, type Steps } from '../client/progress.ts'
-import { type CommandCaller, currentCaller } from './command-caller.ts'
 
 type Style = Parameters<typeof styleText>[0]
 
@@ -25,9 +24,6 @@ const clearLine = '\r\x1b[2K'
 const titleColumns = 56
 
 export function createTerminal(stream: NodeJS.WriteStream = process.stdout): Terminal {
-  const caller = currentCaller()
-  if (caller !== undefined)
-    return terminalOf(caller, stream === process.stderr ? caller.onNote : caller.onOutput)
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
   const hasStyles = paint('dim', '-') !== '-'
   const line = (text = ''): void => {
@@ -42,20 +38,6 @@ export function createTerminal(stream: NodeJS.WriteStream = process.stdout): Ter
     table: (head, rows) => {
       const cells = rows.map(row => row.map(cell => withStyles(cell, hasStyles, printableText)))
       for (const text of tableLines(head, cells, head => paint('dim', head))) line(text)
-    },
-  }
-}
-
-function terminalOf({ onProgress }: CommandCaller, onLine: (line: string) => void): Terminal {
-  return {
-    ...createSteps(onProgress),
-    onProgress,
-    paint: (_, text) => text,
-    line: (text = '') => onLine(text),
-    // Columns would not fit into a dialog, so each row becomes a line of text.
-    table(head, rows) {
-      for (const [title, ...cells] of rows)
-        onLine(`${title}: ${cells.flatMap((cell, i) => (cell ? `${cell} ${head[i + 1]}` : [])).join('; ')}`)
     },
   }
 }
@@ -110,21 +92,17 @@ function barText(share: number): string {
   return `${'█'.repeat(filled)}${'░'.repeat(20 - filled)} ${String(Math.floor(100 * share)).padStart(3)} %`
 }
 
-const tellCaller: OnProgress = event => currentCaller()?.onProgress(event)
-
 /** Prints nothing: for `--json`. */
 export const quiet: Terminal = {
-  ...createSteps(tellCaller),
-  onProgress: tellCaller,
+  ...createSteps(),
+  onProgress: () => {},
   paint: (_, text) => text,
   line: () => {},
   table: () => {},
 }
 
 export function printJson(value: object, stream: NodeJS.WriteStream = process.stdout): void {
-  const caller = currentCaller()
-  if (caller !== undefined) caller.onResult(value)
-  else stream.write(`${printableJson(JSON.stringify(value, null, 2))}\n`)
+  stream.write(`${printableJson(JSON.stringify(value, null, 2))}\n`)
 }
 
 export function durationText(ms: number): string {

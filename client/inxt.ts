@@ -46,6 +46,45 @@ export type { Publication } from './publish/publish.ts'
 export type { PublishOptions } from './publish/publish-site.ts'
 export type { EdgeReport } from './status.ts'
 
+// ## Versions and names
+
+const versions = () => import('./publish/site-versions.ts')
+const names = () => import('./names/change-name.ts')
+export const listVersions = lazy(versions, 'listVersions')
+export const diffVersions = lazy(versions, 'diffVersions')
+export const promote = lazy(versions, 'promote')
+export const rollback = lazy(versions, 'rollback')
+export const unpublish = lazy(names, 'unpublish')
+export const renewName = lazy(names, 'renewName')
+export const handOver = lazy(() => import('./names/hand-over.ts'), 'handOver')
+export const transferName = lazy(names, 'transferName')
+export type { ChangedName, RenewRequest, TransferRequest } from './names/change-name.ts'
+export type { HandOver } from './names/hand-over.ts'
+export type { FileChange } from './publish/compare-versions.ts'
+export type { SwitchedVersion } from './publish/promote-or-rollback.ts'
+export type { SiteHistory, VersionRequest } from './publish/site-versions.ts'
+export type { DescribedVersion } from './publish/version-history.ts'
+export type { SiteRequest } from './site-request.ts'
+
+// ## Traffic, logs and origins
+
+const logs = () => import('./site-logs.ts')
+const origins = () => import('./proxy/site-origin.ts')
+export const readStatistics = lazy(() => import('./site-statistics.ts'), 'readStatistics')
+export const readLogs = lazy(logs, 'readLogs')
+export const followLogs = lazy(logs, 'followLogs')
+export const followRequests = lazy(logs, 'followRequests')
+export const proxySite = lazy(origins, 'proxySite')
+export const readOrigin = lazy(origins, 'readOrigin')
+export const changeOrigin = lazy(origins, 'changeOrigin')
+export const purgeSite = lazy(() => import('./proxy/purge-site.ts'), 'purgeSite')
+export type { FunctionLogLine } from './function-log.ts'
+export type { OriginSettings } from './proxy/origin-settings.ts'
+export type { Purged, PurgeRequest } from './proxy/purge-site.ts'
+export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
+export type { FollowRequest, RequestLogLine } from './site-logs.ts'
+export type { SiteStatistics, TrafficRequest } from './site-statistics.ts'
+
 // ## Members and keys
 
 export const listMembers = lazy(team, 'listMembers')

@@ -28,7 +28,11 @@ export interface OwnSite {
 }
 
 /** Outside a private team, `countMax` keeps the newest names of each owner. Faults of the chain. */
-export async function ownSites(chain: OpenChain, account: string, countMax = Number.POSITIVE_INFINITY): Promise<OwnSite[]> {
+export async function ownSites(
+  chain: OpenChain,
+  account: string,
+  countMax = Number.POSITIVE_INFINITY,
+): Promise<OwnSite[]> {
   const owner = account.toLowerCase()
   const team = await readTeam(chain.rpc, chain.addresses)
   if (team?.rosterOf(owner) !== undefined) return teamSites(chain, team, owner)

@@ -348,8 +348,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   async function followedLog(site: string): Promise<{ readonly text: Promise<string> }> {
-    const request = { command: 'logs', arguments: [site], options: { follow: true, requests: true } }
-    return { text: (await send(viewer, 'POST', '/do/command', JSON.stringify(request))).text() }
+    const request = { name: 'site.follow-requests', input: { site } }
+    return { text: (await send(viewer, 'POST', '/do/operation', JSON.stringify(request))).text() }
   }
 
   test('a publisher makes and revokes keys, and a narrowed role counts at once', async t => {

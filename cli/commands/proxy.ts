@@ -7,9 +7,9 @@ import { readTextFile } from '../../base/io/file.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-origin.ts'
-import { readInput } from '../command-caller.ts'
 import { findEdges } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
+import { readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import {
   counted,

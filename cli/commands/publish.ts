@@ -20,10 +20,10 @@ import { siteUrls } from '../../client/publish/site-urls.ts'
 import { requestStartPage, type StartPage } from '../../client/publish/start-page.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
-import { markFailed } from '../command-caller.ts'
 import { openLocal } from '../local-databases.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
+import { markFailed } from '../standard-streams.ts'
 import {
   durationText,
   noticeTerminal,

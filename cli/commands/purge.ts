@@ -9,10 +9,10 @@ import {
   revokePurgeKeys,
 } from '../../client/proxy/purge-site.ts'
 import type { SiteRequest } from '../../client/site-request.ts'
-import { markFailed } from '../command-caller.ts'
 import { type AccountOptions, findNetwork } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
+import { markFailed } from '../standard-streams.ts'
 import { createTerminal, durationText, printJson, printWarning } from '../terminal.ts'
 import { counted, listed } from './publication-options.ts'
 

@@ -5,11 +5,11 @@ import { readTextFile } from '../../base/io/file.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
 import { deleteSecret, listSecrets, type SecretRequest, setSecrets } from '../../client/site-secrets.ts'
 import { previewMark } from '../../registry-contract/signed/site-secret.ts'
-import { canAsk, readInput } from '../command-caller.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
+import { canAsk, readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 type SecretOptions = AccountOptions & { json: boolean; yes?: boolean; preview?: boolean; copies?: number }

@@ -1,7 +1,7 @@
-// What the page does with the wallet of its visitor: run a command, publish the folder that it has sent, pay, claim.
+// What the page does with the wallet of its visitor: run an operation, publish the folder that it has sent, pay, claim.
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
 //
-// `make-live`, `statistics` and `claim-domain` are routes of release 42b76520. The page runs commands instead.
+// `make-live`, `statistics` and `claim-domain` are routes of release 42b76520. The page runs operations instead.
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
@@ -28,7 +28,6 @@ import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
-import { runCommand } from './page-commands.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
@@ -38,8 +37,6 @@ type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
 const statisticsDays = 30
 
 export const actions: Readonly<Record<string, Action>> = {
-  command: runCommand,
-
   operation: runOperation,
 
   publish: (context, fields) =>

@@ -19,35 +19,12 @@ export interface WalletAnswer {
 /** The page answers this method itself, with true or false. Its parameter is a `Question`. */
 export const consentMethod = 'inxt_consent'
 
-export interface CommandRequest {
-  /** It has the words after `inxt`, such as `dns add`. */
-  readonly command: string
-  readonly arguments?: readonly string[]
-  /** A list repeats its option. */
-  readonly options?: Readonly<Record<string, string | boolean | readonly string[] | undefined>> | undefined
-  /** It takes the place of standard input. */
-  readonly input?: string
-  /** The command is about the edge at this address, which runs on the machine of the dashboard. */
-  readonly server?: string
-}
-
-/** Returns the command line after `inxt`. No argument can be taken for an option. */
-export function commandWords({ command, arguments: given = [], options = {} }: CommandRequest): string[] {
-  const flags = Object.entries(options).flatMap(([name, value = false]) =>
-    typeof value === 'boolean' ? (value ? `--${name}` : []) : [value].flat().map(one => `--${name}=${one}`),
-  )
-  const words = given.some(one => one.startsWith('-')) ? [...flags, '--', ...given] : [...given, ...flags]
-  return [...command.split(' '), ...words]
-}
-
-/** `output` and `note` are lines of standard output and standard error. The last event is a result or an error. */
+/** `lines` are those of a log. The last event is a result or an error. */
 export type ActionEvent =
   | { readonly progress: ProgressEvent }
   | { readonly wallet: WalletRequest }
   | { readonly warning: string }
   | { readonly lines: readonly object[] }
-  | { readonly output: string }
-  | { readonly note: string }
   | { readonly result: unknown }
   | {
       readonly error: {

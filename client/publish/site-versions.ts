@@ -15,11 +15,11 @@ import { keepsPrivate, seesVersions } from './preview-links.ts'
 import { type SwitchedVersion, type SwitchRequest, switchVersion } from './promote-or-rollback.ts'
 import { openChainOf } from './publication-session.ts'
 import {
+  type DescribedVersion,
   describeVersions,
   earlierVersion,
   previousPosition,
   type SitePreview,
-  type DescribedVersion,
   versionsRead,
 } from './version-history.ts'
 import { withSizes } from './version-sizes.ts'

@@ -4,8 +4,8 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
-import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
-import { type ActionState, ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
+import { ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
+import { type CommandRequest, lineOf } from './command-line.ts'
 import { Dialog } from './dialog.tsx'
 import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
 import { Difference } from './lists.tsx'
@@ -14,7 +14,7 @@ import { type SiteAction, useMay } from './site-rights.tsx'
 import { Warnings } from './states.tsx'
 import { toast } from './toasts.tsx'
 
-export interface ButtonProps<Result> {
+interface ButtonProps<Result> {
   readonly label: string
   readonly class?: string
   readonly title: string
@@ -46,33 +46,7 @@ interface OperationButtonProps<Name extends OperationName> extends ButtonProps<R
   readonly review?: (values: FormValues, perform: Perform) => Lines | Promise<Lines>
 }
 
-interface ActionButtonProps<Result> extends ButtonProps<Result> {
-  /** Resolves with undefined after a failure. */
-  readonly run: (values: FormValues, action: ActionState) => Promise<Result | undefined>
-  readonly review: ((values: FormValues, action: ActionState) => Lines | Promise<Lines>) | undefined
-}
-
 export function OperationButton<Name extends OperationName>(props: OperationButtonProps<Name>) {
-  const { operation, input, review } = props
-  const run = async (values: FormValues, { perform }: ActionState) => {
-    const given = input(values)
-    let result: ResultOf<Name> | undefined
-    for (const one of Array.isArray(given) ? given : [given]) {
-      result = await perform(operation, one)
-      if (result === undefined) break
-    }
-    return result
-  }
-  return (
-    <ActionButton
-      {...props}
-      run={run}
-      review={review && ((values, { perform }) => review(values, perform))}
-    />
-  )
-}
-
-export function ActionButton<Result>(props: ActionButtonProps<Result>) {
   const [isOpen, setOpen] = useState(false)
   const { label, title, class: kind, needs } = props
   if (!useMay(needs)) return null
@@ -81,18 +55,14 @@ export function ActionButton<Result>(props: ActionButtonProps<Result>) {
       <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
         {label}
       </button>
-      {isOpen && <ActionDialog {...props} onClose={() => setOpen(false)} />}
+      {isOpen && <OperationDialog {...props} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
-function lineOf(request: CommandRequest): string {
-  const quoted = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
-  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
-}
-
-function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onClose: () => void }) {
+function OperationDialog<Name extends OperationName>(
+  props: OperationButtonProps<Name> & { readonly onClose: () => void },
+) {
   const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
   const action = useAction()
   const { question } = action
@@ -101,19 +71,28 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
   const hasStarted = useRef(false)
   const [values, setValues] = useState<FormValues>()
   const [difference, setDifference] = useState<readonly string[]>()
-  const [outcome, setOutcome] = useState<{ readonly shown: ComponentChildren; readonly warnings: readonly string[] }>()
+  const [outcome, setOutcome] = useState<{
+    readonly shown: ComponentChildren
+    readonly warnings: readonly string[]
+  }>()
   const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
   const isToReview = review !== undefined && difference === undefined
 
   const submit = async (given: FormValues, close: () => void): Promise<void> => {
     if (isBlocked || outcome !== undefined) return
-    if (isToReview) return setDifference(await review(given, action))
+    if (isToReview) return setDifference(await review(given, action.perform))
     hasStarted.current = true
-    const result = await props.run(given, action)
+    const input = props.input(given)
+    let result: ResultOf<Name> | undefined
+    for (const one of Array.isArray(input) ? input : [input]) {
+      result = await action.perform(props.operation, one)
+      if (result === undefined) break
+    }
     if (result === undefined) return
     const shown = typeof done === 'string' ? done : done(result)
     const warnings = props.warningsOf?.(result) ?? []
-    if (typeof shown !== 'string' || action.hasWarned() || warnings.length > 0) return setOutcome({ shown, warnings })
+    if (typeof shown !== 'string' || action.hasWarned() || warnings.length > 0)
+      return setOutcome({ shown, warnings })
     toast(shown)
     close()
   }
@@ -134,8 +113,8 @@ function ActionDialog<Result>(props: ActionButtonProps<Result> & { readonly onCl
         <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
           {outcome ? (
             <div class="stack" role="status">
-{typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
-<Warnings texts={outcome.warnings} />
+              {typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
+              <Warnings texts={outcome.warnings} />
             </div>
           ) : (
             <fieldset class="stack" disabled={action.isRunning}>

@@ -1,7 +1,5 @@
 // The secrets of a site, and the keys with which other programs may act for it.
 
-import type { PurgeKey } from '../../client/dashboard/command-results.ts'
-import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field } from '../controls/fields.tsx'
 import { Card, Facts, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
@@ -240,23 +238,27 @@ function DeployKey({ name }: { readonly name: string }) {
 function PurgeKeys({ name }: { readonly name: string }) {
   const tools = (
     <>
-      <CommandButton
+      <OperationButton
         needs="manage"
         label="Revoke all"
         title="Revoke all purge keys"
         isDangerous
-        command={() => ({ command: 'purge-key', arguments: [name], options: { revoke: true } })}
+        operation="purge-key.revoke"
+        input={() => ({ site: name })}
+        command={() => ({ command: 'key purge', arguments: [name], options: { revoke: true } })}
         done="All purge keys are revoked."
       >
         <p>Within ten seconds, edges refuse every purge key of {name} that was made until now.</p>
-      </CommandButton>
-      <CommandButton
+      </OperationButton>
+      <OperationButton
         needs="manage"
         label="New purge key"
         title="Make a purge key"
         confirm="Make the key"
-        command={() => ({ command: 'purge-key', arguments: [name] })}
-        done={({ key, url, untilAt }: PurgeKey) => (
+        operation="purge-key.new"
+        input={() => ({ site: name, days: 365 })}
+        command={() => ({ command: 'key purge', arguments: [name] })}
+        done={({ key, url, untilAt }) => (
           <>
             <p>The key is valid until {dayText(untilAt)}, and is not shown again.</p>
             <Copyable text={key} />
@@ -265,7 +267,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
         )}
       >
         <p>Whoever has the key can purge the cache of {name} for a year, and can do nothing else.</p>
-      </CommandButton>
+      </OperationButton>
     </>
   )
   return (

@@ -16,10 +16,6 @@ export type Perform = <Name extends OperationName>(
   input: InputOf<Name>,
 ) => Promise<ResultOf<Name> | undefined>
 
-/** Returns the text of a line of standard error that is a warning. */
-export const warningIn = (note: string): string | undefined =>
-  /^\s*warning: (.*)/s.exec(note)?.[1]?.replace(/\s+/g, ' ')
-
 export function useAction() {
   const { act, refresh } = useVisitor()
   const [isRunning, setRunning] = useState(false)
@@ -27,7 +23,7 @@ export function useAction() {
   const [warnings, setWarnings] = useState<readonly string[]>([])
   const [question, setQuestion] = useState<OpenQuestion>()
   const [problem, setProblem] = useState('')
-  const notes = useRef<string[]>([])
+  const warned = useRef<string[]>([])
   const open = useRef<OpenQuestion>(undefined)
   // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
   useEffect(() => () => open.current?.answer(false), [])
@@ -37,16 +33,17 @@ export function useAction() {
         setQuestion((open.current = undefined))
         resolve(isYes)
       }
+      // The answer takes note of the warnings so far.
       setWarnings([])
-      setQuestion((open.current = { asked, details: notes.current.splice(0), answer }))
+      setQuestion((open.current = { asked, warnings: warned.current.splice(0), answer }))
     })
-  const onNote = (note: string): void => {
-    notes.current.push(note)
-    setWarnings(notes.current.flatMap(one => warningIn(one) ?? []))
+  const onWarning = (text: string): void => {
+    warned.current.push(text)
+    setWarnings([...warned.current])
   }
   /** Resolves with undefined if the action failed. */
   const run = async <Result,>(name: string, fields: object): Promise<Result | undefined> => {
-    notes.current = []
+    warned.current = []
     setRunning(true)
     setSteps([])
     setWarnings([])
@@ -55,8 +52,7 @@ export function useAction() {
       return await act<Result>(name, fields, {
         ask,
         onProgress: event => setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
-        onNote,
-        onWarning: text => onNote(`warning: ${text}`),
+        onWarning,
       })
     } catch (error) {
       setProblem((error as Error).message)
@@ -68,7 +64,7 @@ export function useAction() {
   }
   const perform: Perform = (name, input) => run('operation', { name, input })
   /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
-  const hasWarned = (): boolean => notes.current.some(warningIn)
+  const hasWarned = (): boolean => warned.current.length > 0
   return { isRunning, steps, warnings, question, problem, run, perform, hasWarned }
 }
 

@@ -1,27 +1,21 @@
-// Draws the question of a running command. The buttons of the dialog answer it.
+// Draws the question of a running operation. The buttons of the dialog answer it.
 
 import type { CostQuestion, Question } from '../../client/question.ts'
 import { accountText } from '../format-text.ts'
 
 export interface OpenQuestion {
   readonly asked: Question
-  /** The lines that the command has printed before it asked. */
-  readonly details: readonly string[]
+  /** The operation has given these warnings before it asked. */
+  readonly warnings: readonly string[]
   readonly answer: (isYes: boolean) => void
 }
 
-export function QuestionView({ question: { asked, details } }: { readonly question: OpenQuestion }) {
-  const paragraphs = [
-    ...details,
-    ...(asked.kind === 'consent' ? (asked.details ?? []) : []).map(text => `\n${text}`),
-  ]
-    .join('\n')
-    .split(/\n\s*\n/)
-    .filter(text => text.trim() !== '')
+export function QuestionView({ question: { asked, warnings } }: { readonly question: OpenQuestion }) {
+  const paragraphs = [...warnings, ...(asked.kind === 'consent' ? (asked.details ?? []) : [])]
   return (
     <div class="stack question">
       {paragraphs.map(text => (
-        <p key={text}>{text.trim().replace(/^warning: /, '')}</p>
+        <p key={text}>{text}</p>
       ))}
       {asked.kind === 'cost' ? <Cost {...asked} /> : <b>{asked.text}</b>}
     </div>

@@ -10,7 +10,6 @@ import { Card, type CardProps } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { Empty, Loading, Retry, Warnings } from '../controls/states.tsx'
 import { useRound } from '../use-polling.tsx'
-import { warningIn } from './action.tsx'
 import { type ActionError, hasBrowserWallet, useVisitor } from './visitor.tsx'
 
 export interface Reading<Result> {
@@ -31,7 +30,7 @@ interface Outcome {
 
 const results = new Map<string, unknown>()
 
-export interface ReadOptions {
+interface ReadOptions {
   readonly signs?: boolean
   /** A result that a form edits must not be kept, because the form would begin with an earlier one. */
   readonly isKept?: boolean
@@ -41,16 +40,9 @@ export interface ReadOptions {
 export function useOperation<Name extends OperationName>(
   name: Name,
   input: InputOf<Name> | undefined,
-  options?: ReadOptions,
-): Reading<ResultOf<Name>> {
-  return useReading('operation', input && { name, input }, options)
-}
-
-export function useReading<Result>(
-  action: string,
-  request: object | undefined,
   { signs = false, isKept = true }: ReadOptions = {},
-): Reading<Result> {
+): Reading<ResultOf<Name>> {
+  const request = input && { name, input }
   const { act, visitor } = useVisitor()
   const key = `${visitor?.address} ${JSON.stringify(request)}`
   const [round, reload] = useRound()
@@ -60,8 +52,7 @@ export function useReading<Result>(
     if (request === undefined || !isWanted) return undefined
     const left = new AbortController()
     const warnings: string[] = []
-    const onNote = (note: string): void => void warnings.push(...[warningIn(note) ?? []].flat())
-    act(action, request, { signal: left.signal, onNote, onWarning: text => void warnings.push(text) }).then(
+    act('operation', request, { signal: left.signal, onWarning: text => void warnings.push(text) }).then(
       result => {
         if (isKept) results.set(key, result)
         setOutcome({ key, result, warnings })
@@ -71,7 +62,7 @@ export function useReading<Result>(
     return () => left.abort()
   }, [key, round])
   const own = outcome?.key === key ? outcome : undefined
-  const result = (own === undefined ? results.get(key) : own.result) as Result | undefined
+  const result = (own === undefined ? results.get(key) : own.result) as ResultOf<Name> | undefined
   return {
     result,
     error: own?.error,

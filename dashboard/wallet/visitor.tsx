@@ -12,13 +12,12 @@ import { isSite } from '../network-source.ts'
 import { useRound } from '../use-polling.tsx'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
 
-export interface ActionListeners {
+interface ActionListeners {
   readonly signal?: AbortSignal
   readonly onProgress?: (event: ProgressEvent) => void
   readonly onWarning?: (text: string) => void
   readonly onLines?: (lines: readonly object[]) => void
-  readonly onNote?: (line: string) => void
-  /** Without it, a question of a command is answered with no. */
+  /** Without it, a question of an operation is answered with no. */
   readonly ask?: (question: Question) => Promise<boolean>
 }
 
@@ -199,8 +198,6 @@ export function useVisitorState() {
       if ('progress' in event) listeners.onProgress?.(event.progress)
       else if ('warning' in event) listeners.onWarning?.(event.warning)
       else if ('lines' in event) listeners.onLines?.(event.lines)
-      else if ('output' in event) continue
-      else if ('note' in event) listeners.onNote?.(event.note)
       else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
       else if ('result' in event) return event.result as Result
       else {

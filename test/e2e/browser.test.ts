@@ -107,12 +107,11 @@ describe('a browser', { skip: missing }, () => {
     const { token } = (await (
       await fetch(`${dashboard}sign-in/local`, { method: 'POST', body: '{}' })
     ).json()) as { token: string }
-    const run = (command: string, ...words: string[]) =>
-      errorCodeOf(dashboard, token, { command, arguments: words })
-    assert.equal(await run('stats', 'one', 'two'), undefined)
-    assert.equal(await run('stats', 'one', 'shop'), 'access/denied')
-    assert.equal(await run('logs', 'shop'), 'access/denied')
-    for (const name of ['secret.list', 'value.list'] as const)
+    const statistics = (...sites: string[]) =>
+      errorCodeOf(dashboard, token, { name: 'site.statistics', input: { sites, days: 7 } })
+    assert.equal(await statistics('one', 'two'), undefined)
+    assert.equal(await statistics('one', 'shop'), 'access/denied')
+    for (const name of ['site.follow-output', 'secret.list', 'value.list'] as const)
       assert.equal(
         await errorCodeOf(dashboard, token, { name, input: { site: 'shop' } }),
         'access/denied',

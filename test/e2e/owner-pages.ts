@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import type { OperationName } from '../../cli/dashboard/operations/all-operations.ts'
-import type { ActionEvent, CommandRequest } from '../../client/dashboard/action-events.ts'
+import type { ActionEvent } from '../../client/dashboard/action-events.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -85,16 +85,14 @@ export async function confirm(
 export async function errorCodeOf(
   dashboard: string,
   token: string,
-  request: CommandRequest | { readonly name: OperationName; readonly input: object },
+  request: { readonly name: OperationName; readonly input: object },
 ): Promise<string | undefined> {
   const init = {
     method: 'POST',
     headers: { authorization: `Bearer ${token}` },
     body: JSON.stringify(request),
   }
-  const text = await (
-    await fetch(new URL('name' in request ? '/do/operation' : '/do/command', dashboard), init)
-  ).text()
+  const text = await (await fetch(new URL('/do/operation', dashboard), init)).text()
   const last = JSON.parse(text.trim().split('\n').at(-1)!) as ActionEvent
   return 'error' in last ? (last.error.code ?? last.error.what) : undefined
 }

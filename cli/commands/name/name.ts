@@ -16,7 +16,6 @@ import {
 } from '../../../client/names/change-name.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
-import { warnOfSource } from '../../../client/publish/source-warning.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
 import type { SiteRequest } from '../../../client/site-request.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -59,9 +58,9 @@ async function nameRequest(
 function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions): void {
   warnOfLateEdges(applied ?? {})
   if (json) {
-printJson({ ...changed, unconfirmedEdges: applied?.unconfirmedEdges })
-return
-}
+    printJson({ ...changed, unconfirmedEdges: applied?.unconfirmedEdges })
+    return
+  }
   const { name, owner, expiresAt, sequence, transaction } = changed
   const { line } = createTerminal()
   line(

@@ -9,7 +9,7 @@ import {
   readNotifications,
   receiverUrl,
 } from '../../../client/team/notifications.ts'
-import { readInput } from '../../command-caller.ts'
+import { readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type AdministrationOptions, administer } from './administration.ts'
 

@@ -1,0 +1,26 @@
+// The command line that does the same as a dialog. The page only shows it.
+
+export interface CommandRequest {
+  /** It has the words after `inxt`, such as `dns add`. */
+  readonly command: string
+  readonly arguments?: readonly string[]
+  /** A list repeats its option. */
+  readonly options?: Readonly<Record<string, string | boolean | readonly string[] | undefined>> | undefined
+  /** The command is about the edge at this address, which runs on the machine of the dashboard. */
+  readonly server?: string
+}
+
+/** Returns the command line after `inxt`. No argument can be taken for an option. */
+function commandWords({ command, arguments: given = [], options = {} }: CommandRequest): string[] {
+  const flags = Object.entries(options).flatMap(([name, value = false]) =>
+    typeof value === 'boolean' ? (value ? `--${name}` : []) : [value].flat().map(one => `--${name}=${one}`),
+  )
+  const words = given.some(one => one.startsWith('-')) ? [...flags, '--', ...given] : [...given, ...flags]
+  return [...command.split(' '), ...words]
+}
+
+export function lineOf(request: CommandRequest): string {
+  const quoted = (word: string): string =>
+    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
+}
