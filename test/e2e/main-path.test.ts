@@ -1,7 +1,10 @@
 // The main path with real processes: start, resolve, fetch, publish and update.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -9,6 +12,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { ResolverStatus } from '../../base/resolver-api.ts'
 import { parseJson } from '../../base/schema.ts'
+import * as operations from '../../client/inxt.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { toolsMissing } from '../tools.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
@@ -162,6 +166,50 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     })
     const { body } = await fetchSite(shared.network.edges[0]!, 'by-program.inxt', '/')
     assert.equal(body.toString(), 'published by a program')
+  })
+
+  test('a program changes the origin, the version and the name of a site', async () => {
+    const request = { network: await operations.openNetwork(shared.data), site: 'operated' }
+    await using server = createServer((_, response) => response.end('origin')).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    const first = await operations.proxySite({ ...request, settings: { origin } })
+    const second = await operations.changeOrigin({ ...request, rules: '{}' })
+    assert.deepEqual(await operations.readOrigin(request), {
+      origins: [origin],
+      rules: '{}',
+      isEditable: true,
+    })
+    const changes = await operations.diffVersions({ ...request, before: first.root, after: second.root })
+    assert.deepEqual(
+      changes.map(({ path }) => path),
+      ['_proxy.json'],
+    )
+    assert.equal((await operations.rollback(request)).root, first.root)
+    await operations.promote({ ...request, version: second.root })
+    const { versions } = await operations.listVersions(request)
+    assert.deepEqual(
+      versions.map(({ cid }) => cid),
+      [second.root, first.root, second.root, first.root],
+    )
+    assert.notDeepEqual((await operations.purgeSite({ ...request, all: true })).confirmed, [])
+    const [statistics] = await operations.readStatistics({ ...request, sites: [request.site], days: 2 })
+    assert.equal(statistics!.days.length, 2)
+    assert.deepEqual(await operations.readLogs(request), [])
+    for (const follow of [operations.followLogs, operations.followRequests]) {
+      const stop = new AbortController()
+      await follow({ ...request, signal: stop.signal, onLines: () => stop.abort() })
+      assert.ok(stop.signal.aborted)
+    }
+
+    await assert.rejects(operations.unpublish(request), { code: 'wallet/refused' })
+    const paying = { ...request, confirm: async () => {} }
+    const offline = await operations.unpublish(paying)
+    assert.equal(offline.contenthash, '0x')
+    assert.ok((await operations.renewName({ ...paying, years: 1 })).expiresAt > offline.expiresAt)
+    const to = `0x${'12'.repeat(20)}`
+    assert.equal((await operations.handOver({ ...request, to })).to, to)
+    assert.equal((await operations.transferName({ ...paying, to })).owner, to)
   })
 
   test('publish: a large real site, read through an edge that did not get the upload', async () => {
