@@ -232,6 +232,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await writeFile(join(folder, 'site', 'index.html'), '<p>Winter offers\n'.repeat(500))
     await publishFrom(owner, join(folder, 'site'), 'shop', 'Add the winter offers')
     for (let i = 0; i < 40; i++) await textAt('shop')
+    await owner.locator('.toast').waitFor({ state: 'hidden' })
     for (const place of ['sites', 'sites/_new', ...ofSites, 'network', `network/${edge.address}`]) {
       const page = place.startsWith('sites') ? owner : operator
       await visit(page, place)
