@@ -23,7 +23,7 @@ export async function scaleApplication(
 ): Promise<RunningApplication> {
   requireMachineCount(name, count)
   const { root } = await readApplication(session.network, name)
-  const before = parseApplication(await readPublished(session.network, root))
+  const before = parseApplication(await readPublished(session.network, root, session.openWallet))
   const most = before.countMax === undefined ? {} : { countMax: Math.max(count, before.countMax) }
   const changed = JSON.stringify({ ...before, count, ...most })
   parseApplication(changed) // with volumes there can be one machine only
