@@ -349,7 +349,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   async function followedLog(site: string): Promise<{ readonly text: Promise<string> }> {
-    const request = { name: 'site.follow-requests', input: { site } }
+    const request = { name: 'site.followRequests', input: { site } }
     return { text: (await send(viewer, 'POST', '/do/operation', JSON.stringify(request))).text() }
   }
 

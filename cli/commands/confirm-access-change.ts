@@ -1,9 +1,9 @@
 // The last step of commands that take rights away.
 
+import { listed } from '../../base/text/counted.ts'
 import { type AppliedChange, confirmAtEdges } from '../../client/await-access-change.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { createTerminal, quiet } from '../terminal.ts'
-import { listed } from './publication-options.ts'
 
 /** Returns the addresses of the edges that did not confirm, and warns of them on standard error. */
 export async function confirmAccessChange(

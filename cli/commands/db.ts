@@ -9,6 +9,7 @@ import type { SqlValue } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
 import { readWholeFile, writeWhole } from '../../base/io/file.ts'
+import { counted } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
 import { readWrangler } from '../../client/project/wrangler-config.ts'
@@ -19,7 +20,6 @@ import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
-import { counted } from './publication-options.ts'
 
 interface Options extends AccountOptions {
   readonly json: boolean

@@ -1,6 +1,7 @@
 // `inxt key new|list|revoke`: the keys that programs use in place of a member.
 
 import { Fault } from '../../base/fault.ts'
+import { counted, listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
 import { parseAdmission } from '../../client/domains/give-secrets.ts'
@@ -21,7 +22,7 @@ import { readProject, siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { warnOfLateEdges } from './confirm-access-change.ts'
-import { counted, listed, timeText } from './publication-options.ts'
+import { timeText } from './publication-options.ts'
 import type { SendingOptions } from './wallet/send-steps.ts'
 
 interface NewOptions extends SendingOptions {

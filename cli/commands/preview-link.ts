@@ -1,13 +1,14 @@
 // `inxt preview-link`: the links with which people outside a team see its previews.
 
 import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviewLinks, revokePreviewLinks } from '../../client/publish/preview-link-requests.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
-import { listed, timeText } from './publication-options.ts'
+import { timeText } from './publication-options.ts'
 
 interface LinkOptions extends AccountOptions {
   readonly json: boolean

@@ -1,9 +1,9 @@
 // Prints the files that differ between two versions of a site.
 
 import { sizeText } from '../../base/bytes.ts'
+import { counted } from '../../base/text/counted.ts'
 import type { FileChange } from '../../client/publish/compare-versions.ts'
 import type { Terminal } from '../terminal.ts'
-import { counted } from './publication-options.ts'
 
 const marks = { added: ['green', '+'], changed: ['yellow', '~'], removed: ['red', '-'] } as const
 

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { counted, listed } from '../../base/text/counted.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-origin.ts'
@@ -11,13 +12,7 @@ import { findEdges } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
-import {
-  counted,
-  listed,
-  type PublishingOptions,
-  printAddresses,
-  sessionOptions,
-} from './publication-options.ts'
+import { type PublishingOptions, printAddresses, sessionOptions } from './publication-options.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fallbacks'> {

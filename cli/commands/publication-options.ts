@@ -1,6 +1,5 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
-import * as words from '../../base/text/counted.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
@@ -41,8 +40,6 @@ export function sessionOptions(
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
   }
 }
-
-export const { counted, listed } = words
 
 /**
  * Browsers do not know the names of a devnet, but find it below `localhost`. Encrypted sites work there without HTTPS,

@@ -5,6 +5,7 @@ import { setFlagsFromString } from 'node:v8'
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { withMigrations } from '../../client/databases/migrate-first.ts'
@@ -37,8 +38,6 @@ import type { ImportOptions } from './import-site.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
   browserUrl,
-  counted,
-  listed,
   type PublishingOptions,
   printAddresses,
   sessionOptions,

@@ -1,6 +1,7 @@
 // `inxt purge` and `inxt key purge`: remove cached responses of a site's origins, by a command or from an application.
 
 import { Fault } from '../../base/fault.ts'
+import { counted, listed } from '../../base/text/counted.ts'
 import {
   makePurgeKey,
   purgeKeyDaysMax,
@@ -14,7 +15,6 @@ import { siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { markFailed } from '../standard-streams.ts'
 import { createTerminal, durationText, printJson, printWarning } from '../terminal.ts'
-import { counted, listed } from './publication-options.ts'
 
 interface PurgeOptions extends AccountOptions {
   readonly json: boolean

@@ -4,10 +4,11 @@ import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
+import { counted, listed } from '../../base/text/counted.ts'
 import { checkReceipts, parseReceipts, type Receipts } from '../../client/publish/receipts.ts'
 import { type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
-import { counted, listed, timeText } from './publication-options.ts'
+import { timeText } from './publication-options.ts'
 
 type Published = Receipts & { readonly name: string; readonly root: string }
 

@@ -2,6 +2,7 @@
 
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { counted } from '../../base/text/counted.ts'
 import {
   readStatistics,
   type SiteStatistics,
@@ -13,7 +14,7 @@ import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../terminal.ts'
-import { counted, timeText } from './publication-options.ts'
+import { timeText } from './publication-options.ts'
 
 const barColumns = 30
 const rowsShown = 20

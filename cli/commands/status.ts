@@ -2,6 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { counted } from '../../base/text/counted.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -16,7 +17,6 @@ import { markFailed } from '../standard-streams.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
 import { openForChecks } from '../viewpoint.ts'
 import { printDelegation } from './network/delegation.ts'
-import { counted } from './publication-options.ts'
 
 interface StatusOptions extends NetworkOptions {
   json: boolean

@@ -16,7 +16,7 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
     ['version.diff', { before: '.', after: '..' }],
     ['version.promote', { site, version, folder: '/etc' }],
     ['version.rollback', { site, version, network: { rpc: 'http://127.0.0.1:1' } }],
-    ['site.follow-output', { site, wallet: 'other.json' }],
+    ['site.followOutput', { site, wallet: 'other.json' }],
     ['origin.connect', { site, origin: 'https://example.com', ca: '/etc/hosts' }],
     ['origin.purge', { site, urls: Array.from({ length: 501 }, () => '/') }],
     ['site.statistics', { sites: [site], days: 401 }],

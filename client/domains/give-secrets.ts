@@ -62,7 +62,7 @@ export async function recipientsOf(chain: OpenChain, domain: string, admitted: A
   await using channel = await PrivateEdges.open(chain)
   const chosen = rendezvous(domain, admitted, recipientsMax)
   const proofs = await Promise.all(chosen.map(address => channel.prove({ address }).catch(withoutFault)))
-  const peers = proofs.flatMap(proof => (proof === undefined || proof.isEarlier ? [] : proof.peer))
+  const peers = proofs.flatMap(proof => proof?.peer ?? [])
   if (peers.length > 0) return peers
   throw new Fault('net/unreachable', `none of the admitted edges answers: ${admitted.join(', ')}`)
 }

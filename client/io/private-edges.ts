@@ -19,8 +19,6 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 /** The edge that has proved its key at an address. */
 export interface ProvenEdge {
   readonly peer: PeerId
-  /** An edge without the channel proves nothing. */
-  readonly isEarlier: false
 }
 
 type Edge = { readonly address: string }
@@ -63,7 +61,7 @@ export class PrivateEdges implements AsyncDisposable {
   async prove({ address }: Edge): Promise<ProvenEdge> {
     return this.#tryKeys(address, async peer => {
       ;(await this.#channel.connect(peer, 'api')).destroy()
-      return { peer, isEarlier: false }
+      return { peer }
     })
   }
 

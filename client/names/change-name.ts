@@ -1,6 +1,7 @@
 // Changes a name by transactions: renewal, transfer, and taking its site offline.
 
 import { Fault } from '../../base/fault.ts'
+import { counted } from '../../base/text/counted.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { revertOf } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../registry-contract/io/wallet/encode-name-calls.ts'
@@ -93,10 +94,6 @@ export function dayText(at: number): string {
   return at > instantMax ? 'an unlimited date' : new Date(at).toISOString().slice(0, 10)
 }
 
-export function yearsText(years: number): string {
-  return years === 1 ? '1 year' : `${years} years`
-}
-
 /** Extends the term of a name on an open network. Anybody may pay. Faults: input/invalid, wallet/*, chain/*. */
 export function renewName(request: RenewRequest): Promise<ChangedName> {
   const { years, withinDays: within } = request
@@ -111,7 +108,7 @@ export function renewName(request: RenewRequest): Promise<ChangedName> {
     session.wallet.print?.(await registrar.calls.approveAndRenew(name.label, years))
     const { rent } = await registrar.price(name.label, years)
     const call = await registrar.calls.renew(name.label, years)
-    const term = yearsText(years)
+    const term = counted(years, 'year')
     const done = `${name.label} is renewed for ${term}`
     const attempt = renewalAttempt(call, name.label, years)
     const what =

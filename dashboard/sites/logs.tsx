@@ -66,7 +66,7 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
       received = []
       if (added.length > 0) setLines(before => [...added, ...before].slice(0, linesMax))
     }, drawMs)
-    const operation: OperationName = kind === 'output' ? 'site.follow-output' : 'site.follow-requests'
+    const operation: OperationName = kind === 'output' ? 'site.followOutput' : 'site.followRequests'
     const input: InputOf<typeof operation> = { site: name }
     act(
       'operation',

@@ -243,7 +243,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
         label="Revoke all"
         title="Revoke all purge keys"
         isDangerous
-        operation="purge-key.revoke"
+        operation="purgeKey.revoke"
         input={() => ({ site: name })}
         command={() => ({ command: 'key purge', arguments: [name], options: { revoke: true } })}
         done="All purge keys are revoked."
@@ -255,7 +255,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
         label="New purge key"
         title="Make a purge key"
         confirm="Make the key"
-        operation="purge-key.new"
+        operation="purgeKey.create"
         input={() => ({ site: name, days: 365 })}
         command={() => ({ command: 'key purge', arguments: [name] })}
         done={({ key, url, untilAt }) => (

@@ -79,7 +79,7 @@ function RevokeLinks({ name }: { readonly name: string }) {
       title="Revoke all links to previews"
       confirm="Revoke"
       isDangerous
-      operation="preview-link.revoke"
+      operation="previewLink.revoke"
       input={() => ({ site: name })}
       command={() => ({ command: 'preview-link', arguments: [name], options: { revoke: true } })}
       done="The links have ended."

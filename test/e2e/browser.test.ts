@@ -111,7 +111,7 @@ describe('a browser', { skip: missing }, () => {
       errorCodeOf(dashboard, token, { name: 'site.statistics', input: { sites, days: 7 } })
     assert.equal(await statistics('one', 'two'), undefined)
     assert.equal(await statistics('one', 'shop'), 'access/denied')
-    for (const name of ['site.follow-output', 'secret.list', 'value.list'] as const)
+    for (const name of ['site.followOutput', 'secret.list', 'value.list'] as const)
       assert.equal(
         await errorCodeOf(dashboard, token, { name, input: { site: 'shop' } }),
         'access/denied',

@@ -1,11 +1,11 @@
 // `inxt app status`: the machines of an application, its services, and their last exits.
 
 import type { ApplicationResponse } from '../../../base/api/hosting.ts'
+import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../../terminal.ts'
-import { counted } from '../publication-options.ts'
 
 const exitsMax = 10
 

@@ -1,6 +1,7 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
 import { Fault, isFault } from '../../../base/fault.ts'
+import { counted } from '../../../base/text/counted.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import {
@@ -12,7 +13,6 @@ import {
   requireHolder,
   transferName,
   unpublish,
-  yearsText,
 } from '../../../client/names/change-name.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
@@ -88,7 +88,7 @@ export async function nameRegister(
     const expenses = [
       { what: 'commit', gas: gas.commit, inxt: 0n },
       {
-        what: `${durationText(restMs)} later: register for ${yearsText(years)}`,
+        what: `${durationText(restMs)} later: register for ${counted(years, 'year')}`,
         gas: gas.register,
         isGuess: true,
         inxt: rent,
@@ -96,7 +96,7 @@ export async function nameRegister(
       ...(premium === 0n ? [] : [{ what: 'premium for a recently released name', gas: 0, inxt: premium }]),
     ]
     await confirmExpenses(wallet, expenses, options, await registrar.payment.balance())
-    const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${yearsText(years)}`}`
+    const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${counted(years, 'year')}`}`
     return resultTerminal(options).step(done, report => {
       const words = {
         committing: () => `committing to ${name.label}`,

@@ -1,9 +1,10 @@
 // What `inxt network remove` and `assign` say before they move names and domains, in a network that is no team.
 
+import { listed } from '../../../base/text/counted.ts'
 import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { listed, timeText } from '../publication-options.ts'
+import { timeText } from '../publication-options.ts'
 
 export interface Parties {
   readonly leaver: string

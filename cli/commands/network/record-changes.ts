@@ -2,6 +2,7 @@
 
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
+import { listed } from '../../../base/text/counted.ts'
 import { checkDelegation, type DelegationCheck } from '../../../client/checks/delegation.ts'
 import { checkGlue, type GlueCheck } from '../../../client/checks/glue.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -9,7 +10,6 @@ import type { Addresses } from '../../../registry-contract/deployment/contract-a
 import { readTeam } from '../../../registry-contract/io/read-team.ts'
 import type { Rpc } from '../../../registry-contract/io/rpc-endpoint.ts'
 import { printWarning, type Terminal } from '../../terminal.ts'
-import { listed } from '../publication-options.ts'
 import { printDelegation } from './delegation.ts'
 
 export interface RecordChanges extends GlueCheck {

@@ -1,11 +1,11 @@
 // What `inxt network remove` says before it removes a member from a team.
 
+import { listed } from '../../../base/text/counted.ts'
 import type { EndingServices } from '../../../client/team/ending-services.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { listed } from '../publication-options.ts'
 import { expiryLines } from './inheritance-text.ts'
 
 type Removal = RemovalPlan & EndingServices

@@ -1,7 +1,7 @@
 // The rights of a member in words.
 
+import { listed } from '../../../base/text/counted.ts'
 import type { ListedMember } from '../../../client/team/members.ts'
-import { listed } from '../publication-options.ts'
 
 type Rights = Pick<ListedMember, 'role' | 'sites'> & Partial<Pick<ListedMember, 'domains'>>
 

@@ -5,6 +5,7 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
+import { counted } from '../../../base/text/counted.ts'
 import type { NearestEdge, ServicesQuery } from '../../../client/discovery/edge-requests.ts'
 import { nearestEdge, readServices } from '../../../client/discovery/edge-requests.ts'
 import {
@@ -39,7 +40,7 @@ import {
   quiet,
   type Terminal,
 } from '../../terminal.ts'
-import { counted, type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
+import { type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
 import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
 
 export interface RegisterOptions extends PublishingOptions {

@@ -1,5 +1,6 @@
 // `inxt team move`: hands the data of a site over to a team, and transfers its name.
 
+import { listed } from '../../../base/text/counted.ts'
 import { offerHandOver } from '../../../client/names/hand-over.ts'
 import { findTeam } from '../../../client/team/open-teams.ts'
 import { type MovePlan, planMove } from '../../../client/team/plan-move.ts'
@@ -8,7 +9,6 @@ import { confirmExpenses } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
-import { listed } from '../publication-options.ts'
 import type { SendingOptions } from '../wallet/send-steps.ts'
 
 /** A call needs at most this much more gas after the transfer: for new storage, and for the check of rights. */

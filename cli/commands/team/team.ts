@@ -1,6 +1,7 @@
 // `inxt team create|join|add|role|remove|members`: the people of a team on an open network.
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
+import { listed } from '../../../base/text/counted.ts'
 import {
   findMember,
   foundedTeam,
@@ -25,7 +26,6 @@ import { sendConfirmed } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
-import { listed } from '../publication-options.ts'
 import type { SendingOptions } from '../wallet/send-steps.ts'
 
 export async function teamCreate(name: string, options: SendingOptions): Promise<void> {

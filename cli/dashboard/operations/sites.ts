@@ -27,11 +27,11 @@ export const siteOperations = {
     input: { sites: listOf(site), days: whole(1, statisticsDaysMax), details: flag },
     run: (input, { request }) => readStatistics({ ...input, ...request }),
   }),
-  'site.follow-output': operation({
+  'site.followOutput': operation({
     input: { site },
     run: (input, { request, signal, onLines }) => followLogs({ ...input, ...request, signal, onLines }),
   }),
-  'site.follow-requests': operation({
+  'site.followRequests': operation({
     input: { site },
     run: (input, { request, signal, onLines }) => followRequests({ ...input, ...request, signal, onLines }),
   }),
@@ -55,7 +55,7 @@ export const siteOperations = {
     input: { site, version: cid },
     run: (input, { request }) => rollback({ ...input, ...request }),
   }),
-  'preview-link.revoke': operation({
+  'previewLink.revoke': operation({
     input: { site },
     run: (input, { request }) => revokePreviewLinks({ ...input, ...request }),
   }),
@@ -94,11 +94,11 @@ export const siteOperations = {
     input: { site, urls: purged, prefixes: purged, tags: purged, all: flag },
     run: (input, { request }) => purgeSite({ ...input, ...request }),
   }),
-  'purge-key.new': operation({
+  'purgeKey.create': operation({
     input: { site, days: whole(1, purgeKeyDaysMax) },
     run: (input, { request }) => makePurgeKey({ ...input, ...request }),
   }),
-  'purge-key.revoke': operation({
+  'purgeKey.revoke': operation({
     input: { site },
     run: (input, { request }) => revokePurgeKeys({ ...input, ...request }),
   }),
