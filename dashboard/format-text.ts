@@ -80,8 +80,3 @@ export const hostText = (url: string): string => url.replace(/^https?:\/\/|\/$/g
 /** `0x00ff`. */
 export const hexOf = (bytes: Uint8Array): string =>
   `0x${[...bytes].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
-
-/** Returns a warning if there are edges at which `what` does not apply yet. */
-export function lateEdges(addresses: readonly string[] = [], what = 'the change'): string[] {
-  return addresses.length === 0 ? [] : [`These edges have not confirmed ${what} yet: ${addresses.join(', ')}`]
-}

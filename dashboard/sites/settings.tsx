@@ -4,8 +4,9 @@ import { neverExpires } from '../../base/text/name-expiry.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { dayText, lateEdges } from '../format-text.ts'
+import { dayText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
+import { lateEdgeTexts, textIf } from '../team/outcome.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
 
@@ -88,8 +89,8 @@ function Transfer({ site: { name } }: SiteProps) {
       command={commands}
       done={`${name} is transferred.`}
       warningsOf={({ offer, applied }) => [
-        ...lateEdges(offer?.unconfirmed, 'the hand-over'),
-        ...lateEdges(applied?.unconfirmedEdges),
+        ...textIf(offer?.unconfirmed ?? [], list => `${list} did not confirm the hand-over yet.`),
+        ...lateEdgeTexts(applied ?? {}),
       ]}
     >
       <p>The new owner gets the name with its live version and its zone. Only they can give it back.</p>

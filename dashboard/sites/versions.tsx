@@ -8,7 +8,8 @@ import { Card, SiteLink, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Loading, Problem } from '../controls/states.tsx'
-import { agoText, bytesText, countText, lateEdges, timeText, versionText } from '../format-text.ts'
+import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
+import { lateEdgeTexts } from '../team/outcome.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import { changeLines } from './change-lines.ts'
@@ -83,7 +84,7 @@ function RevokeLinks({ name }: { readonly name: string }) {
       input={() => ({ site: name })}
       command={() => ({ command: 'preview-link', arguments: [name], options: { revoke: true } })}
       done="The links have ended."
-      warningsOf={({ unconfirmed }) => lateEdges(unconfirmed)}
+      warningsOf={({ unconfirmed }) => lateEdgeTexts({ unconfirmedEdges: unconfirmed })}
     >
       <p>Links that were passed on stop working. The previews stay, and this page gets new links to them.</p>
     </OperationButton>

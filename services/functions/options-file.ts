@@ -58,7 +58,6 @@ const keys = [
 const generatedKeys = ['$schema', 'pages', 'answersRest', 'private']
 const valuesMax = 100
 const cronsMax = 10
-/** Names in `env` that every function has. */
 
 const privateCode = v.object({
   keyId: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -134,8 +133,6 @@ function envErrors(env: unknown): string[] {
 function isNames(value: unknown): boolean {
   return Array.isArray(value) && value.length <= valuesMax && value.every(isEnvName)
 }
-
-const _isText = (value: unknown): value is string => typeof value === 'string'
 
 function invalid(errors: readonly string[]): Fault {
   return new Fault('config/invalid', errors.map(error => `${optionsFile}: ${error}`).join('\n'))
