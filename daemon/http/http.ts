@@ -17,6 +17,7 @@ import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
+import { combineRoutes } from '../../services/combine-services.ts'
 import type { Service } from '../../services/host.ts'
 import type { PaymentPart } from '../../services/payments/payments.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
@@ -64,7 +65,7 @@ export interface HttpSources {
   readonly seesDetails: (client: string) => boolean
   /** The site that a domain is bound to. */
   readonly labelOf: (host: string) => string | undefined
-  /** Called back when that changes. */
+  /** Calls `action` when a domain is bound to another site. */
   readonly onDomainsChange: (action: () => void) => void
   /** Content that is served under a host for each CID. Undefined turns that off. */
   readonly subdomains: CidSubdomains | undefined
@@ -81,8 +82,8 @@ export interface HttpSources {
   readonly logs: SiteLogs
   readonly tenures: Tenures
   readonly origins: OriginRules
-  /** Further routes of the edge's own interface. */
-  readonly routes: Routes
+  /** Further routes of the edge's own interface, by the name of their part. */
+  readonly routes: Readonly<Record<string, Routes | undefined>>
   readonly payments: PaymentPart
   /** Called with each measured round trip to a client. */
   readonly onRoundTrip: (client: string, rttMs: number) => void
@@ -93,7 +94,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const { network, content, certificates, subdomains, services, privacy } = sources
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
-  const routes = createRoutes({
+  const ownRoutes = createRoutes({
     status: sources.status,
     seesDetails: sources.seesDetails,
     usage: context.usage,
@@ -121,6 +122,13 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     changeBlocks: sources.changeBlocks,
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
+  })
+  const routes = combineRoutes({
+    'the edge': ownRoutes,
+    'the registry': registryRoutes,
+    'the port check': createPortCheck(),
+    ...sources.routes,
+    'a service': services.routes,
   })
   const stored = contentFor(context, content)
   const served = services.functions?.withGuardedFiles?.(stored) ?? stored
@@ -154,15 +162,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     content: served,
     versions,
     privacy,
-    routes: privacy.guard(
-      sources.health.guard({
-        ...routes,
-        ...sources.routes,
-        ...services.routes,
-        ...createPortCheck(),
-        ...registryRoutes,
-      }),
-    ),
+    routes: privacy.guard(sources.health.guard(routes)),
     gateway: {
       dags: dagsOver(content.blocks.local),
       denied: (cid, path) => (content.denied.has(cid, path) ? 'legal' : undefined),

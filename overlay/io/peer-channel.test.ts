@@ -44,6 +44,13 @@ test('a service learns the key of the caller, and can refuse a subject', async (
   await assert.rejects(a.channel.connect(b.peer, 'other'), /has no service "other"/)
 })
 
+test('a service cannot replace the listener of another one', async () => {
+  await using edges = new TestEdges()
+  const edge = await edges.add()
+  greet(edge)
+  assert.throws(() => greet(edge, true), /two services listen as "greeting"/)
+})
+
 test('a stream that is used again keeps no callback of an earlier timeout', async () => {
   await using edges = new TestEdges()
   const [a, b] = [await edges.add(), await edges.add()]
@@ -75,8 +82,9 @@ test('a peer that is no edge reaches only public services', async () => {
   edges.addresses.delete(stranger.peer)
   greet(edge)
   await assert.rejects(stranger.channel.connect(edge.peer, 'greeting'), /is not a registered edge/)
-  greet(edge, true)
-  assert.match(await text(await stranger.channel.connect(edge.peer, 'greeting', 'hello')), /^hello/)
+  const open = await edges.add()
+  greet(open, true)
+  assert.match(await text(await stranger.channel.connect(open.peer, 'greeting', 'hello')), /^hello/)
 })
 
 test('only the edge itself can say that it is of an earlier version', async () => {
@@ -184,7 +192,11 @@ test('a request fails when its connection breaks or its time is over, and the ne
   for (const connection of b.host.node.getConnections()) connection.abort(new Error('broken'))
   await failed
   assert.equal(fromUtf8(await requests.ask(b.peer, utf8('again'))), 'again')
-  await assert.rejects(requestsOf(a, request => request, 200).ask(b.peer, new Uint8Array()), unreachable)
+  const impatient = await edges.add()
+  await assert.rejects(
+    requestsOf(impatient, request => request, 200).ask(b.peer, new Uint8Array()),
+    unreachable,
+  )
 })
 
 test('strangers of one network get a part of the streams, and an edge has one stream of requests', async () => {

@@ -12,7 +12,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
+import { assert, Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
@@ -91,7 +91,9 @@ export class PeerChannel {
     })
   }
 
+  /** A second service with the same name fails an assertion. */
   listen(name: string, service: ChannelService): void {
+    assert(!this.#services.has(name), `two services listen as "${name}" on the channel`)
     this.#services.set(name, service)
   }
 

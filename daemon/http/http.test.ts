@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import type { ServiceContext } from '../edge-context.ts'
+import { type HttpSources, openHttp } from './http.ts'
+
+/** The edge has only what it needs to make its table of routes. */
+function openWith(route: string): Promise<void> {
+  const onChange = (): void => {}
+  const sources = {
+    network: { onChange, overlay: {}, follower: { registry: {} } },
+    content: { onDenyListChange: onChange, blocks: {} },
+    payments: { onChange },
+    otherVersions: {},
+    routes: { health: { 'GET /inxt/condition': {} } },
+    services: { routes: { [route]: {} } },
+  }
+  const context = { settings: settingsFrom([]), folder: 'data' }
+  return openHttp(context as ServiceContext, sources as unknown as HttpSources)
+}
+
+test('an edge does not start if a service has one of its routes', async () => {
+  for (const [route, owner] of [
+    ['GET /inxt/status', 'the edge'],
+    ['GET /inxt/holders/<root>', 'the edge'],
+    ['GET /inxt/edges', 'the registry'],
+    ['GET /inxt/condition', 'health'],
+  ] as const)
+    await assert.rejects(openWith(route), new RegExp(`${owner} and a service both add ${route}`))
+})
