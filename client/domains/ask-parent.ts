@@ -12,6 +12,8 @@ import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 export interface Parent {
   /** It is false if no edge got an answer, or if the edges disagree. */
   readonly isClear: boolean
+  /** No edge answered, so the other fields say nothing. */
+  readonly isUnanswered?: boolean
   readonly hosts: readonly NameServer[]
   /** These are the RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
@@ -53,6 +55,7 @@ export async function askParent(
   const others = hosts.filter(host => !isOurs(host)).flatMap(({ addresses }) => addresses.filter(isAgreed))
   return {
     isClear,
+    isUnanswered: answers.length === 0,
     hosts,
     ds: ds.map(text => fromHex(text)!),
     isDelegated: hosts.some(isOurs),

@@ -106,7 +106,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
 
 export interface ReleaseRequest extends SignedRequest {
   readonly domain: string
-  /** The domain is released even if its mail depends on the edges. */
+  /** The domain is released even if its mail depends on the edges, or if no edge can say whether it does. */
   readonly dropMx?: boolean | undefined
 }
 
@@ -118,7 +118,7 @@ export interface DomainRelease {
   readonly isOfTeam: boolean
 }
 
-/** Withdraws the claim to a domain. Faults: dns/drops-mail, access/denied, wallet/*, chain/*. */
+/** Withdraws the claim to a domain. Faults: dns/drops-mail, access/denied, net/*, wallet/*, chain/*. */
 export async function releaseDomain(request: ReleaseRequest): Promise<DomainRelease> {
   const domain = requireDomain(request.domain)
   await using chain = await openChainOf(request, request.network.edges)

@@ -8,13 +8,30 @@ import { keyTag } from '../../resolver/dnssec/dnskey.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import type { Parent } from './ask-parent.ts'
+import type { PublishedFile } from './published-file.ts'
+
+export interface Advice {
+  readonly meaning?: string
+  readonly hint?: string
+}
+
+export const uncheckedMail: Advice = {
+  meaning: 'It is unknown whether the domain would lose its mail, so nothing was changed.',
+  hint: 'Try again when `inxt status` shows the edges, or use --drop-mx to go on without this check.',
+}
+
+/** A file that cannot be read has no `sets`, and would pass every check. Fault content/missing. */
+export function requireReadable(domain: string, file: PublishedFile | undefined, advice: Advice): void {
+  if (file !== undefined && file.zone === undefined)
+    throw new Fault('content/missing', `no edge delivers the zone file of ${domain}, ${file.root}`, advice)
+}
 
 /** Throws Fault `dns/drops-mail` if a name loses its MX records. */
 export function requireMailKept(
   domain: string,
   before: readonly RecordSet[],
   after: readonly RecordSet[],
-  advice: { readonly hint?: string } = {},
+  advice: Advice = {},
 ): void {
   const namesOf = (sets: readonly RecordSet[]): Set<string> =>
     new Set(sets.filter(({ type, entries }) => type === 'MX' && entries.length > 0).map(({ name }) => name))

@@ -22,7 +22,7 @@ import { certificatesOf, exposureOf } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
-import { requireMailKept, requireStillValid } from './guard-domain.ts'
+import { requireMailKept, requireReadable, requireStillValid, uncheckedMail } from './guard-domain.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
 import {
   prepareSigning,
@@ -124,6 +124,7 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
   const shown = { domain, difference, changed, warnings }
   request.onPlan?.(shown)
   if (!request.dropMx) {
+    requireReadable(domain, served.file, uncheckedMail)
     requireMailKept(domain, [...served.sets, ...(await mailElsewhere(domain, parent))], draft.recordSets())
     requireOwnMail(domain, bound)
   }

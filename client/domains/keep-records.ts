@@ -1,14 +1,23 @@
 // Keeps a change of a claim from taking the records of its domain away.
 
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { Network } from '../network-profile.ts'
+import { cidOf } from '../publish/point-name.ts'
 import { withRegisteredEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { askParent } from './ask-parent.ts'
-import { dependsOnEdges, requireMailKept } from './guard-domain.ts'
+import {
+  type Advice,
+  dependsOnEdges,
+  requireMailKept,
+  requireReadable,
+  uncheckedMail,
+} from './guard-domain.ts'
 import { authorOf, openZone } from './open-zone.ts'
+import { readPublishedFile } from './published-file.ts'
 import { fileOnChain, keepFileInLog, servedRecords } from './served-records.ts'
 
 interface Claimed {
@@ -16,34 +25,57 @@ interface Claimed {
   readonly label?: string | undefined
 }
 
-/** The zone file on the chain belongs to the site, so a domain that moves to another site must name it in its log. */
+/**
+ * The zone file on the chain belongs to the site, so a domain that moves to another site must name it in its log.
+ * Faults if that file or the log cannot be read: net/unreachable, edge/failed, content/missing.
+ */
 export async function keepZoneOf(claimed: Claimed, chain: OpenChain, wallet: Wallet, network: Network) {
-  const zone = await zoneOf(claimed, chain, network)
-  const file = zone && (await fileOnChain(chain, zone.answering, claimed.label))
-  if (zone && file?.zone === claimed.claim.name)
-    await keepFileInLog(zone, await authorOf(chain, wallet, claimed), file)
+  const { claim, label } = claimed
+  if (label === undefined) return
+  const root = cidOf((await readName(chain.reader, chain.addresses, label)).zonehash)
+  if (root === undefined) return
+  const advice = {
+    meaning: `The zone file of ${label} may have its records, which would be lost. The domain was not moved.`,
+    hint: 'Try again when `inxt status` shows the edges, or release the domain with --drop-mx and claim it again.',
+  }
+  const zone = await zoneOf(claimed, chain, network, advice)
+  if (zone === undefined || zone.log.hasZone) return
+  const file = await readPublishedFile(zone.answering, root)
+  if (!zone.log.settings.published) requireReadable(claim.name, file, advice)
+  if (file.zone === claim.name) await keepFileInLog(zone, await authorOf(chain, wallet, claimed), file)
 }
 
-/** Throws Fault `dns/drops-mail` if the edges are still the name servers of a domain with mail. */
+/**
+ * Throws Fault `dns/drops-mail` if the edges are still the name servers of a domain with mail. Faults if that is
+ * unknown: net/unreachable, edge/failed, content/missing.
+ */
 export async function requireMailMoved(claimed: Claimed, chain: OpenChain, network: Network): Promise<void> {
-  const zone = await zoneOf(claimed, chain, network)
+  const zone = await zoneOf(claimed, chain, network, uncheckedMail)
   if (zone === undefined) return
   const { answering, log } = zone
-  const { sets } = await servedRecords(log.id.domain, log, answering, () =>
+  const { domain } = log.id
+  const { sets, file } = await servedRecords(domain, log, answering, () =>
     fileOnChain(chain, answering, claimed.label),
   )
-  if (sets.some(({ type }) => type === 'MX') && dependsOnEdges(await askParent(answering, log.id)))
-    requireMailKept(log.id.domain, sets, [], {
+  requireReadable(domain, file, uncheckedMail)
+  if (!sets.some(({ type }) => type === 'MX')) return
+  const parent = await askParent(answering, log.id)
+  if (parent.isUnanswered)
+    throw new Fault('net/unreachable', `no edge answers with the name servers of ${domain}`, uncheckedMail)
+  if (dependsOnEdges(parent))
+    requireMailKept(domain, sets, [], {
       hint: 'Change the name servers at the registrar first, or use --drop-mx if the domain needs no mail.',
     })
 }
 
-/** Returns undefined if no edge answers. A claim can be changed with the chain alone. */
-export async function zoneOf({ claim }: Claimed, chain: OpenChain, network: Network) {
+/** Returns undefined if the edges know no such claim, and so serve nothing for it. Faults as `openZone`. */
+export async function zoneOf({ claim }: Claimed, chain: OpenChain, network: Network, advice: Advice = {}) {
   try {
     return await openZone(chain, claim, (await withRegisteredEdges(network)).edges)
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
+  } catch (cause) {
+    if (!isFault(cause)) throw cause
+    if (cause.code === 'name/invalid') return undefined
+    const what = `the records of ${claim.name} cannot be read: ${cause.message}`
+    throw new Fault(cause.code, what, { ...advice, cause })
   }
 }

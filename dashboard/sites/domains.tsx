@@ -83,7 +83,7 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
           The edges stop answering for {domain}, with all its records. If they are its name servers, its sites
           and its mail stop working.
         </p>
-        <Check name="dropMx" label="Remove it even if mail still depends on its MX records" />
+        <Check name="dropMx" label="Remove it even if mail may still depend on its MX records" />
       </OperationButton>
     </>
   )
