@@ -17,7 +17,7 @@ import { addedRecords } from './added-records.ts'
 import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
 import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
 import { requireOwnSite } from './change-records.ts'
-import { type RecordChange, recordChangeOf } from './change-zone.ts'
+import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change-zone.ts'
 import { certificatesOf, exposureOf } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
@@ -64,7 +64,7 @@ export interface ImportRequest extends DomainRequest, SigningChoices {
   /** The domain may lose its mail. */
   readonly dropMx?: boolean | undefined
   readonly dryRun?: boolean | undefined
-  /** Receives the plan before anything is changed or refused. */
+  /** Receives the plan before anything is changed or refused. `onWarning` receives the warnings after it. */
   readonly onPlan?: (plan: ImportPlan) => void
 }
 
@@ -129,13 +129,18 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
     requireOwnMail(domain, bound)
   }
   const later: string[] = []
-  const edges = await admissionOf(session, request.edges, text => later.push(text))
+  // A later step may fail, and then there is no result to carry these.
+  const warn = (text: string): void => {
+    later.push(text)
+    request.onWarning?.(text)
+  }
+  const edges = await admissionOf(session, request.edges, warn)
   const isToSign =
     !zone.log.settings.signing || !zone.log.hasZone
       ? await wantsSigning(session, parent, edges !== undefined, request)
       : false
   if (author === undefined) return { ...shown, warnings: [...warnings, ...later], stored: undefined }
-  later.push(...(await publishOrigins(session, plan.origins, request)))
+  await publishOrigins(session, plan.origins, { ...request, onWarning: warn })
   const prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined
   const result = await zone.change(author, 'import', next => {
     plan.edit(next)
@@ -143,11 +148,13 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
     if (prepared !== undefined) next.extras.signing = prepared.signing
     else if (next.log.settings.signing && !next.log.hasZone) next.extras.signing = null
   })
+  for (const text of unconfirmedWarnings(result)) warn(text)
   await prepared?.commit()
   // A repeated import shows the records that the move still needs.
   const signing = prepared?.signing ?? (parent.isDelegated ? undefined : zone.log.settings.signing)
   const stored: StoredImport = {
-    ...recordChangeOf(domain, result, later),
+    ...recordChangeOf(domain, result),
+    warnings: later,
     claim,
     servers: await nameServersFor(session),
     isDelegated: parent.isDelegated,
@@ -191,10 +198,9 @@ async function planFor(session: DomainSession, imported: ImportedZone, request: 
 }
 
 async function publishOrigins(session: DomainSession, sites: readonly PlacedSite[], request: ImportRequest) {
-  if (sites.length === 0) return []
-  const warnings = await publishOriginSites(sites, request)
+  if (sites.length === 0) return
+  await publishOriginSites(sites, request)
   await requireShowable(sites, holderOf((await session.claim()).claim), siteOwners(session))
-  return warnings
 }
 
 async function readFile({ zone }: DomainSession, file: string): Promise<ImportedZone> {

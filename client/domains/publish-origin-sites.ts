@@ -5,6 +5,7 @@ import { publishRuleFiles } from '../proxy/publish-rule-files.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
 import type { SiteRights } from '../rights.ts'
+import type { SignedRequest } from '../signed-request.ts'
 import type { OriginSite } from './origin-sites.ts'
 
 export interface PlacedSite extends OriginSite {
@@ -38,18 +39,16 @@ export async function placeOriginSite(site: OriginSite, owners: SiteOwners): Pro
   })
 }
 
-/** Returns warnings. Faults: those of `publishFolder`. */
+/** Faults: those of `publishFolder`. */
 export async function publishOriginSites(
   sites: readonly PlacedSite[],
-  options: SessionOptions,
-): Promise<string[]> {
-  const warnings: string[] = []
+  { onWarning, ...options }: SessionOptions & Pick<SignedRequest, 'onWarning'>,
+): Promise<void> {
   for (const { label, files } of sites.filter(({ isPublished }) => !isPublished)) {
     const source = { message: 'Forward requests to the origin' }
     const { refusedBy } = await publishRuleFiles(files, { ...options, name: label, source })
-    if (refusedBy.length > 0) warnings.push(`These edges refuse the site ${label}: ${refusedBy.join(', ')}`)
+    if (refusedBy.length > 0) onWarning?.(`These edges refuse the site ${label}: ${refusedBy.join(', ')}`)
   }
-  return warnings
 }
 
 /** On an open network, a new name belongs to the member who registers it, and not to the team. Fault input/invalid. */

@@ -57,7 +57,6 @@ export async function domainImport(
     if (options.json) for (const text of warnings) printWarning(text)
     throw error
   })
-  for (const text of result.warnings.slice(warnings.length)) printWarning(text)
   const { domain, difference, changed, stored } = result
   if (stored === undefined) {
     if (options.json) printJson({ domain, change: null, difference, changed, warnings })
