@@ -6,6 +6,7 @@ import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/he
 import { type Action, actions, may } from '../registry-contract/names/rights.ts'
 import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import type { TeamRole } from '../registry-contract/names/team-change.ts'
+import { inBatches } from './payments/paid-edges.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import { teamsOf } from './team/open-teams.ts'
@@ -27,18 +28,14 @@ export interface OwnSite {
   readonly domains: readonly string[]
 }
 
-/** Outside a private team, `countMax` keeps the newest names of each owner. Faults of the chain. */
-export async function ownSites(
-  chain: OpenChain,
-  account: string,
-  countMax = Number.POSITIVE_INFINITY,
-): Promise<OwnSite[]> {
+/** Faults of the chain. */
+export async function ownSites(chain: OpenChain, account: string): Promise<OwnSite[]> {
   const owner = account.toLowerCase()
   const team = await readTeam(chain.rpc, chain.addresses)
   if (team?.rosterOf(owner) !== undefined) return teamSites(chain, team, owner)
-  const [own, teams] = await Promise.all([sitesOf(chain, owner, countMax), teamsOf(chain, owner)])
+  const [own, teams] = await Promise.all([sitesOf(chain, owner), teamsOf(chain, owner)])
   for (const { address, roster, rights } of teams)
-    for (const site of await sitesOf(chain, address, countMax)) {
+    for (const site of await sitesOf(chain, address)) {
       const allows = (action: Action): boolean =>
         may(rights, owner, action, { label: site.name, owner: address }, Date.now())
       if (site.isOwner && actions.some(allows))
@@ -47,18 +44,16 @@ export async function ownSites(
   return own.sort((a, b) => a.name.localeCompare(b.name))
 }
 
-async function sitesOf(chain: OpenChain, owner: string, countMax: number): Promise<OwnSite[]> {
+async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
   const { rpc, addresses } = chain
   const [names, claimed] = await Promise.all([
-    namesHeldBy(chain, owner, countMax),
+    namesHeldBy(chain, owner),
     domainsClaimedBy(rpc, addresses, owner),
   ])
-  const domains = await Promise.all(
-    claimed.map(async domain => {
-      const own = (await listClaims(chain, domain)).find(({ claim }) => holderOf(claim) === owner)
-      return { domain, site: own?.claim.site }
-    }),
-  )
+  const domains = await inBatches(claimed, async domain => {
+    const own = (await listClaims(chain, domain)).find(({ claim }) => holderOf(claim) === owner)
+    return { domain, site: own?.claim.site }
+  })
   return names.map(({ label, node, owner: holder, expiresAt, contenthash }) => ({
     name: label,
     isOwner: holder === owner,

@@ -4,8 +4,8 @@
 //   GET /network                   the edges in short
 //   GET /why?name=&client=         which edges DNS names for a client
 //   GET /site?name=                the versions of a site, and who stores the live one
-//   GET /sites?owner=              up to 200 sites that an account has a right to
-//   GET /site-page?owner=&search=&first=  a page of all of them; /own-site?owner=&name= returns one
+//   GET /sites?owner=              the sites that an account has a right to
+//   GET /site-page?owner=&search=&first=  a page of them; /own-site?owner=&name= returns one
 //   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
 //   GET /account?address=          balance and bills of an owner; without an address that of the wallet

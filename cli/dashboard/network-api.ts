@@ -91,11 +91,11 @@ export class NetworkAnswers {
     }
   }
 
-  /** Release 0.2.0 has this list. On an open network it ends at 200 names. The page uses `sitePage`. */
+  /** Release 0.2.0 has this list. The page uses `sitePage`. */
   async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
-    return await this.#withUrls(await ownSites(chain, account, chain.addresses.builtIn ? undefined : 200))
+    return await this.#withUrls(await ownSites(chain, account))
   }
 
   async sitePage(owner: string, search: string, first: string): Promise<SitePage<ListedSite>> {

@@ -5,6 +5,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { inBatches } from '../payments/paid-edges.ts'
 import { listClaims } from '../registry-from-edges.ts'
 import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -69,8 +70,8 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
     readTeam(rpc, addresses),
   ])
   const claimsOfOwner = async (): Promise<ClaimEntry[]> => {
-    const names = (await domainsClaimedBy(rpc, addresses, owner)).slice(0, 4 * domainsMax)
-    return (await Promise.all(names.map(name => listClaims(chain, name)))).flat().map(({ claim }) => claim)
+    const names = await domainsClaimedBy(rpc, addresses, owner)
+    return (await inBatches(names, name => listClaims(chain, name))).flat().map(({ claim }) => claim)
   }
   const all = team?.claims() ?? (await claimsOfOwner().catch(withoutFault)) ?? []
   const own = all.filter(claim => claim.site === node)

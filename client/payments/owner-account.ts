@@ -60,6 +60,8 @@ const daysDefault = 30n
 /** A policy looks at this many of the oldest edges, or at ten for each edge that it wants. */
 const examinedMin = 200
 const approverCount = 3
+/** One transaction accepts at most this many names, so that its gas fits into a block. */
+const acceptedMax = 200
 
 /** A development chain makes blocks only on demand, so the time of its newest block may be old. */
 export async function newestTime({ reader }: Pick<OpenChain, 'reader'>): Promise<number> {
@@ -232,7 +234,7 @@ export class OwnerAccount {
         throw new Fault('input/invalid', `${this.state.payer} does not own the name ${label}.`, {
           hint: `\`inxt name show ${label}\` prints its owner, who alone can pay for it.`,
         })
-    return names.length === 0 ? [] : [this.#terms(`pay for ${names.join(', ')}`, this.#acceptCalls(names, 0))]
+    return this.#acceptances(names, 0)
   }
 
   requireTerms(): void {
@@ -320,13 +322,21 @@ export class OwnerAccount {
     if (names.length > 0) details.push(`The account pays for these names: ${names.join(', ')}`)
     if (from !== 0)
       details.push(`The terms also cover unpaid periods since ${timeText(from)} UTC, 90 days at most.`)
-    const calls = [termsCall({ ...terms, from, pricesMax, caps }), ...this.#acceptCalls(names, from)]
+    const first = this.#acceptCalls(names.slice(0, acceptedMax), from)
+    const calls = [termsCall({ ...terms, from, pricesMax, caps }), ...first]
     const title = `allow ${edges.length === 1 ? 'one edge' : `${edges.length} edges`} to bill`
-    return [{ ...this.#terms(title, calls), details }]
+    return [{ ...this.#terms(title, calls), details }, ...this.#acceptances(names.slice(acceptedMax), from)]
   }
 
   async #unaccepted(): Promise<string[]> {
     return (await this.names()).flatMap(({ name, isAccepted }) => (isAccepted ? [] : name))
+  }
+
+  #acceptances(names: readonly string[], since: number): AccountChange[] {
+    return Array.from({ length: Math.ceil(names.length / acceptedMax) }, (_, i) => {
+      const some = names.slice(i * acceptedMax, (i + 1) * acceptedMax)
+      return this.#terms(`pay for ${some.join(', ')}`, this.#acceptCalls(some, since))
+    })
   }
 
   #acceptCalls(names: readonly string[], since: number): string[] {

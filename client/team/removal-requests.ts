@@ -127,7 +127,7 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
     return { isTeam: true, ...parties, ...plan, ...ending }
   }
-  const held = await namesHeldBy(chain, member.account, Number.POSITIVE_INFINITY)
+  const held = await namesHeldBy(chain, member.account)
   const names = held.flatMap(({ owner, label }) => (owner === member.account ? label : []))
   const plan = await planInheritance(chain, { ...member, names: held, isRemoved: true })
   return { isTeam: false, ...parties, ...plan, names }
@@ -166,7 +166,7 @@ async function removeOwner(chain: OpenChain, wallet: Wallet, { member, heir }: O
 }
 
 export async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
-  const names = await namesHeldBy(chain, account, Number.POSITIVE_INFINITY)
+  const names = await namesHeldBy(chain, account)
   return names.flatMap(({ owner, label }) => (owner === account ? label : []))
 }
 

@@ -9,21 +9,18 @@ import { readTeam } from '../read-team.ts'
 import type { Reader } from './contract-reader.ts'
 import { labelOn, logsFrom } from './domain-claim-transactions.ts'
 
-/** An account with more names is a machine's, and needs no list. */
-const namesMax = 200
 /** This many labels are looked up at a time. */
 const together = 20
 
 const topicOf = (account: string): string => `0x${account.slice(2).toLowerCase().padStart(64, '0')}`
 
 /**
- * Names of which the account is owner or delegate now, also those whose term has ended, by label. It looks only at
- * the `countMax` names that the account got last. Faults: `chain/unreachable`, `bytes/malformed`.
+ * Names of which the account is owner or delegate now, also those whose term has ended, by label. The list is
+ * complete: too many events are a Fault. Faults: `chain/unreachable`, `bytes/malformed`.
  */
 export async function namesHeldBy(
   { rpc, reader, addresses }: { readonly rpc: Rpc; readonly reader: Reader; readonly addresses: Addresses },
   account: string,
-  countMax = namesMax,
 ): Promise<LabelledName[]> {
   const topic = topicOf(account)
   // Registrations and delegates have the account in the third topic, transfers have the receiver in the fourth.
@@ -37,7 +34,7 @@ export async function namesHeldBy(
     if (event === undefined || !('node' in event)) continue
     labels.set(event.node, event.event === 'NameRegistered' ? event.label : labels.get(event.node))
   }
-  const waiting = [...labels].slice(-countMax)
+  const waiting = [...labels]
   const found: (string | undefined)[] = []
   while (waiting.length > 0) {
     const next = waiting.splice(0, together).map(([node, known]) => known ?? labelOn(rpc, addresses, node))
@@ -56,5 +53,5 @@ export async function domainsClaimedBy(rpc: Rpc, addresses: Addresses, account: 
     return event?.event === 'DomainClaimed' ? [event.name] : []
   })
   const held = (await readTeam(rpc, addresses))?.claims().filter(claim => holderOf(claim) === account) ?? []
-  return [...new Set([...names, ...held.map(({ name }) => name)])].slice(-namesMax).sort()
+  return [...new Set([...names, ...held.map(({ name }) => name)])].sort()
 }

@@ -58,14 +58,12 @@ describe('registrar', () => {
     assert.equal(expiresAt, (await nowMs()) + 730 * dayMs)
   })
 
-  test('the list of the names of an account is complete on request', async () => {
+  test('the list of the names of an account is complete', async () => {
     const registrar = await chain.registrar(8)
     for (const label of ['held-a', 'held-b']) await registrar.register(label)
     const source = { ...chain, reader: await chain.wallet(8) }
-    const labels = async (countMax: number) =>
-      (await namesHeldBy(source, registrar.address, countMax)).map(({ label }) => label)
-    assert.deepEqual(await labels(1), ['held-b'])
-    assert.deepEqual(await labels(Number.POSITIVE_INFINITY), ['held-a', 'held-b'])
+    const labels = (await namesHeldBy(source, registrar.address)).map(({ label }) => label)
+    assert.deepEqual(labels, ['held-a', 'held-b'])
   })
 
   test('an interrupted registration continues with its commitment', async () => {
