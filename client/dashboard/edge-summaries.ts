@@ -29,6 +29,8 @@ export interface EdgeFigures {
   readonly sites: number
   readonly certificates: number
   readonly deniedSites: number
+  /** The names of the refused sites. There are fewer than `deniedSites` if the edge did not list them all. */
+  readonly deniedLabels: readonly string[]
   /** These sites keep answering with server errors. Only the edges of a private network watch for that. */
   readonly brokenSites: readonly string[]
   readonly closedPorts: readonly string[]
@@ -57,6 +59,7 @@ interface EdgeReport {
   readonly edge: Pick<NetworkEdge, 'number' | 'address' | 'httpPort' | 'httpsPort'>
   /** It is undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
+  readonly deniedLabels?: readonly string[] | undefined
 }
 
 export function summarizeEdges(
@@ -69,7 +72,7 @@ export function summarizeEdges(
 }
 
 function overviewOf(
-  { edge, status }: EdgeReport,
+  { edge, status, deniedLabels = [] }: EdgeReport,
   reports: readonly EdgeReport[],
   isPrivate: boolean,
 ): EdgeOverview {
@@ -83,12 +86,12 @@ function overviewOf(
     address,
     httpPort,
     httpsPort,
-    report: status && figuresOf(status, isPrivate),
+    report: status && { ...figuresOf(status, isPrivate), deniedLabels },
     seen: { alive, by },
   }
 }
 
-function figuresOf(status: EdgeStatus, isPrivate: boolean): EdgeFigures {
+function figuresOf(status: EdgeStatus, isPrivate: boolean): Omit<EdgeFigures, 'deniedLabels'> {
   const {
     version,
     startedAt,

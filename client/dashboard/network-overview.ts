@@ -1,11 +1,14 @@
 // What the dashboard shows of a network: the reports of its edges in short, and the versions of a site.
 
+import { edgeApi } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import type { Network } from '../network-profile.ts'
 import type { FileChange } from '../publish/compare-versions.ts'
 import type { PublicationPlan } from '../publish/dry-run.ts'
 import type { DescribedVersion, SitePreview } from '../publish/version-history.ts'
-import { edgeReports } from '../status.ts'
+import { type EdgeReport, edgeReports } from '../status.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import type { AccountSite } from './site-pages.ts'
 
@@ -96,5 +99,15 @@ export interface PlanOverview
 }
 
 export async function networkOverview(network: Network): Promise<NetworkOverview> {
-  return summarizeEdges(network.suffix, await edgeReports(network), network.addresses?.builtIn !== undefined)
+  const reports = await Promise.all((await edgeReports(network)).map(withDeniedLabels))
+  return summarizeEdges(network.suffix, reports, network.addresses?.builtIn !== undefined)
+}
+
+const timeoutMs = 3000
+
+/** The status only counts the sites that the operator refuses. */
+async function withDeniedLabels(report: EdgeReport) {
+  if (!report.status?.content.deniedSites) return report
+  const condition = await callEdge(report.edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
+  return { ...report, deniedLabels: condition?.withdrawal.deniedSites }
 }

@@ -6,6 +6,7 @@ import { Badge } from '../controls/states.tsx'
 import { durationText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer } from '../use-polling.tsx'
+import { type Serving, servingOf } from './serving-state.ts'
 
 export interface SiteProps {
   readonly site: ListedSite
@@ -23,20 +24,20 @@ export interface Content {
 
 export const isPublished = ({ cid, follows }: Content): boolean => cid !== null || follows !== undefined
 
-/** Returns the addresses of the edges at which the site keeps answering with server errors. */
-export function useBrokenAt(site: ListedSite): string[] {
+/** Returns undefined for a site that is not published. */
+export function useServing(site: ListedSite): Serving | undefined {
   const { edges } = useNetwork()
-  if (!isPublished(site)) return []
-  return edges.flatMap(({ address, report }) => (report?.brokenSites.includes(site.name) ? address : []))
+  return isPublished(site) ? servingOf(site.name, edges) : undefined
 }
 
 export function SiteState({ site }: Pick<SiteProps, 'site'>) {
-  const isBroken = useBrokenAt(site).length > 0
+  const state = useServing(site)?.state ?? 'Not published'
   const leftMs = site.expiresAt - Date.now()
   if (leftMs < 0) return <Badge tone="bad">Expired</Badge>
-  if (isBroken) return <Badge tone="bad">Broken</Badge>
+  if (state === 'Refused' || state === 'Broken') return <Badge tone="bad">{state}</Badge>
+  if (state === 'Partly refused') return <Badge tone="warning">{state}</Badge>
   if (leftMs < renewalMs) return <Badge tone="warning">Expires in {durationText(leftMs)}</Badge>
-  return isPublished(site) ? <Badge tone="good">Live</Badge> : <Badge>Not published</Badge>
+  return <Badge tone={state === 'Live' ? 'good' : 'plain'}>{state}</Badge>
 }
 
 export function useVersions({ site, round }: SiteProps) {

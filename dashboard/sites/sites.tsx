@@ -19,7 +19,7 @@ import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
 import { SiteList } from './site-list.tsx'
-import { isPublished, type SiteProps, SiteState, useBrokenAt } from './site-state.tsx'
+import { isPublished, type SiteProps, SiteState, useServing } from './site-state.tsx'
 import { Traffic } from './traffic.tsx'
 import { Values } from './values.tsx'
 import { Versions } from './versions.tsx'
@@ -133,6 +133,7 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
             ))}
         </nav>
         <div class="grid">
+          <RefusedNotice site={site} />
           <BrokenNotice site={site} />
           <Part key={part} {...props} />
         </div>
@@ -141,8 +142,18 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
   )
 }
 
+function RefusedNotice({ site }: Pick<SiteProps, 'site'>) {
+  const addresses = useServing(site)?.deniedAt ?? []
+  if (addresses.length === 0) return null
+  return (
+    <div class="notice problem banner wide" role="status">
+      <p>The site is on the deny list of {addresses.join(', ')}. Only the operator can change that.</p>
+    </div>
+  )
+}
+
 function BrokenNotice({ site }: Pick<SiteProps, 'site'>) {
-  const addresses = useBrokenAt(site)
+  const addresses = useServing(site)?.brokenAt ?? []
   if (addresses.length === 0) return null
   return (
     <div class="notice problem banner wide" role="status">
