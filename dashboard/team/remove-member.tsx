@@ -3,13 +3,14 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedMember } from '../../client/team/members.ts'
 import type { OwnerRemoval, Removal, TeamRemoval } from '../../client/team/removal-requests.ts'
+import { inheritanceWarnings, teamWarnings, type Wording } from '../../client/team/removal-sentences.ts'
 import { Check, Field } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Warnings } from '../controls/states.tsx'
 import { accountText, timeText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
-import { outcomeOf, textIf } from './outcome.tsx'
+import { outcomeOf } from './outcome.tsx'
 
 interface RemoveProps {
   readonly member: ListedMember
@@ -142,10 +143,6 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
     ...dnsKeyTexts(removal),
   ]
   const heirs = others.filter(one => one.role === 'publisher' && one.sites !== 'all')
-  const unread = textIf(
-    removal.unreadSites,
-    list => `No edge answers with the services of ${list}, so they are not listed.`,
-  )
   return (
     <>
       <p>All sites, domains and their data stay with the team. These end:</p>
@@ -156,7 +153,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
           `${isSelf ? 'Your' : 'Their'} ${signatures}`,
         ]}
       />
-      <Warnings texts={[...warningsOf(removal), ...unread]} />
+      <Warnings texts={warningsOf(removal)} />
       {keys.length > 0 && !isSelf && (
         <Check name="keepKeys" label={`Keep the named keys as yours. ${name} may have copies.`} />
       )}
@@ -178,16 +175,6 @@ function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
     domains,
   } = removal
   const passed = domains.map(({ domain }) => domain)
-  const edges = [
-    ...textIf(
-      removal.earlierEdges,
-      list => `${list} runs release 0.3.0, which goes on accepting the signatures of ${name}.`,
-    ),
-    ...textIf(
-      names.length + passed.length > 0 ? removal.silentEdges : [],
-      list => `${list} does not answer. If it runs release 0.3.0, upgrade it before it returns.`,
-    ),
-  ]
   return (
     <>
       <p>Only a new invitation brings {name} back. These end:</p>
@@ -198,7 +185,7 @@ function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
       {passed.length > 0 && (
         <p>The owner of each site gets its domains with their records: {passed.join(', ')}.</p>
       )}
-      <Warnings texts={[...warningsOf(removal), ...edges]} />
+      <Warnings texts={warningsOf(removal)} />
       {names.length > 0 && (
         <Field
           label={`New owner of ${names.join(', ')}`}
@@ -212,32 +199,16 @@ function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
   )
 }
 
+const wording: Wording = { list: items => items.join(', '), time: timeText }
+
 function warningsOf(removal: Removal): string[] {
-  const { name, role } = removal.member
+  const { name } = removal.member
+  const warnings = removal.isTeam
+    ? teamWarnings(removal, wording)
+    : inheritanceWarnings(removal, { leaver: name, names: removal.names }, wording)
+  if (!removal.isLastAdministrator) return warnings
   return [
-    ...(removal.isLastAdministrator
-      ? [
-          `${name} is the last administrator. \`sudo inxt network invite administrator\` on a server makes another.`,
-        ]
-      : []),
-    ...textIf(
-      removal.liveVersions.map(version => version.name),
-      list =>
-        `${name} or one of these keys published the live version of ${list}. ` +
-        'It reads the secrets until another is published.',
-    ),
-    ...removal.expiringZones.map(({ name: zone, endsAtS }) => {
-      const when = endsAtS === null ? 'when its signatures expire' : `at ${timeText(1000 * endsAtS)}`
-      return `${name} signed the zone file of ${zone}. It stops resolving ${when}, unless it is renewed.`
-    }),
-    ...textIf(removal.followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
-    ...textIf(
-      removal.unreadDomains,
-      list => `No edge answers with the records of ${list}, so its keys are not listed.`,
-    ),
-    ...textIf(
-      role === 'edge' ? [] : removal.signedDomains,
-      list => `${list} stays signed. \`inxt domain show\` says who has its keys.`,
-    ),
+    `${name} is the last administrator. \`sudo inxt network invite administrator\` on a server makes another.`,
+    ...warnings,
   ]
 }

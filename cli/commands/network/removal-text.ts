@@ -1,12 +1,12 @@
 // What `inxt network remove` says before it removes a member from a team.
 
-import { listed } from '../../../base/text/counted.ts'
 import type { EndingServices } from '../../../client/team/ending-services.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
+import { sentenceIf, teamWarnings } from '../../../client/team/removal-sentences.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { expiryLines } from './inheritance-text.ts'
+import { wording } from './inheritance-text.ts'
 
 type Removal = RemovalPlan & EndingServices
 
@@ -24,36 +24,23 @@ const keyTexts = ({ keys, deployKeys, dnsKeys }: RemovalPlan): string[] => [
 
 export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices): string[] {
   const { name } = plan.member
-  const lineIf = (items: readonly string[], text: (list: string) => string): string[] =>
-    items.length === 0 ? [] : [text(listed(items))]
   const keys = keyTexts(plan)
   const heading = keepsKeys
     ? `These keys go on working, as yours. ${name} may have copies of them:`
     : `These keys end with ${name}, unless you add --keep-keys:`
   return [
     'All sites, domains and their data stay with the team.',
-    ...(heir === undefined ? [] : lineIf(plan.sites, list => `${heir.name} can change ${list}.`)),
-    ...lineIf(keys, () => heading),
+    ...(heir === undefined
+      ? []
+      : sentenceIf(wording, plan.sites, list => `${heir.name} can change ${list}.`)),
+    ...sentenceIf(wording, keys, () => heading),
     ...keys.map(text => `  ${text}`),
     `Invitations, Redis passwords, purge keys, pinning keys and service registrations that ${name} made end.`,
-    ...lineIf(plan.services, list => `These services end, until another member registers them: ${list}.`),
-    ...lineIf(
-      plan.unreadSites,
-      list => `No edge answers with the services of ${list}, so they are not listed.`,
+    ...sentenceIf(
+      wording,
+      plan.services,
+      list => `These services end, until another member registers them: ${list}.`,
     ),
-    ...expiryLines(plan, name),
-    ...lineIf(plan.followedKeys, list => `${list} follows a key. If that ends, its last version stays.`),
-    ...lineIf(
-      plan.unreadDomains,
-      list => `No edge answers with the records of ${list}, so its keys are not listed.`,
-    ),
-    ...lineIf(
-      plan.member.role === 'edge' ? [] : plan.signedDomains,
-      list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
-    ),
-    ...plan.liveVersions.map(
-      ({ name, root, by }) =>
-        `${by} published the live version of ${name}, ${root}. It reads the secrets until another is published.`,
-    ),
+    ...teamWarnings(plan, wording),
   ]
 }

@@ -1,0 +1,96 @@
+// The warnings before a member is removed or a name is assigned. Commands print them, and the dashboard draws them.
+
+import type { InheritancePlan } from '../plan-inheritance.ts'
+import type { EndingServices } from './ending-services.ts'
+import type { RemovalPlan } from './remove-member.ts'
+
+/** A terminal and a page write lists and times differently. */
+export interface Wording {
+  readonly list: (items: readonly string[]) => string
+  /** `at` is in ms since the epoch. */
+  readonly time: (at: number) => string
+}
+
+export const sentenceIf = (
+  { list }: Pick<Wording, 'list'>,
+  items: readonly string[],
+  text: (list: string) => string,
+): string[] => (items.length === 0 ? [] : [text(list(items))])
+
+export function teamWarnings(plan: RemovalPlan & EndingServices, wording: Wording): string[] {
+  const { name, role } = plan.member
+  return [
+    ...sentenceIf(
+      wording,
+      plan.unreadSites,
+      list => `No edge answers with the services of ${list}, so they are not listed.`,
+    ),
+    ...sentenceIf(
+      wording,
+      plan.followedKeys,
+      list => `${list} follows a key. If that ends, its last version stays.`,
+    ),
+    ...sentenceIf(
+      wording,
+      role === 'edge' ? [] : plan.signedDomains,
+      list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
+    ),
+    ...commonWarnings(plan, name, wording),
+  ]
+}
+
+/** These apply in a network that is no team. The heir gets `names`. */
+export function inheritanceWarnings(
+  plan: InheritancePlan,
+  { leaver, names }: { readonly leaver: string; readonly names: readonly string[] },
+  wording: Wording,
+): string[] {
+  return [
+    ...sentenceIf(
+      wording,
+      plan.followedKeys,
+      list => `${list} follows a key. A pinning key of ${leaver} ends, and its last version stays.`,
+    ),
+    ...sentenceIf(
+      wording,
+      plan.signedDomains,
+      list =>
+        `${list} stays signed. To replace its keys, get the folder that \`inxt domain zone keys\` shows to ${leaver}.`,
+    ),
+    ...commonWarnings(plan, leaver, wording),
+    ...sentenceIf(
+      wording,
+      plan.earlierEdges,
+      list => `${list} runs release 0.3.0, which goes on accepting the signatures of ${leaver}.`,
+    ),
+    ...sentenceIf(
+      wording,
+      names.length + plan.domains.length > 0 ? plan.silentEdges : [],
+      list => `${list} does not answer. If it runs release 0.3.0, upgrade it before it returns.`,
+    ),
+  ]
+}
+
+function commonWarnings(plan: RemovalPlan | InheritancePlan, leaver: string, wording: Wording): string[] {
+  const zones = plan.expiringZones.map(({ name, endsAtS }) => {
+    const when = endsAtS === null ? 'when its signatures expire' : `at ${wording.time(1000 * endsAtS)}`
+    return `${leaver} signed the zone file of ${name}. It stops resolving ${when}, unless it is renewed.`
+  })
+  const renewal =
+    `Get the key folder that \`inxt domain zone keys\` shows to ${leaver}, ` +
+    'and run `inxt domain zone keep` with it.'
+  return [
+    ...zones,
+    ...(zones.length > 0 ? [renewal] : []),
+    ...sentenceIf(
+      wording,
+      plan.unreadDomains,
+      list => `No edge answers with the records of ${list}, so its keys are not listed.`,
+    ),
+    ...plan.liveVersions.map(
+      version =>
+        `${'by' in version ? version.by : leaver} published the live version of ${version.name}, ${version.root}. ` +
+        'It reads the secrets until another is published.',
+    ),
+  ]
+}
