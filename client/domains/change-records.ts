@@ -5,6 +5,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { checkPattern, type Entry } from '../../resolver/changes/change.ts'
+import { differenceLines } from '../../resolver/changes/draft.ts'
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
@@ -17,6 +18,8 @@ import { zoneOpener } from './served-records.ts'
 export interface ChangeRequest extends DomainRequest {
   /** The result shows the difference and the warnings, and nothing is changed. */
   readonly dryRun?: boolean | undefined
+  /** Receives the difference before it is signed. Throw an error to cancel. */
+  readonly onDifference?: (difference: readonly string[]) => void
 }
 
 export interface RecordRequest extends ChangeRequest {
@@ -108,10 +111,14 @@ export async function undoRecordChange(request: UndoRequest): Promise<RecordChan
 function carryOut(
   session: DomainSession,
   note: string,
-  { dryRun }: ChangeRequest,
+  { dryRun, onDifference }: ChangeRequest,
   edit: Edit,
 ): Promise<RecordChange> {
-  return dryRun ? tryChange(session, edit) : changeZone(session, note, edit)
+  if (dryRun) return tryChange(session, edit)
+  return changeZone(session, note, async draft => {
+    await edit(draft)
+    onDifference?.(differenceLines(draft.writes()))
+  })
 }
 
 /** Several addresses are several records. The data of every other type may have spaces. */

@@ -22,7 +22,10 @@ export interface ProxyRequest extends SiteRequest, SessionOptions {
   readonly replace?: boolean
 }
 
-export interface OriginRequest extends SiteRequest, SessionOptions, OriginChange {}
+export interface OriginRequest extends SiteRequest, SessionOptions, OriginChange {
+  /** Receives the settings that are about to be replaced. Throw an error to cancel. */
+  readonly onBefore?: (settings: OriginSettings) => void
+}
 
 /** Publishes a site that forwards every request to a server. Faults: input/invalid, and those of `publish`. */
 export async function proxySite(request: ProxyRequest): Promise<Publication> {
@@ -44,7 +47,9 @@ export async function readOrigin(request: SiteRequest): Promise<OriginSettings> 
 
 /** Publishes a site of `proxySite` with another server or other rules. Faults as `proxySite`. */
 export async function changeOrigin(request: OriginRequest): Promise<Publication> {
-  const files = (await readRuleFiles(request)).changed(request)
+  const before = await readRuleFiles(request)
+  request.onBefore?.(before.settings)
+  const files = before.changed(request)
   const source = { message: 'Change the origin settings' }
   const published = await publishRuleFiles(files, { ...request, name: await siteOf(request), source })
   for (const note of published.ruleNotes) request.onWarning?.(note)

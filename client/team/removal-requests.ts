@@ -13,6 +13,7 @@ import {
   requireTransfersKept,
 } from '../plan-inheritance.ts'
 import { createSteps, type Steps } from '../progress.ts'
+import { digestOf, requireShown } from '../shown-plan.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
@@ -74,8 +75,7 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
     const { member, heir } = removal
     const choices = { heir, keepsKeys: request.keepsKeys }
     requireAllowed(removal, wallet, request)
-    const isHarmless = removal.isTeam ? !needsConsent(removal, choices) : removal.names.length === 0
-    if (!((await request.approve?.(removal)) ?? isHarmless))
+    if (!((await request.approve?.(removal)) ?? isHarmless(removal, choices)))
       throw new Fault('input/declined', 'Nothing was changed.', {
         hint: 'See what ends with `previewRemoval`, and accept it with `approve`.',
       })
@@ -94,6 +94,29 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
     const { invitations } = await listMembers(chain)
     return { removal, names, ...applied, invitations: invitations.map(({ id }) => id) }
   })
+}
+
+export function isHarmless(removal: Removal, choices: team.RemovalChoices): boolean {
+  return removal.isTeam ? !needsConsent(removal, choices) : removal.names.length === 0
+}
+
+/** Leaves out what no preview shows: the chosen heir, and the sites that were searched for services. */
+const consequencesOf = (removal: Removal): object => ({
+  ...removal,
+  heir: undefined,
+  writableSites: undefined,
+})
+
+export const removalDigest = (removal: Removal): string => digestOf(consequencesOf(removal))
+
+/** Throws Fault input/declined unless `shown` is the `removalDigest` of the same consequences. */
+export function requireShownRemoval(shown: string, removal: Removal): void {
+  requireShown(
+    shown,
+    consequencesOf(removal),
+    `What ends with ${removal.member.name} has changed since it was shown.`,
+    'Review it, and confirm again. `inxt network remove --yes` removes a member who keeps making changes.',
+  )
 }
 
 /** An edge is often removed because edges do not answer, so that alone is no reason to ask. */

@@ -36,14 +36,20 @@ interface ButtonProps<Result> {
   readonly children: ComponentChildren
 }
 
-type Lines = readonly string[] | undefined
+interface Review {
+  readonly difference: readonly string[]
+  /** With it, the server refuses to do anything but what was reviewed. */
+  readonly digest?: string
+}
 
 interface OperationButtonProps<Name extends OperationName> extends ButtonProps<ResultOf<Name>> {
   readonly operation: Name
-  /** Several inputs run in order, until one fails. */
-  readonly input: (values: FormValues) => InputOf<Name> | InputOf<Name>[]
-  /** The visitor sees these lines of a difference before anything is saved. */
-  readonly review?: (values: FormValues, perform: Perform) => Lines | Promise<Lines>
+  /** Several inputs run in order, until one fails. `shown` is the digest of the review. */
+  readonly input: (values: FormValues, shown: string) => InputOf<Name> | InputOf<Name>[]
+  /** The visitor sees this difference before anything is saved. */
+  readonly review?: (values: FormValues, perform: Perform) => Review | Promise<Review | undefined>
+  /** The operation may have failed because the dialog is out of date, so this reads its content again. */
+  readonly onFailure?: () => void
 }
 
 export function OperationButton<Name extends OperationName>(props: OperationButtonProps<Name>) {
@@ -70,7 +76,8 @@ function OperationDialog<Name extends OperationName>(
   const form = useRef<HTMLFormElement>(null)
   const hasStarted = useRef(false)
   const [values, setValues] = useState<FormValues>()
-  const [difference, setDifference] = useState<readonly string[]>()
+  const [reviewed, setReviewed] = useState<Review>()
+  const difference = reviewed?.difference
   const [outcome, setOutcome] = useState<{
     readonly shown: ComponentChildren
     readonly warnings: readonly string[]
@@ -80,15 +87,18 @@ function OperationDialog<Name extends OperationName>(
 
   const submit = async (given: FormValues, close: () => void): Promise<void> => {
     if (isBlocked || outcome !== undefined) return
-    if (isToReview) return setDifference(await review(given, action.perform))
+    if (isToReview) return setReviewed(await review(given, action.perform))
     hasStarted.current = true
-    const input = props.input(given)
+    const input = props.input(given, reviewed?.digest ?? '')
     let result: ResultOf<Name> | undefined
     for (const one of Array.isArray(input) ? input : [input]) {
       result = await action.perform(props.operation, one)
       if (result === undefined) break
     }
-    if (result === undefined) return
+    if (result === undefined) {
+      setReviewed(undefined)
+      return props.onFailure?.()
+    }
     const shown = typeof done === 'string' ? done : done(result)
     const warnings = props.warningsOf?.(result) ?? []
     if (typeof shown !== 'string' || action.hasWarned() || warnings.length > 0)
@@ -98,7 +108,7 @@ function OperationDialog<Name extends OperationName>(
   }
   const edited = (): void => {
     setValues(valuesOf(form.current!))
-    setDifference(undefined)
+    setReviewed(undefined)
   }
   // A link in the dialog, or a newer list behind it, also ends the dialog.
   useEffect(() => () => void (hasStarted.current && onChange()), [])

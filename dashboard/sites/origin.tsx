@@ -14,6 +14,8 @@ import { isPublished, type SiteProps } from './site-state.tsx'
 
 interface EditProps extends OriginSettings {
   readonly name: string
+  readonly digest: string
+  readonly reload: () => void
 }
 
 const newVersion = 'The change is published as a new version, so you can roll it back.'
@@ -27,7 +29,7 @@ export function Origin({ site }: SiteProps) {
   const { name } = site
   const settings = useOperation('origin.read', { site: name })
   const found = settings.result
-  const props = found?.isEditable ? { ...found, name } : undefined
+  const props = found?.isEditable ? { ...found, name, reload: settings.reload } : undefined
   const note =
     found &&
     found.origins.length > 0 &&
@@ -107,7 +109,7 @@ function OriginFacts({ origin, rules }: { readonly origin: string; readonly rule
   )
 }
 
-function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
+function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: EditProps) {
   const fields = readFields(rules, origin)
   const changeOf = ({ url = '', host = '', fallbacks = '', healthPath = '', ...boxes }: FormValues) => ({
     url: url.trim() === origin ? undefined : url.trim(),
@@ -128,12 +130,14 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
       confirm="Publish"
       review={values => {
         const { url, text } = changeOf(values)
-        return (url === undefined ? [] : [`- ${origin}`, `+ ${url}`]).concat(changedLines(rules, text))
+        const moved = url === undefined ? [] : [`- ${origin}`, `+ ${url}`]
+        return { difference: [...moved, ...changedLines(rules, text)], digest }
       }}
+      onFailure={reload}
       operation="origin.change"
-      input={values => {
+      input={(values, shown) => {
         const { url, text } = changeOf(values)
-        return { site: name, url, rules: text === rules ? undefined : text }
+        return { site: name, url, rules: text === rules ? undefined : text, shown }
       }}
       command={values => {
         const { url, text } = changeOf(values)
@@ -172,16 +176,17 @@ function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
   )
 }
 
-function EditRules({ name, rules }: EditProps) {
+function EditRules({ name, rules, digest, reload }: EditProps) {
   return (
     <OperationButton
       needs="publish"
       label="Edit the rules"
       title="Edit _proxy.json"
       confirm="Publish"
-      review={({ text = '' }) => changedLines(rules, text)}
+      review={({ text = '' }) => ({ difference: changedLines(rules, text), digest })}
+      onFailure={reload}
       operation="origin.change"
-      input={({ text = '' }) => ({ site: name, rules: text })}
+      input={({ text = '' }, shown) => ({ site: name, rules: text, shown })}
       command={() => ({
         command: 'proxy',
         arguments: [name],

@@ -213,10 +213,8 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
       title={record ? `Edit ${record.name} ${record.type}` : `Add a record to ${domain}`}
       confirm="Save"
       operation="dns.add"
-      input={input}
-      review={async (values, perform) =>
-        (await perform('dns.add', { ...input(values), dryRun: true }))?.difference
-      }
+      input={(values, shown) => ({ ...input(values), shown })}
+      review={(values, perform) => perform('dns.add', { ...input(values), dryRun: true })}
       command={command}
       done="The record is saved."
     >
@@ -291,10 +289,8 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
                   class="small"
                   title={`Undo the change ${id.slice(0, 8)}`}
                   operation="dns.undo"
-                  input={() => ({ domain, change: id })}
-                  review={async (_, perform) =>
-                    (await perform('dns.undo', { domain, change: id, dryRun: true }))?.difference
-                  }
+                  input={(_, shown) => ({ domain, change: id, shown })}
+                  review={(_, perform) => perform('dns.undo', { domain, change: id, dryRun: true })}
                   command={() => ({ command: 'domain dns undo', arguments: [domain, id.slice(0, 16)] })}
                   done="The change is undone."
                 >

@@ -89,9 +89,9 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
               class="small"
               title={key}
               confirm="Save"
-              review={({ value, before }) =>
-                value === undefined || value === before ? [] : [`~ ${key} gets the text above`]
-              }
+              review={({ value, before }) => ({
+                difference: value === undefined || value === before ? [] : [`~ ${key} gets the text above`],
+              })}
               operation="value.put"
               input={({ value = '' }) => ({ site: name, key, value })}
               command={() => ({ command: 'kv put', arguments: [key, name] })}

@@ -19,6 +19,12 @@ interface RemoveProps {
   readonly server: string | undefined
 }
 
+/** The preview in the dialog. The server refuses a removal that would end anything else. */
+interface Shown {
+  readonly digest: string
+  readonly reload: () => void
+}
+
 const edgeText = 'DNS stops naming this server. Remove its records from the parent zone too.'
 
 const signatures = 'invitations, Redis passwords, purge keys, pinning keys and service registrations'
@@ -31,7 +37,7 @@ export function RemoveMember(props: RemoveProps) {
     member: { account, name, role },
     server,
   } = props
-  const [isShown, setShown] = useState(false)
+  const [shown, setShown] = useState<Shown>()
   const signer = server === undefined ? {} : { server }
   return (
     <OperationButton
@@ -39,13 +45,15 @@ export function RemoveMember(props: RemoveProps) {
       class="small"
       title={`Remove ${name}`}
       isDangerous
-      isWaiting={!isShown}
+      isWaiting={shown === undefined}
+      onFailure={() => shown?.reload()}
       operation={server === undefined ? 'member.remove' : 'sequencer.remove'}
       input={({ heir, keepKeys, stopTransfers }) => ({
         member: account,
         heir: heir || undefined,
         keepsKeys: keepKeys !== undefined,
         stopsTransfers: stopTransfers !== undefined,
+        shown: shown!.digest,
         ...signer,
       })}
       command={({ heir, keepKeys, stopTransfers }) => ({
@@ -71,17 +79,17 @@ function Preview({
   members,
   server,
   setShown,
-}: RemoveProps & { readonly setShown: (isShown: boolean) => void }) {
+}: RemoveProps & { readonly setShown: (shown: Shown | undefined) => void }) {
   const preview = useOperation(
     server === undefined ? 'member.previewRemoval' : 'sequencer.previewRemoval',
     { member: account, ...(server !== undefined && { server }) },
     { isKept: false },
   )
-  const isShown = preview.result !== undefined
+  const digest = preview.result?.digest
   useEffect(() => {
-    setShown(isShown)
-    return () => setShown(false)
-  }, [isShown])
+    setShown(digest === undefined ? undefined : { digest, reload: preview.reload })
+    return () => setShown(undefined)
+  }, [digest])
   const others = members.filter(one => one.account !== account)
   return (
     <Read of={preview} what="consequences">

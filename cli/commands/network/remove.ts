@@ -2,7 +2,17 @@
 
 import { openToRead } from '../../../client/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
-import { ownedNames, ownsNames, type Removal, removeMember } from '../../../client/team/removal-requests.ts'
+import {
+  isHarmless,
+  ownedNames,
+  ownsNames,
+  previewRemoval,
+  type Removal,
+  type RemovalRequest,
+  removalDigest,
+  removeMember,
+  requireShownRemoval,
+} from '../../../client/team/removal-requests.ts'
 import { planRemoval, requireNoTransfers } from '../../../client/team/remove-member.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
@@ -24,15 +34,15 @@ interface RemoveOptions extends AdministrationOptions {
 
 export async function networkRemove(typed: string, options: RemoveOptions): Promise<void> {
   const { request, settings } = await administrator(options)
-  const removed = await removeMember({
+  const asked = {
     ...request,
     member: typed,
     heir: options.namesTo,
     keepsKeys: options.keepKeys,
     stopsTransfers: options.stopTransfers,
     discardsCopies: options.discardCopies,
-    approve: removal => approve(removal, options),
-  })
+  }
+  const removed = await removeMember({ ...asked, approve: removal => approve(removal, asked, options) })
   const { removal, names, unconfirmedEdges, invitations } = removed
   const { member } = removal
   warnOfLateEdges(removed)
@@ -47,7 +57,7 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
 }
 
 /** Fault input/declined. */
-async function approve(removal: Removal, options: RemoveOptions): Promise<boolean> {
+async function approve(removal: Removal, request: RemovalRequest, options: RemoveOptions): Promise<boolean> {
   const { member, heir } = removal
   if (removal.isTeam) await confirmRemoval(removal, { heir, keepsKeys: options.keepKeys }, options.yes)
   else
@@ -56,6 +66,9 @@ async function approve(removal: Removal, options: RemoveOptions): Promise<boolea
       { leaver: member.name, heir: heir?.name, names: removal.names },
       options.yes,
     )
+  // The question may have been open for long.
+  if (!options.yes && !isHarmless(removal, { keepsKeys: options.keepKeys }))
+    requireShownRemoval(removalDigest(removal), await previewRemoval(request))
   resultTerminal(options).line()
   return true
 }

@@ -1,11 +1,17 @@
 // Operations on a domain and its records.
 
 import * as v from 'valibot'
-import { addRecord, removeRecord, undoRecordChange } from '../../../client/domains/change-records.ts'
+import {
+  addRecord,
+  type ChangeRequest,
+  removeRecord,
+  undoRecordChange,
+} from '../../../client/domains/change-records.ts'
 import type { RecordChange } from '../../../client/domains/change-zone.ts'
 import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
-import { flag, type OperationContext, operation, site, text, whole } from './operation.ts'
+import { digestOf, requireShown } from '../../../client/shown-plan.ts'
+import { flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const domain = text(255)
 const data = text(65_535)
@@ -15,6 +21,18 @@ const record = { domain, name: text(1024), type: text(32), data, dryRun: flag }
 function withWarnings(change: RecordChange, { request }: OperationContext): RecordChange {
   for (const warning of change.warnings) request.onWarning(warning)
   return change
+}
+
+/** A change is made only with the digest that its dry run has returned. */
+async function reviewed<Input extends { readonly shown?: string | undefined }>(
+  change: (request: NoInfer<Input> & Omit<ChangeRequest, 'domain'>) => Promise<RecordChange>,
+  input: Input,
+  context: OperationContext,
+) {
+  const onDifference = (lines: readonly string[]): void =>
+    requireShown(input.shown, lines, 'The records have changed since the review.')
+  const made = withWarnings(await change({ ...input, ...context.request, onDifference }), context)
+  return { ...made, digest: digestOf(made.difference) }
 }
 
 export const domainOperations = {
@@ -47,8 +65,9 @@ export const domainOperations = {
       isBackup: flag,
       near: v.optional(text(64)),
       insteadOf: v.optional(data),
+      shown: v.optional(shown),
     },
-    run: async (input, context) => withWarnings(await addRecord({ ...input, ...context.request }), context),
+    run: (input, context) => reviewed(addRecord, input, context),
   }),
   'dns.remove': operation({
     input: record,
@@ -56,8 +75,7 @@ export const domainOperations = {
       withWarnings(await removeRecord({ ...input, ...context.request }), context),
   }),
   'dns.undo': operation({
-    input: { domain, change: text(64), dryRun: flag },
-    run: async (input, context) =>
-      withWarnings(await undoRecordChange({ ...input, ...context.request }), context),
+    input: { domain, change: text(64), dryRun: flag, shown: v.optional(shown) },
+    run: (input, context) => reviewed(undoRecordChange, input, context),
   }),
 }

@@ -3,7 +3,13 @@
 
 import * as v from 'valibot'
 import type { SignedRequest } from '../../../client/signed-request.ts'
-import { previewRemoval, removeMember } from '../../../client/team/removal-requests.ts'
+import {
+  previewRemoval,
+  type RemovalRequest,
+  removalDigest,
+  removeMember,
+  requireShownRemoval,
+} from '../../../client/team/removal-requests.ts'
 import {
   inviteMember,
   listChanges,
@@ -14,7 +20,16 @@ import {
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { findNetwork } from '../../open-chain.ts'
 import { edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { flag, listOf, operation, type ServerContext, serverOperation, text, whole } from './operation.ts'
+import {
+  flag,
+  listOf,
+  operation,
+  type ServerContext,
+  serverOperation,
+  shown,
+  text,
+  whole,
+} from './operation.ts'
 
 const name = text(400)
 const roles = ['administrator', 'publisher', 'viewer'] as const
@@ -22,10 +37,24 @@ const sites = v.optional(listOf(name), [])
 const number = v.optional(whole(0, 1_000_000))
 const invitation = { role: v.picklist([...roles, 'edge']), sites, hours: number, uses: number }
 const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{8}$/))
-const removal = { member: name, heir: v.optional(name), keepsKeys: flag, stopsTransfers: flag }
+const removal = { member: name, heir: v.optional(name), keepsKeys: flag, stopsTransfers: flag, shown }
 
-/** The page has shown the preview before it sends the removal. */
-const approve = async (): Promise<boolean> => true
+async function preview(request: RemovalRequest) {
+  const removal = await previewRemoval(request)
+  return { ...removal, digest: removalDigest(removal) }
+}
+
+function removeAsShown({ shown, ...request }: RemovalRequest & { readonly shown: string }) {
+  return removeMember({
+    ...request,
+    async approve(removal) {
+      // The preview comes before the choice, and lists the services of kept keys too.
+      const previewed = request.keepsKeys ? await previewRemoval({ ...request, keepsKeys: false }) : removal
+      requireShownRemoval(shown, previewed)
+      return true
+    },
+  })
+}
 
 async function signedByEdge({ request, server }: ServerContext): Promise<SignedRequest> {
   const { data, settings } = await edgeSettings(server)
@@ -54,11 +83,11 @@ export const memberOperations = {
   }),
   'member.previewRemoval': operation({
     input: { member: name },
-    run: (input, { request }) => previewRemoval({ ...input, ...request }),
+    run: (input, { request }) => preview({ ...input, ...request }),
   }),
   'member.remove': operation({
     input: removal,
-    run: (input, { request }) => removeMember({ ...input, ...request, approve }),
+    run: (input, { request }) => removeAsShown({ ...input, ...request }),
   }),
   'sequencer.invite': serverOperation({
     input: invitation,
@@ -73,10 +102,10 @@ export const memberOperations = {
   }),
   'sequencer.previewRemoval': serverOperation({
     input: { member: name },
-    run: async (input, context) => previewRemoval({ ...input, ...(await signedByEdge(context)) }),
+    run: async (input, context) => preview({ ...input, ...(await signedByEdge(context)) }),
   }),
   'sequencer.remove': serverOperation({
     input: removal,
-    run: async (input, context) => removeMember({ ...input, ...(await signedByEdge(context)), approve }),
+    run: async (input, context) => removeAsShown({ ...input, ...(await signedByEdge(context)) }),
   }),
 }

@@ -82,3 +82,6 @@ export const listOf = <Item extends v.GenericSchema>(item: Item, lengthMax = 500
   v.pipe(v.array(item), v.maxLength(lengthMax))
 
 export const flag = v.optional(v.boolean(), false)
+
+/** The digest of the plan that the visitor has seen (client/shown-plan.ts). */
+export const shown = text(64)

@@ -13,14 +13,45 @@ import {
 import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
 import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
+import { digestOf, requireShown } from '../../../client/shown-plan.ts'
 import { followLogs, followRequests } from '../../../client/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/site-statistics.ts'
 import { openForChecks } from '../../viewpoint.ts'
-import { flag, listOf, operation, site, text, whole } from './operation.ts'
+import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))
 const url = text(8192)
 const purged = v.optional(listOf(url), [])
+
+async function transfer(
+  request: OperationContext['request'] & {
+    readonly site: string
+    readonly to: string
+    readonly handsOver: boolean
+  },
+) {
+  const offer = request.handsOver ? await handOver(request) : undefined
+  let hasWarned = false
+  try {
+    const changed = await transferName({
+      ...request,
+      onWarning(text) {
+        hasWarned = true
+        request.onWarning(text)
+      },
+      // The name that the visitor has typed is consent to what the dialog says, and not to a later warning.
+      ask: async question => !hasWarned || request.ask(question),
+    })
+    return { offer, ...changed }
+  } catch (error) {
+    if (offer !== undefined)
+      request.onWarning(
+        `The offer of the data to ${offer.to} stays, and applies to a later transfer. ` +
+          `To withdraw it: inxt name hand-over ${offer.name} none`,
+      )
+    throw error
+  }
+}
 
 export const siteOperations = {
   'site.statistics': operation({
@@ -70,11 +101,7 @@ export const siteOperations = {
   }),
   'name.transfer': operation({
     input: { site, to: text(100), handsOver: flag },
-    async run(input, { request }) {
-      const offer = input.handsOver ? await handOver({ ...input, ...request }) : undefined
-      // The visitor has typed the name into a dialog, which is the consent. A cost is still asked for.
-      return { offer, ...(await transferName({ ...input, ...request, ask: async () => true })) }
-    },
+    run: (input, { request }) => transfer({ ...input, ...request }),
   }),
 
   'origin.connect': operation({
@@ -84,11 +111,20 @@ export const siteOperations = {
   }),
   'origin.read': operation({
     input: { site },
-    run: (input, { request }) => readOrigin({ ...input, ...request }),
+    async run(input, { request }) {
+      const settings = await readOrigin({ ...input, ...request })
+      return { ...settings, digest: digestOf(settings) }
+    },
   }),
   'origin.change': operation({
-    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)) },
-    run: (input, { request }) => changeOrigin({ ...input, ...request }),
+    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)), shown },
+    run: (input, { request }) =>
+      changeOrigin({
+        ...input,
+        ...request,
+        onBefore: settings =>
+          requireShown(input.shown, settings, 'The settings have changed since the review.'),
+      }),
   }),
   'origin.purge': operation({
     input: { site, urls: purged, prefixes: purged, tags: purged, all: flag },
