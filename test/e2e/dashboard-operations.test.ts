@@ -1,0 +1,176 @@
+// The operations of the dashboard on a private network of one edge, while somebody else changes things too.
+
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { devNull } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { edgeApi } from '../../base/api/edge.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { ActionContext } from '../../cli/dashboard/action-context.ts'
+import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
+import { runOperation } from '../../cli/dashboard/run-operation.ts'
+import { findEdges, openChainFor } from '../../cli/open-chain.ts'
+import { networkOverview } from '../../client/dashboard/network-overview.ts'
+import { addDenyRule } from '../../client/deny-rules.ts'
+import { importDomain } from '../../client/domains/import-domain.ts'
+import type { Network } from '../../client/network-profile.ts'
+import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
+import type { Question } from '../../client/question.ts'
+import { servingOf } from '../../dashboard/sites/serving-state.ts'
+import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { newPrivateKey } from '../../registry-contract/built-in/io/testing-network.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { type Application, applicationFile } from '../../services/hosting/application.ts'
+import { until } from './devnet.ts'
+import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+
+describe('operations of the dashboard', () => {
+  const stack = new AsyncDisposableStack()
+  const domain = 'example.test'
+  const declined = { code: 'input/declined' }
+  const warnings: string[] = []
+  const questions: Question[] = []
+  let team: TeamNetwork
+  let network: Network
+  let [ada, ben] = [] as unknown as [Wallet, Wallet]
+  const asAda = () => ({ network, openWallet: async () => ada })
+
+  /** Ada uses the page, and answers each question with no. */
+  function perform<Name extends OperationName>(name: Name, input: InputOf<Name>): Promise<ResultOf<Name>> {
+    const { data } = team.edges[0]!
+    const context = {
+      network,
+      options: { data },
+      visitor: { address: ada.address, openWallet: async () => ada },
+      page: {
+        emit: ({ warning }: { warning: string }) => warnings.push(warning),
+        askWallet: async (_: string, [question]: [Question]) => void questions.push(question),
+      },
+    }
+    return runOperation(context as unknown as ActionContext, { name, input }) as Promise<ResultOf<Name>>
+  }
+
+  before(async () => {
+    team = await startTeamNetwork(1, stack)
+    const { data } = team.edges[0]!
+    for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(team.folder, 'ada')
+    network = { ...(await findEdges({ data })), walletFile: devNull }
+    const { rpc, addresses } = stack.use(await openChainFor({ data }))
+    const admit = async (name: string): Promise<Wallet> => {
+      const key = { privateKey: newPrivateKey() }
+      const wallet = await createWallet({ rpc, chainId: addresses.chainId, key })
+      await new Members(wallet, addresses).join(wallet, parseInvitation(team.invitation), 'publisher', name)
+      return wallet
+    }
+    ;[ada, ben] = [await admit('ada'), await admit('ben')]
+    await team.change({ kind: 'role', account: ada.address, role: 'administrator', sites: 'all' })
+    await team.change({ kind: 'role', account: ben.address, role: 'publisher', sites: 'all' })
+    // The edge refuses an origin on loopback, so no request reaches it.
+    await perform('origin.connect', { site: 'shop', origin: `http://${team.rootAddress}:8080` })
+    await perform('domain.claim', { domain, site: 'shop' })
+  })
+  after(() => stack.disposeAsync())
+
+  test('a reviewed change of records is made only as it was shown', async () => {
+    const record = { domain, name: 'note', type: 'TXT' }
+    const add = async (input: { data: string; ttlS?: number }) => {
+      const { digest } = await perform('dns.add', { ...record, ...input, dryRun: true })
+      return () => perform('dns.add', { ...record, ...input, shown: digest })
+    }
+    const { change } = await (await add({ data: 'first' }))()
+    const undo = { domain, change: change! }
+    const late = await add({ data: 'late' })
+    const { digest } = await perform('dns.undo', { ...undo, dryRun: true })
+    await (await add({ data: 'other', ttlS: 77 }))()
+    await assert.rejects(late(), declined)
+    await assert.rejects(perform('dns.undo', { ...undo, shown: digest }), declined)
+    assert.equal((await perform('dns.list', { domain })).records.length, 2)
+    const again = await perform('dns.undo', { ...undo, dryRun: true })
+    assert.notEqual((await perform('dns.undo', { ...undo, shown: again.digest })).change, null)
+  })
+
+  test('an import gives its warnings although a later step fails', async () => {
+    const file = join(team.folder, 'zone')
+    await writeFile(file, `$ORIGIN ${domain}.\n@ 60 SOA ns1 hostmaster 1 60 60 60 60\nnote 60 TXT imported\n`)
+    const request = { ...asAda(), domain, file, unsigned: true }
+    await importDomain({ ...request, edges: 'all' })
+    const given: string[] = []
+    await writeFile(file, 'more 60 TXT imported\n', { flag: 'a' })
+    const sign = () => Promise.reject(new Error('the wallet is gone'))
+    const failing = importDomain({
+      ...request,
+      edges: team.edges[0]!.address,
+      openWallet: async () => ({ ...ada, sign }),
+      onWarning: text => given.push(text),
+    })
+    await assert.rejects(failing, /the wallet is gone/)
+    assert.match(given.join('\n'), /no longer admitted know the present secrets/)
+  })
+
+  test('the rules of an origin do not replace newer ones unseen', async () => {
+    const site = 'shop'
+    const { digest: shown } = await perform('origin.read', { site })
+    const rules = '{ }'
+    await perform('origin.change', { site, rules, shown })
+    await assert.rejects(perform('origin.change', { site, rules: '{}', shown }), declined)
+    assert.equal((await perform('origin.read', { site })).rules, rules)
+  })
+
+  test('a transfer asks again after a warning, and names an offer that stays', async () => {
+    await team.json('server', `key pin shop --data ${team.edges[0]!.data}`)
+    const input = { site: 'shop', to: ben.address, handsOver: true }
+    await assert.rejects(perform('name.transfer', input), declined)
+    assert.equal(questions.length, 1)
+    assert.match(warnings.join('\n'), /shop follows .*\nThe offer of the data to 0x\w+ stays/)
+  })
+
+  test('a removal does not end a key that was made after its preview', async () => {
+    const member = ben.address
+    const { digest } = await perform('member.previewRemoval', { member })
+    const key = { account: `0x${'12'.repeat(20)}`, name: 'ci', sites: ['shop'], domains: [] }
+    await ben.send(teamCall({ kind: 'key', ...key, scopes: ['publish'] }))
+    for (const keepsKeys of [false, true])
+      await assert.rejects(perform('member.remove', { member, keepsKeys, shown: digest }), declined)
+    const now = await perform('member.previewRemoval', { member })
+    assert.deepEqual(now.isTeam && now.keys.map(({ name }) => name), ['ci'])
+    await perform('member.remove', { member, keepsKeys: true, shown: now.digest })
+    assert.ok((await perform('member.list', {})).members.every(({ name }) => name !== 'ben'))
+  })
+
+  test('scaling publishes the new number, and fails if no machine runs the application', async () => {
+    const [edge] = network.edges
+    const application: Application = {
+      version: 1,
+      build: 'first',
+      machines: [(await callEdge(edge!, edgeApi.condition)).peer],
+      count: 1,
+      entrance: { port: 80, health: '' },
+      services: [
+        {
+          ...{ name: 'web', image: 'oci:images/web', entrypoint: [], command: [], environment: {} },
+          ...{ user: '', workingFolder: '', processors: 1, memoryBytes: 2 ** 25, temporary: [] },
+        },
+      ],
+    }
+    const files = new Map([[applicationFile, JSON.stringify(application)]])
+    await publishRuleFiles(files, { ...asAda(), name: 'api' })
+    await assert.rejects(perform('app.scale', { site: 'api', count: 0 }), { code: 'input/invalid' })
+    await assert.rejects(perform('app.scale', { site: 'api', count: 2 }), {
+      code: 'app/failed',
+      message: /^0 of 2 machines run api/,
+    })
+    assert.equal((await callEdge(edge!, hostingApi.application, { params: { name: 'api' } })).count, 2)
+  })
+
+  test('a site on the deny list is not live', async () => {
+    const stateOf = async (site: string) => servingOf(site, (await networkOverview(network)).edges).state
+    assert.equal(await stateOf('api'), 'Live')
+    await addDenyRule({ data: team.edges[0]!.data, rule: 'api' })
+    await until('api is refused', 60_000, async () => (await stateOf('api')) === 'Refused' || undefined)
+    assert.equal(await stateOf('other'), 'Live')
+  })
+})
