@@ -41,6 +41,7 @@ const longest = [
   'package',
   'hosting',
   'container',
+  'neighbours',
   'rights',
   'discovery',
   'access',
@@ -81,9 +82,6 @@ const unitGroups = [
   /^test\/file-limits\./,
   /./,
 ]
-
-/** Takes minutes and little CPU time, so it runs beside the others from the beginning. */
-export const slowFile = e2eFile('neighbours')
 
 function e2eFile(name: string): string {
   return `test/e2e/${name}.test.ts`

@@ -18,25 +18,18 @@ import { dirname, join, relative } from 'node:path'
 import { run } from 'node:test'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
-import {
-  failedFile,
-  isSystemTest,
-  type Kind,
-  kindOf,
-  processesOf,
-  root,
-  slowFile,
-  testFiles,
-} from './groups.ts'
+import { failedFile, isSystemTest, type Kind, kindOf, processesOf, root, testFiles } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
 
 const testMs = 600_000
-/** Most end-to-end tests wait for networks to form. */
-const processesPerCore = 2
-/** One more process for each core starts when the cores are idle for this share of a few seconds. */
+/**
+ * Each core has one process. More start only while the cores are idle for this share of a few seconds: every running
+ * network uses CPU time, also while its test waits, so on busy cores a further one makes the whole run longer.
+ */
 const idleShareMin = 0.15
+const processesPerCoreMax = 3
 const runMs = 45 * 60_000
 /** Up to this many failed files are run a second time. A busy machine does not explain more. */
 const repeatedMax = 3
@@ -110,20 +103,16 @@ async function runProcesses(
     text => process.stdout.write(text),
     file => relative(root, file),
   )
-  const waiting = processes.filter(([file]) => file !== slowFile)
-  const runOne = (files: readonly string[]): Promise<void> => runProcess(files, report, signal)
-  const runNext = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await runOne(next)
+  const running = new Set<Promise<unknown>>()
+  const hasRoom = async (): Promise<boolean> =>
+    running.size < Math.max(1, cores) ||
+    (running.size < processesPerCoreMax * cores && (await idleShare()) >= idleShareMin)
+  for (const files of processes) {
+    while (!(await hasRoom())) if (running.size >= processesPerCoreMax * cores) await Promise.race(running)
+    const one: Promise<unknown> = runProcess(files, report, signal).finally(() => running.delete(one))
+    running.add(one)
   }
-  const runWhenIdle = async (): Promise<void> => {
-    while (waiting.length > 0) {
-      const next = (await idleShare()) >= idleShareMin ? waiting.shift() : undefined
-      if (next !== undefined) await runOne(next)
-    }
-  }
-  const slow = processes.filter(([file]) => file === slowFile).map(runOne)
-  const steady = Array.from({ length: Math.max(1, processesPerCore * cores) }, runNext)
-  await Promise.all([...slow, ...steady, ...Array.from({ length: cores }, runWhenIdle)])
+  await Promise.all(running)
   return report.end(process.env['CI'] === 'true')
 }
 
