@@ -206,7 +206,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       `table inet filter {\nchain input {\ntype filter hook input priority 0; policy drop;\n${rules}\n}\n}\n`,
     )
     await run(host, 'nft -f firewall')
-    for (const version of ['0.3.0', '0.3.1']) {
+    for (const version of ['0.4.0', '0.4.1']) {
       const name = `inxt-${version}-linux-x64`
       const unit = join(home(host), name, 'node_modules/inxt/deploy/systemd')
       await mkdir(join(home(host), name, 'bin'), { recursive: true })
