@@ -58,6 +58,8 @@ describe('edges installed by Ansible', { skip: missing }, () => {
       const words = ['-D', '-e', '-f', '/dev/null', '-h', key, '-o', `ListenAddress=${member.address}:22`]
       words.push('-o', `AuthorizedKeysFile=${key}.pub`, '-o', 'StrictModes=no', '-o', 'PidFile=none')
       words.push('-o', 'UsePAM=no', '-o', 'Subsystem=sftp internal-sftp')
+      // Bash runs the user's .bashrc before each remote command, and that may take seconds or wait for a lock.
+      words.push('-o', `SetEnv=HOME=${folder}`)
       const [program, ...inside] = machines.inside(member.number)
       spawn(program!, [...inside, '/usr/sbin/sshd', ...words], { stdio: 'ignore' })
       hosts[`edge${member.number}`] = hostVariables(member.number, member.address, key)
@@ -74,6 +76,8 @@ describe('edges installed by Ansible', { skip: missing }, () => {
       ansible_user: 'root',
       ansible_ssh_private_key_file: key,
       ansible_ssh_common_args: '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null',
+      ansible_control_path_dir: join(folder, 'connections'),
+      ansible_remote_tmp: join(folder, `tmp${number}`),
       ansible_python_interpreter: '/usr/bin/python3',
       inxt_user: 'root',
       inxt_service: 'plain',
