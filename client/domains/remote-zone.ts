@@ -13,6 +13,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { poll, retry } from '../../base/io/poll.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
@@ -50,6 +51,7 @@ const sentToMax = 32
 const timeoutMs = 15_000
 /** Once one edge has answered, the others get this long. */
 const graceMs = 1500
+const claimPauseMs = 500
 const attemptsMax = 10
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
 /** Above this many changes or bytes, the owner's next change states the whole zone. */
@@ -63,6 +65,8 @@ export class RemoteZone {
   #held = new Map<EdgeEndpoint, readonly string[]>()
   /** These edges did not answer the last read, and no edge that did has heard from them since its own start. */
   #unheard: readonly string[] = []
+  /** These edges answered the last read, but do not know the claim. */
+  #unaware: readonly string[] = []
   /** This many edges are of a release that stores no changes. */
   #earlierCount = 0
   /** The lowest limit of the edges that state one. */
@@ -84,15 +88,12 @@ export class RemoteZone {
     options: ZoneOptions = {},
   ): Promise<RemoteZone> {
     const zone = new RemoteZone(id, edges, options)
-    const { claimMs = 0 } = options
-    for (const endsAt = performance.now() + claimMs; ; await delay(500)) {
-      try {
-        await zone.read()
-        return zone
-      } catch (error) {
-        if (!isFault(error, 'name/invalid') || performance.now() > endsAt) throw error
-      }
-    }
+    await retry(
+      { withinMs: options.claimMs ?? 0, pauseMs: claimPauseMs },
+      () => zone.read(),
+      error => isFault(error, 'name/invalid'),
+    )
+    return zone
   }
 
   get log(): ChangeLog {
@@ -119,6 +120,7 @@ export class RemoteZone {
     const { domain, owner } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
+    const unaware: string[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
     let limit = Number.POSITIVE_INFINITY
     let presentCount = 0
@@ -149,6 +151,7 @@ export class RemoteZone {
         silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
         if (isFault(error)) failures.push(error)
+        if (isFault(error, 'name/invalid')) unaware.push(edge.address)
         throw error
       }
     })
@@ -157,6 +160,7 @@ export class RemoteZone {
     this.#bytesMax = limit
     this.#isInStep = presentCount === this.#edges.length
     this.#unheard = silent
+    this.#unaware = unaware
     this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
 
@@ -187,7 +191,7 @@ export class RemoteZone {
   async #change(author: Author, note: string, edit: Edit, stored: Change[]): Promise<ChangeResult> {
     const abandoned: string[] = []
     for (let attempt = 1; ; attempt++) {
-      if (this.#obstacle() !== undefined) await this.read()
+      if (this.#obstacle() !== undefined) await this.#readUntilClaimIsKnown()
       const obstacle = this.#obstacle()
       if (obstacle !== undefined) throw tooFew(obstacle)
       if (attempt === 1) await this.#compact(author)
@@ -273,10 +277,20 @@ export class RemoteZone {
     return copiesNeeded(this.#edges.length - (copies ? 0 : this.#earlierCount), copies)
   }
 
+  /** Edges read a new claim from the chain at different times. */
+  async #readUntilClaimIsKnown(): Promise<void> {
+    await poll({ withinMs: this.#options.claimMs ?? 0, pauseMs: claimPauseMs }, async () => {
+      await this.read()
+      return this.#unaware.length === 0 || this.#obstacle() === undefined
+    })
+  }
+
   #obstacle(): string | undefined {
-    const silent = this.#edges.flatMap(edge => (this.#held.has(edge) ? [] : edge.address)).sort()
-    if (this.#held.size < Math.min(this.#needed(), readFromMax))
-      return `a change needs ${this.#needed()} edges, and these do not answer: ${silent.join(', ')}`
+    if (this.#held.size < Math.min(this.#needed(), readFromMax)) {
+      const missing = this.#edges.flatMap(edge => (this.#held.has(edge) ? [] : edge.address)).sort()
+      const why = this.#unaware.length > 0 ? 'do not answer or do not know the claim' : 'do not answer'
+      return `a change needs ${this.#needed()} edges, and these ${why}: ${missing.join(', ')}`
+    }
     if (this.#unheard.length === 0 || this.#options.copies === 1) return undefined
     return (
       `${this.#unheard.join(', ')} does not answer, and may have later records of ${this.#log.id.domain}: ` +
