@@ -2,7 +2,6 @@
 
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
-import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
 import type { Ask, ConsentQuestion } from './question.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
@@ -33,6 +32,8 @@ export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposa
   const { network, onWarning = () => {} } = request
   const chain = stack.use(await openChainOf(request, network.edges))
   const wallet = await chain.openWallet()
+  // Loading libp2p takes a third of a second, and most commands that import this file do not need it.
+  const { PrivateEdges } = await import('./io/private-edges.ts')
   const channel = stack.use(await PrivateEdges.open(chain))
   return { wallet, ...(await channel.wayTo(network.edges, onWarning)) }
 }
