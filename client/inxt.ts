@@ -50,10 +50,13 @@ export type { EdgeReport } from './status.ts'
 
 const versions = () => import('./publish/site-versions.ts')
 const names = () => import('./names/change-name.ts')
+const previewLinks = () => import('./publish/preview-link-requests.ts')
 export const listVersions = lazy(versions, 'listVersions')
 export const diffVersions = lazy(versions, 'diffVersions')
 export const promote = lazy(versions, 'promote')
 export const rollback = lazy(versions, 'rollback')
+export const listPreviewLinks = lazy(previewLinks, 'listPreviewLinks')
+export const revokePreviewLinks = lazy(previewLinks, 'revokePreviewLinks')
 export const unpublish = lazy(names, 'unpublish')
 export const renewName = lazy(names, 'renewName')
 export const handOver = lazy(() => import('./names/hand-over.ts'), 'handOver')
@@ -63,13 +66,14 @@ export type { HandOver } from './names/hand-over.ts'
 export type { FileChange } from './publish/compare-versions.ts'
 export type { SwitchedVersion } from './publish/promote-or-rollback.ts'
 export type { SiteHistory, VersionRequest } from './publish/site-versions.ts'
-export type { DescribedVersion } from './publish/version-history.ts'
+export type { DescribedVersion, SitePreview } from './publish/version-history.ts'
 export type { SiteRequest } from './site-request.ts'
 
 // ## Traffic, logs and origins
 
 const logs = () => import('./site-logs.ts')
 const origins = () => import('./proxy/site-origin.ts')
+const purging = () => import('./proxy/purge-site.ts')
 export const readStatistics = lazy(() => import('./site-statistics.ts'), 'readStatistics')
 export const readLogs = lazy(logs, 'readLogs')
 export const followLogs = lazy(logs, 'followLogs')
@@ -77,10 +81,12 @@ export const followRequests = lazy(logs, 'followRequests')
 export const proxySite = lazy(origins, 'proxySite')
 export const readOrigin = lazy(origins, 'readOrigin')
 export const changeOrigin = lazy(origins, 'changeOrigin')
-export const purgeSite = lazy(() => import('./proxy/purge-site.ts'), 'purgeSite')
+export const purgeSite = lazy(purging, 'purgeSite')
+export const makePurgeKey = lazy(purging, 'makePurgeKey')
+export const revokePurgeKeys = lazy(purging, 'revokePurgeKeys')
 export type { FunctionLogLine } from './function-log.ts'
 export type { OriginSettings } from './proxy/origin-settings.ts'
-export type { Purged, PurgeRequest } from './proxy/purge-site.ts'
+export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { FollowRequest, RequestLogLine } from './site-logs.ts'
 export type { SiteStatistics, TrafficRequest } from './site-statistics.ts'
@@ -140,6 +146,10 @@ export const downloadObject = lazy(data, 'downloadObject')
 export const getObject = lazy(data, 'getObject')
 export const putObject = lazy(data, 'putObject')
 export const deleteObject = lazy(data, 'deleteObject')
+const redis = () => import('./keys/redis-passwords.ts')
+export const createRedisAccess = lazy(redis, 'createRedisAccess')
+export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
+export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 export type { ListedObjects } from './site-bucket.ts'
 export type {
   DatabaseRequest,
@@ -158,6 +168,30 @@ export const listSecrets = lazy(secrets, 'listSecrets')
 export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
 export type { ListedSecret, SecretRequest, SetSecretsRequest } from './site-secrets.ts'
+
+// ## Applications
+
+const volumes = () => import('./applications/volume-archives.ts')
+export const readProject = lazy(() => import('./applications/project.ts'), 'readProject')
+export const deployApplication = lazy(
+  () => import('./applications/deploy-application.ts'),
+  'deployApplication',
+)
+export const readApplication = lazy(() => import('./applications/read-application.ts'), 'readApplication')
+export const scaleApplication = lazy(() => import('./applications/scale-application.ts'), 'scaleApplication')
+export const controlApplication = lazy(() => import('./applications/order-services.ts'), 'controlApplication')
+export const runInApplication = lazy(() => import('./applications/run-command.ts'), 'runInApplication')
+export const exportVolume = lazy(volumes, 'exportVolume')
+export const importVolume = lazy(volumes, 'importVolume')
+export type { ApplicationResponse } from '../base/api/hosting.ts'
+export type { RunningApplication } from './applications/await-application.ts'
+export type { DeployedApplication, DeployRequest } from './applications/deploy-application.ts'
+export type { MachineRequest } from './applications/machine-access.ts'
+export type { ControlRequest, OrderResult } from './applications/order-services.ts'
+export type { Project } from './applications/project.ts'
+export type { CommandRequest, CommandResult } from './applications/run-command.ts'
+export type { ScaleRequest } from './applications/scale-application.ts'
+export type { VolumeRequest } from './applications/volume-archives.ts'
 
 // ## Domains and their records
 

@@ -16,15 +16,16 @@ import { sourceText } from '../../client/publish/point-name.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { versionWarnings } from '../../client/publish/version-warnings.ts'
+import { refuseEarly } from '../../client/refuse-early.ts'
 import { liveEdges } from '../../client/status.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { followedSource, parseContentPath } from '../../content/ipfs/content-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
+import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
 import { type PublishingOptions, printAddresses, sessionOptions } from './publication-options.ts'
-import { refuseEarly } from './refuse-early.ts'
 
 export async function follow(
   typedName: string,
@@ -34,7 +35,7 @@ export async function follow(
   if (options.stop && typedSource !== undefined) throw new Fault('input/invalid', '--stop takes no source')
   const source = typedSource === undefined ? undefined : sourceOf(typedSource)
   const name = await siteLabel(typedName)
-  if (options.stop) await refuseEarly(options, 'publish', name)
+  if (options.stop) await refuseEarly(await chainRequestFor(options), 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()

@@ -118,7 +118,7 @@ export function addHosting(program: Command): void {
     .argument(...nameWords)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive to write')
-    .action(async (name, one, file, options) => (await loadVolume()).exportVolume(name, one, file, options))
+    .action(async (name, one, file, options) => (await loadVolume()).volumeExport(name, one, file, options))
 
   example(granting(volume.command('import')), 'inxt app volume import myapp data data.tar --yes')
     .description('replace a volume by a tar archive, and restart the application')
@@ -126,7 +126,7 @@ export function addHosting(program: Command): void {
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive without compression')
     .option('--yes', 'confirm that the present data is replaced', false)
-    .action(async (name, one, file, options) => (await loadVolume()).importVolume(name, one, file, options))
+    .action(async (name, one, file, options) => (await loadVolume()).volumeImport(name, one, file, options))
 
   example(changing(app.command('scale')), 'inxt app scale myapp 3')
     .description('change the number of machines that run an application')

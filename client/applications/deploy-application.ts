@@ -41,6 +41,8 @@ import { createSteps } from '../progress.ts'
 import { publishRuleFiles, writeFiles } from '../proxy/publish-rule-files.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { publishFolder } from '../publish/publish.ts'
+import { refuseEarly } from '../refuse-early.ts'
+import { labelOf } from '../signed-request.ts'
 import { type EntranceSite, findEntranceSites, hasAccessRules, siteFilesOf } from './application-sites.ts'
 import { awaitApplication, type RunningApplication } from './await-application.ts'
 import {
@@ -61,16 +63,18 @@ import type { Project } from './project.ts'
 import { type Published, readBefore, urlOf } from './read-application.ts'
 
 export interface DeployRequest extends SessionOptions {
+  /** The result of `readProject`. */
   readonly project: Project
-  readonly name: string
+  /** The name of the application. */
+  readonly site: string
   /** Machines near the edges that store this site are preferred. */
   readonly near?: string | undefined
   readonly engine?: EngineName
   /** The new version may lack volumes of the running one. */
-  readonly dropVolumes: boolean
+  readonly dropVolumes?: boolean
   /** Machines that do not answer are given up, with the data that only they have. */
-  readonly dropSilentMachines: boolean
-  /** Gets each warning and note at once, so also those of a deployment that fails. */
+  readonly dropSilentMachines?: boolean
+  /** Gets each warning and note at once, so also if the deployment fails. Those of `project` are not repeated. */
   readonly onRemark?: (kind: 'warning' | 'note', text: string) => void
 }
 
@@ -82,21 +86,33 @@ export interface DeployedApplication extends RunningApplication {
     readonly port: number
     readonly url: string
   }[]
-  /** They name what may not be as the owner expects. Those of the project are not repeated. */
+  /** What may not be as the owner expects, also in the Compose file. */
   readonly warnings: readonly string[]
-  /** They name the limits and settings that apply. */
+  /** The limits and settings that apply. */
   readonly notes: readonly string[]
 }
 
-/** Faults: config/invalid, input/invalid, build/failed, tool/missing, app/failed, and those of `publishFolder`. */
+/**
+ * Builds the images of a project, and waits until machines run it. Faults: config/invalid, input/invalid, build/failed,
+ * tool/missing, app/failed, and those of `publish`.
+ */
 export async function deployApplication(request: DeployRequest): Promise<DeployedApplication> {
-  return new Deployment(request, await readBefore(request.network, request.name)).run()
+  const { network, project, dropVolumes = false, dropSilentMachines = false } = request
+  const name = await labelOf(request.site)
+  checkProject(project, name)
+  await refuseEarly(request, 'publish', name)
+  const named = { ...request, name, dropVolumes, dropSilentMachines }
+  const deployed = await new Deployment(named, await readBefore(network, name)).run()
+  return { ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] }
 }
 
 /** Refuses a project that machines would refuse. It needs no network. Fault config/invalid. */
 export function checkProject(project: Project, name: string): void {
   describe(project, name, project.compose.services.map(unpackedService))
 }
+
+type NamedRequest = Required<Pick<DeployRequest, 'dropVolumes' | 'dropSilentMachines'>> &
+  DeployRequest & { readonly name: string }
 
 interface Offers {
   readonly all: readonly Machine[]
@@ -105,12 +121,12 @@ interface Offers {
 }
 
 class Deployment {
-  readonly #request: DeployRequest
+  readonly #request: NamedRequest
   readonly #before: Published | undefined
   readonly #choice: EngineChoice
   readonly #remarks = { warning: [] as string[], note: [] as string[] }
 
-  constructor(request: DeployRequest, before: Published | undefined) {
+  constructor(request: NamedRequest, before: Published | undefined) {
     this.#request = request
     this.#before = before
     this.#choice = new EngineChoice(before, request)

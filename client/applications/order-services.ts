@@ -13,9 +13,21 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import type { Network } from '../network-profile.ts'
+import { createSteps } from '../progress.ts'
+import { refuseEarly } from '../refuse-early.ts'
 import type { Signer } from '../signed-grant.ts'
+import { labelOf, withWallet } from '../signed-request.ts'
+import type { SiteRequest } from '../site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { readApplication } from './read-application.ts'
+
+export interface ControlRequest extends SiteRequest {
+  readonly action: 'start' | 'stop' | 'restart'
+  /** The default is all services. */
+  readonly service?: string | undefined
+  /** The default is three minutes. */
+  readonly deadlineMs?: number
+}
 
 export interface OrderRequest {
   readonly network: Network
@@ -38,10 +50,24 @@ const pollMs = 500
 /** A program that ends within this time has not started. */
 const settleMs = 2000
 
+const done = { start: 'started', stop: 'stopped', restart: 'restarted' }
+
 /**
- * A stop holds until a start, or until another version is published. Faults: access/denied, name/invalid,
- * input/invalid, app/failed, publish/timeout, net/*.
+ * Starts, stops or restarts an application. A stop holds until a start, or until another version is published. Faults:
+ * access/denied, name/invalid, input/invalid, app/failed, publish/timeout, net/*.
  */
+export async function controlApplication(request: ControlRequest): Promise<OrderResult> {
+  const { network, action, service, deadlineMs = 180_000 } = request
+  const name = await labelOf(request.site)
+  await refuseEarly(request, 'command', name)
+  const what = service === undefined ? name : `the service ${service} of ${name}`
+  return withWallet(request, (chain, wallet) =>
+    createSteps(request.onProgress).step(`${what} is ${done[action]}`, () =>
+      orderServices(action, { network, chain, wallet, name, service, deadlineMs }),
+    ),
+  )
+}
+
 export async function orderServices(
   action: ServiceOrder['action'],
   request: OrderRequest,

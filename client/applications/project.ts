@@ -14,11 +14,11 @@ export interface Project {
   /** The path of the Compose file. */
   readonly file: string
   readonly compose: ComposeApplication
-  /** The text of the `_proxy.json` beside it. */
+  /** The text of the `_proxy.json` beside the file. */
   readonly proxyText: string | undefined
 }
 
-/** Faults: config/invalid, config/unreadable. */
+/** Reads a Compose file, with the variables of this process and of `.env`. Faults: config/*. */
 export async function readProject(file: string): Promise<Project> {
   const readText = (path: string): string | undefined => {
     const found = statSync(pathBeside(file, path), { throwIfNoEntry: false })

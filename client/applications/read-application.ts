@@ -23,9 +23,9 @@ export function urlOf({ suffix, edges }: Pick<Network, 'suffix' | 'edges'>, name
   return bestUrl(siteUrls(`${name}.${suffix}`, edges))!
 }
 
-/** Returns the view of the first edge that answers. Faults: name/invalid, net/unreachable. */
-export async function readApplication({ edges }: Network, name: string): Promise<ApplicationResponse> {
-  const asked = edges.map(edge =>
+/** Returns the machines and services of an application, as the first edge sees them. Faults: name/invalid, net/*. */
+export async function readApplication(network: Network, name: string): Promise<ApplicationResponse> {
+  const asked = network.edges.map(edge =>
     callEdge(edge, hostingApi.application, { params: { name }, timeoutMs: askMs }),
   )
   return Promise.any(asked).catch(({ errors }: AggregateError) => {

@@ -4,8 +4,17 @@ import { Fault } from '../../base/fault.ts'
 import { applicationFile, countMax, parseApplication } from '../../services/hosting/application.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
 import { replaceFile } from '../publish/replace-file.ts'
+import { refuseEarly } from '../refuse-early.ts'
+import { labelOf } from '../signed-request.ts'
 import { awaitApplication, type RunningApplication } from './await-application.ts'
 import { readApplication, readPublished } from './read-application.ts'
+
+export interface ScaleRequest extends SessionOptions {
+  /** The name of the application. */
+  readonly site: string
+  /** The number of machines. */
+  readonly count: number
+}
 
 /** Fault input/invalid. */
 export function requireMachineCount(name: string, count: number): void {
@@ -15,13 +24,12 @@ export function requireMachineCount(name: string, count: number): void {
   })
 }
 
-/** Returns when the machines run the application. Faults: input/invalid, name/invalid, app/failed, publish/*. */
-export async function scaleApplication(
-  session: SessionOptions,
-  name: string,
-  count: number,
-): Promise<RunningApplication> {
+/** Changes the number of machines, and waits until they run. Faults: input/invalid, name/invalid, app/*, publish/*. */
+export async function scaleApplication(request: ScaleRequest): Promise<RunningApplication> {
+  const { site, count, ...session } = request
+  const name = await labelOf(site)
   requireMachineCount(name, count)
+  await refuseEarly(session, 'publish', name)
   const { root } = await readApplication(session.network, name)
   const before = parseApplication(await readPublished(session.network, root, session.openWallet))
   const most = before.countMax === undefined ? {} : { countMax: Math.max(count, before.countMax) }

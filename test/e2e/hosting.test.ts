@@ -11,6 +11,7 @@ import { delay } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
+import * as library from '../../client/inxt.ts'
 import { OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
@@ -45,7 +46,10 @@ services:
     cpus: 0.05
 x-inxt: { health: /api/hello, count-max: 3 }`
 
-// They run at once, since they mostly wait.
+/** The longest test takes five minutes on two slow cores, beside other files. */
+const timeout = 900_000
+
+// The tests run at once, since they mostly wait.
 describe('applications', { skip, concurrency: true }, () => {
   const [deployed, grown, linked, paid] = Array.from({ length: 4 }, () => Promise.withResolvers<void>())
   let place: Place
@@ -131,7 +135,9 @@ describe('applications', { skip, concurrency: true }, () => {
     )
   })
 
-  test('answer at every edge, and move with their data when their machine is killed', async t => {
+  test('answer at every edge, and move with their data when their machine is killed', {
+    timeout,
+  }, async t => {
     t.after(() => linked!.resolve())
     await deployed!.promise
     const { edges } = await devnet.network()
@@ -266,6 +272,14 @@ describe('applications', { skip, concurrency: true }, () => {
     await keepsWrites(edges[0]!, async () => {
       assert.equal((await volume('export', archive)).stderr, '')
       await visit(edges[0]!)
+      const request = { network: await library.openNetwork(data), site: 'web' }
+      await assert.rejects(
+        library.importVolume({ ...request, volume: volumeNameFor('db /data'), file: archive }),
+        { code: 'input/declined' },
+      )
+      const seed = ['/bin/sh', '-c', 'cat /data/seed; exit 3']
+      const { code, stdout } = await library.runInApplication({ ...request, service: 'db', command: seed })
+      assert.deepEqual([code, stdout], [3, 'from the image\n'])
       assert.equal((await volume('import', archive, '--yes')).stderr, '')
     })
     const host = edges.find(({ address }) => address === running[0])!

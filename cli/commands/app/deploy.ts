@@ -11,16 +11,15 @@ import { readProject } from '../../../client/applications/project.ts'
 import { findEdges } from '../../open-chain.ts'
 import { createTerminal, printJson, printNote, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
-import { refuseEarly } from '../refuse-early.ts'
 
 type DeployOptions = PublishingOptions &
-  Pick<DeployRequest, 'near' | 'engine' | 'dropVolumes' | 'dropSilentMachines'>
+  Pick<DeployRequest, 'near' | 'engine'> &
+  Required<Pick<DeployRequest, 'dropVolumes' | 'dropSilentMachines'>>
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
   const project = await readProject(file)
   for (const note of project.compose.notes) printWarning(note)
   checkProject(project, name)
-  await refuseEarly(options, 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
@@ -28,15 +27,14 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
   const deployed = await deployApplication({
     ...sessionOptions(options, network, terminal),
     project,
-    name,
+    site: name,
     near,
     ...(engine && { engine }),
     dropVolumes,
     dropSilentMachines,
     onRemark: (kind, text) => (kind === 'warning' ? printWarning(text) : printNote(terminal, text)),
   })
-  if (options.json)
-    return printJson({ ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] })
+  if (options.json) return printJson(deployed)
   printRunning(terminal, deployed)
 }
 

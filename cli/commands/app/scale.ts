@@ -4,15 +4,13 @@ import { requireMachineCount, scaleApplication } from '../../../client/applicati
 import { findEdges } from '../../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
-import { refuseEarly } from '../refuse-early.ts'
 import { printRunning } from './deploy.ts'
 
 export async function appScale(name: string, count: number, options: PublishingOptions): Promise<void> {
   requireMachineCount(name, count)
-  await refuseEarly(options, 'publish', name)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
-  const running = await scaleApplication(sessionOptions(options, network, terminal), name, count)
+  const running = await scaleApplication({ ...sessionOptions(options, network, terminal), site: name, count })
   if (options.json) printJson(running)
   else printRunning(terminal, running)
 }

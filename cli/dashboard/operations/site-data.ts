@@ -60,7 +60,7 @@ export const siteDataOperations = {
   }),
   'app.scale': operation({
     input: { site, count: number },
-    run: (input, { request }) => scaleApplication(request, input.site, input.count),
+    run: (input, { request }) => scaleApplication({ ...input, ...request }),
   }),
   'service.list': operation({
     input: { site },

@@ -2,23 +2,26 @@
 
 import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'
-import { hostingApi, type SessionRequest } from '../../../base/api/hosting.ts'
-import { Fault } from '../../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import { readApplication } from '../../../client/applications/read-application.ts'
-import { PrivateEdges } from '../../../client/io/private-edges.ts'
-import { commandRoot, encodeGrant, grantText } from '../../../registry-contract/signed/upload-grant.ts'
-import { write } from '../../../services/hosting/io/write-stream.ts'
-import { encodeFrame, kinds, readFrames, sessionService } from '../../../services/hosting/session-frames.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
-import { printWarning } from '../../terminal.ts'
+import { hostingApi, type SessionRequest } from '../../base/api/hosting.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
+import { write } from '../../services/hosting/io/write-stream.ts'
+import { encodeFrame, kinds, readFrames, sessionService } from '../../services/hosting/session-frames.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { openChainOf } from '../publish/publication-session.ts'
 import { refuseEarly } from '../refuse-early.ts'
+import { labelOf } from '../signed-request.ts'
+import type { SiteRequest } from '../site-request.ts'
+import { readApplication } from './read-application.ts'
 
-export interface MachineOptions extends AccountOptions {
-  machine?: string
+export interface MachineRequest extends SiteRequest {
+  /** The address of a machine that runs the application. The default is the first one. */
+  readonly machine?: string | undefined
 }
 
 export interface MachineAccess {
+  readonly name: string
   readonly edge: EdgeEndpoint
   /** Returns the body of a request for this machine, and the grant for it. */
   sign<Fields extends object>(
@@ -28,8 +31,8 @@ export interface MachineAccess {
   runSession(task: SessionRequest['task'], streams: Streams): Promise<number>
 }
 
-interface Streams {
-  /** It is called once the machine has accepted the session. */
+export interface Streams {
+  /** Called once the machine has accepted the session. */
   readonly input: () => AsyncIterable<Uint8Array> | readonly Uint8Array[]
   readonly output: Writable
   readonly errorOutput: Writable
@@ -38,27 +41,27 @@ interface Streams {
 const grantMs = 60_000
 
 export async function withMachine<T>(
-  name: string,
-  options: MachineOptions,
+  request: MachineRequest,
   use: (access: MachineAccess) => Promise<T>,
 ): Promise<T> {
-  await refuseEarly(options, 'command', name)
-  const network = await findEdges(options)
+  const { network, onWarning = () => {} } = request
+  const name = await labelOf(request.site)
+  await refuseEarly(request, 'command', name)
   const { machines } = await readApplication(network, name)
   const machine = machines.find(
     ({ edge, state, services }) =>
       (services !== undefined || ['running', 'failing'].includes(state)) &&
-      (options.machine ?? edge) === edge,
+      (request.machine ?? edge) === edge,
   )
   const found = network.edges.find(({ address }) => address === machine?.edge)
   if (machine === undefined || found === undefined)
-    throw new Fault('app/failed', `${options.machine ?? 'no machine'} runs ${name} at the moment`, {
+    throw new Fault('app/failed', `${request.machine ?? 'no machine'} runs ${name} at the moment`, {
       hint: `See its machines: inxt app status ${name}`,
     })
-  await using chain = await openChainFor(options)
+  await using chain = await openChainOf(request, network.edges)
   const wallet = await chain.openWallet()
   await using channel = await PrivateEdges.open(chain)
-  const { edges, holder } = await channel.wayTo([found], printWarning)
+  const { edges, holder } = await channel.wayTo([found], onWarning)
   const edge = edges[0]!
   const sign: MachineAccess['sign'] = async fields => {
     const body = { machine: machine.peer, ...fields }
@@ -91,5 +94,5 @@ export async function withMachine<T>(
       cause,
     })
   }
-  return await use({ edge, sign, runSession })
+  return await use({ name, edge, sign, runSession })
 }

@@ -1,0 +1,33 @@
+// Runs a command in a container of an application, on a machine that runs it.
+
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { type MachineRequest, withMachine } from './machine-access.ts'
+
+export interface CommandRequest extends MachineRequest {
+  /** The program and its arguments. No shell reads them. */
+  readonly command: readonly string[]
+  /** The default is the first service of the Compose file. */
+  readonly service?: string | undefined
+}
+
+export interface CommandResult {
+  /** The address of the machine. */
+  readonly edge: string
+  readonly code: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** This is longer than the machine lets a command run. */
+const timeoutMs = 70_000
+
+/** Runs a command in a container, and returns its output. An exit code is no Fault. Faults: access/denied, app/*. */
+export function runInApplication(request: CommandRequest): Promise<CommandResult> {
+  const { service = '', command } = request
+  return withMachine(request, async ({ name, edge, sign }) => {
+    const signed = await sign({ service, command: [...command] })
+    const answer = await callEdge(edge, hostingApi.command, { params: { name }, ...signed, timeoutMs })
+    return { edge: edge.address, ...answer }
+  })
+}
