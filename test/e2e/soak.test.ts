@@ -5,7 +5,10 @@ import { test } from 'node:test'
 import { soakMissing } from '../soak/network.ts'
 import { runSoak } from '../soak/run.ts'
 
-test('a network of three servers loses nothing that it has confirmed', { skip: soakMissing() }, async t => {
+/** With its set-up and last check, the test takes seven minutes on two slow cores, beside other files. */
+const options = { skip: soakMissing(), timeout: 1_200_000 }
+
+test('a network of three servers loses nothing that it has confirmed', options, async t => {
   const steps: string[] = []
   const summary = await runSoak({
     servers: 3,
