@@ -22,11 +22,18 @@ export interface RunningApplication {
 const pollMs = 300
 const defaultDeadlineMs = 180_000
 
-/** The services may take `startMs` beyond the deadline. Faults: app/failed, publish/timeout. */
+interface Start {
+  /** The services may take this long beyond the deadline. */
+  readonly startMs?: number
+  /** No version was published before this one. */
+  readonly isFirst?: boolean
+}
+
+/** Faults: app/failed, publish/timeout. */
 export async function awaitApplication(
   options: SessionOptions,
   name: string,
-  startMs = 0,
+  { startMs = 0, isFirst = false }: Start = {},
 ): Promise<RunningApplication> {
   const { network, deadlineMs = defaultDeadlineMs } = options
   const machines = await createSteps(options.onProgress).step('its machines run it', async () => {
@@ -36,7 +43,7 @@ export async function awaitApplication(
       const ready = machines.filter(one => one.state === 'running' && one.root === root)
       if (ready.length >= count) return ready.map(({ edge }) => edge)
       const failed = machines.find(({ failedRoot }) => failedRoot === root)
-      if (failed !== undefined) throw await failureOf(name, failed, options)
+      if (failed !== undefined) throw await failureOf(name, failed, options, isFirst)
       const refusals = machines.filter(one => refuses(one, root))
       const isLost = machines.length - refusals.length < count
       const reasons = (isLost ? refusals : machines).map(({ edge, state, why }) => `${edge}: ${why || state}`)
@@ -45,9 +52,10 @@ export async function awaitApplication(
       return undefined
     })
     if (running !== undefined) return running
+    const back = isFirst ? '' : ` To return to a previous version: inxt rollback ${name}`
     throw new Fault('publish/timeout', shortage, {
       meaning: 'The version is published. The machines go on starting it, without a time limit.',
-      hint: `Follow it with \`inxt app logs ${name}\`. To return to a previous version: inxt rollback ${name}`,
+      hint: `Follow it with \`inxt app logs ${name}\`.${back}`,
     })
   })
   return { name, url: urlOf(network, name), machines }
@@ -58,13 +66,14 @@ async function failureOf(
   name: string,
   { edge, why, state, root }: ApplicationResponse['machines'][number],
   options: SessionOptions,
+  isFirst: boolean,
 ): Promise<Fault> {
   const lines = await readLog(name, options).then(
     all => all.flatMap(line => (line.edge === edge ? `  ${printableLines(line.text)}` : [])).slice(-20),
     (error: Error) => [`Its last lines cannot be read: ${error.message}`],
   )
   const hint =
-    state === 'refused'
+    state === 'refused' || (isFirst && root !== '')
       ? 'Correct the cause, and deploy again.'
       : root === ''
         ? 'There is no version to return to, so the other services go on. Correct the cause, and deploy again.'

@@ -156,7 +156,8 @@ class Deployment {
     this.#remarkOn(described, services, chosen, sites)
     const application = await this.#seal(folder, { described, services, owner }, chosen)
     await this.#publish(folder, application, sites)
-    const running = await awaitApplication(request, name, startMsOf(services))
+    const start = { startMs: startMsOf(services), isFirst: this.#before === undefined }
+    const running = await awaitApplication(request, name, start)
     const [front, ...others] = services.filter(({ isEntrance }) => isEntrance)
     const service = others.length === 0 ? front?.name : undefined
     const entrances = [
