@@ -54,7 +54,8 @@ export const serverEvents: Steps = {
     soak.log(`${old} is uninstalled`)
     if (old === network.sequencer) await takeOver(soak, added)
     const end = soak.troubles.begin(away(old))
-    const words = soak.chance(0.5) ? 'edge leave --yes' : 'edge uninstall --yes'
+    // On a server with volumes, the uninstallation asks a question that only giving up all copies answers.
+    const words = soak.chance(0.5) || network.hasHosting ? 'edge leave --yes' : 'edge uninstall --yes'
     await soak.insist(() => soak.on(old, words))
     await forget(soak, old)
     end()
