@@ -144,7 +144,11 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   }
 
   async function wrongCommand({ line, ends }: Command, right: Right, caller: Caller): Promise<string[]> {
-    const { code, stdout, stderr } = await callers.run(caller, line)
+    // All callers have one address, and so share its rate limits.
+    const { code, stdout, stderr } = await until(`the edge takes inxt ${line}`, 60_000, async () => {
+      const ended = await callers.run(caller, line)
+      return ended.stderr.includes('too many requests') ? undefined : ended
+    })
     const isRefused = code !== 0 && refusal.test(stderr)
     const isRight = caller.has(right) ? (ends ? ends.test(stderr) : code === 0) : isRefused
     return isRight
