@@ -43,7 +43,8 @@ function terraformConfig(nameServer: string, secret: string, version: number): s
     all: { count: 50, zone: 'example.com.', name: `${prefix}-\${count.index}.tf`, ttl: 60, ...data },
   })
   return JSON.stringify({
-    provider: { dns: { update: { server: nameServer, ...key } } },
+    // As in docs/domains/records.md: the provider repeats a late update without its signature.
+    provider: { dns: { update: { server: nameServer, timeout: '30s', ...key } } },
     resource: {
       dns_a_record_set: fifty('a', { addresses: [`192.0.2.${version}`] }),
       dns_aaaa_record_set: fifty('aaaa', { addresses: [`2001:db8::${version}`] }),
