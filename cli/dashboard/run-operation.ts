@@ -49,9 +49,7 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
     },
     onLines: (lines: readonly object[]) => page.emit({ lines }),
     request: requestOf(context),
-    account: visitor.address,
     signal: page.signal,
-    roots: options.roots,
     ...(row.needs === 'operator' && { server: await requireServer(context, input.server) }),
   }
   return await row.run(input, given as ServerContext)

@@ -61,6 +61,8 @@ export interface RemovedMember extends AppliedChange {
   readonly names: readonly string[]
   /** These invitations are still open. The member may know some of them. */
   readonly invitations: readonly string[]
+  /** They say what is lost with an edge that did not answer. `onWarning` gets them before the removal. */
+  readonly warnings: readonly string[]
 }
 
 /** Returns what would end with a member, and changes nothing. Faults: access/denied, input/invalid, chain/*. */
@@ -79,8 +81,13 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
       throw new Fault('input/declined', 'Nothing was changed.', {
         hint: 'See what ends with `previewRemoval`, and accept it with `approve`.',
       })
+    const warnings: string[] = []
+    const onWarning = (text: string): void => {
+      warnings.push(text)
+      request.onWarning?.(text)
+    }
     if (member.address !== undefined && !request.discardsCopies)
-      await requireOtherCopies(chain, member, request)
+      await requireOtherCopies(chain, member, { ...request, onWarning })
     const steps = createSteps(request.onProgress)
     const { block, names } = removal.isTeam
       ? {
@@ -92,12 +99,13 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
       : await removeOwner(chain, wallet, removal, steps)
     const applied = await confirmAtEdges(chain, block, steps)
     const { invitations } = await listMembers(chain)
-    return { removal, names, ...applied, invitations: invitations.map(({ id }) => id) }
+    return { removal, names, ...applied, invitations: invitations.map(({ id }) => id), warnings }
   })
 }
 
 export function isHarmless(removal: Removal, choices: team.RemovalChoices): boolean {
-  return removal.isTeam ? !needsConsent(removal, choices) : removal.names.length === 0
+  if (removal.isTeam) return !needsConsent(removal, choices)
+  return [removal.names, removal.dnsKeys, removal.unreadDomains].every(list => list.length === 0)
 }
 
 /** Leaves out what no preview shows: the chosen heir, and the sites that were searched for services. */

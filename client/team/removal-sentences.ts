@@ -17,6 +17,11 @@ export const sentenceIf = (
   text: (list: string) => string,
 ): string[] => (items.length === 0 ? [] : [text(list(items))])
 
+/** Edges check the publisher at each request, because a version runs with secrets (daemon/content/kept-versions.ts). */
+export const endingVersionsText = (leaver: string): string =>
+  `Previews and earlier versions that ${leaver} or an ending key published go offline. ` +
+  'A rollback to such an earlier version still works.'
+
 export function teamWarnings(plan: RemovalPlan & EndingServices, wording: Wording): string[] {
   const { name, role } = plan.member
   return [

@@ -3,7 +3,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedMember } from '../../client/team/members.ts'
 import type { OwnerRemoval, Removal, TeamRemoval } from '../../client/team/removal-requests.ts'
-import { inheritanceWarnings, teamWarnings, type Wording } from '../../client/team/removal-sentences.ts'
+import { endingVersionsText, inheritanceWarnings, teamWarnings, type Wording } from '../../client/team/removal-sentences.ts'
 import { Check, Field } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Warnings } from '../controls/states.tsx'
@@ -153,14 +153,15 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
   const heirs = others.filter(one => one.role === 'publisher' && one.sites !== 'all')
   return (
     <>
-      <p>All sites, domains and their data stay with the team. These end:</p>
+      <p>Sites, their live versions, domains and data stay with the team. These end:</p>
       <Ends
         named={[...keys, ...removal.services.map(service => `The service ${service}`)]}
         general={[
-          isSelf ? 'Your sign-ins and previews' : `The sign-ins and previews of ${name}`,
+          isSelf ? 'Your sign-ins' : `The sign-ins of ${name}`,
           `${isSelf ? 'Your' : 'Their'} ${signatures}`,
         ]}
       />
+      <p>{endingVersionsText(isSelf ? 'you' : name)}</p>
       <Warnings texts={warningsOf(removal)} />
       {keys.length > 0 && !isSelf && (
         <Check name="keepKeys" label={`Keep the named keys as yours. ${name} may have copies.`} />

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { servicesBy } from '../../../client/team/ending-services.ts'
-import { needsConsent } from '../../../client/team/removal-requests.ts'
+import { isHarmless, needsConsent, type Removal } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
 import { recordText } from '../../../services/discovery/record-text.ts'
 import { owner, signedRegistration, stranger } from '../../../services/discovery/testing-registrations.ts'
@@ -34,6 +34,19 @@ test('a removal names a zone file and a service that would end, and asks even if
     assert.match(removalLines({ ...removal, ...ending }, {}).join('\n'), line)
     assert.equal(needsConsent({ ...removal, ...ending }, { keepsKeys: true }), true)
   }
+})
+
+test('a removal says that previews and earlier versions go offline, even if the keys are kept', () => {
+  for (const keepsKeys of [false, true])
+    assert.match(removalLines(removal, { keepsKeys }).join('\n'), /Previews and earlier versions that ben .* offline/)
+})
+
+test('before a conversion, a member without names is not harmless to remove if DNS keys may end', () => {
+  const plain = { isTeam: false, names: [], dnsKeys: [], unreadDomains: [] }
+  const harmless = (more: object) => isHarmless({ ...plain, ...more } as unknown as Removal, {})
+  assert.equal(harmless({}), true)
+  assert.equal(harmless({ dnsKeys: [{ domain: 'corp.example', name: 'acme', servers: [] }] }), false)
+  assert.equal(harmless({ unreadDomains: ['corp.example'] }), false)
 })
 
 test('only the services that the leaver has admitted end', async () => {

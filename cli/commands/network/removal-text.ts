@@ -2,7 +2,7 @@
 
 import type { EndingServices } from '../../../client/team/ending-services.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
-import { sentenceIf, teamWarnings } from '../../../client/team/removal-sentences.ts'
+import { endingVersionsText, sentenceIf, teamWarnings } from '../../../client/team/removal-sentences.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
@@ -29,7 +29,8 @@ export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices)
     ? `These keys go on working, as yours. ${name} may have copies of them:`
     : `These keys end with ${name}, unless you add --keep-keys:`
   return [
-    'All sites, domains and their data stay with the team.',
+    'Sites, their live versions, domains and data stay with the team.',
+    endingVersionsText(name),
     ...(heir === undefined
       ? []
       : sentenceIf(wording, plan.sites, list => `${heir.name} can change ${list}.`)),

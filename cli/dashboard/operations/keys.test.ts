@@ -20,3 +20,10 @@ test('no input for keys, members or secrets names a file, a wallet or a network'
     )
   }
 })
+
+test('a deploy key without a chosen scope asks for no limit', () => {
+  const scopesOf = (scopes: string[]) =>
+    requireOperation({ name: 'deployKey.create', input: { site: 'shop', scopes } }).input.scopes
+  assert.equal(scopesOf([]), undefined)
+  assert.deepEqual(scopesOf(['logs']), ['logs'])
+})

@@ -11,6 +11,8 @@ import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 const name = text(400)
 const scopes = listOf(text(40), 20)
+/** An empty list would ask for a limit, which the first deployment of the contracts cannot store. */
+const deployScopes = v.pipe(scopes, v.transform(list => (list.length === 0 ? undefined : list)))
 const dayMs = 86_400_000
 
 export const keyOperations = {
@@ -37,7 +39,7 @@ export const keyOperations = {
     run: (input, { request }) => listDeployKeys({ ...input, ...request }),
   }),
   'deployKey.create': operation({
-    input: { site, scopes, passphrase: v.optional(text(1024), '') },
+    input: { site, scopes: deployScopes, passphrase: v.optional(text(1024), '') },
     // The visitor gets the text of the key's file, and this machine keeps no copy.
     async run({ passphrase, ...input }, { request }) {
       const folder = await mkdtemp(join(tmpdir(), 'inxt-page-'))

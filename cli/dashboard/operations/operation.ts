@@ -13,12 +13,8 @@ export interface OperationContext {
   readonly commandOptions: AccountOptions
   /** Sends lines of a log to the page. */
   readonly onLines: (lines: readonly object[]) => void
-  /** The account of the visitor, in lower case. */
-  readonly account: string
   /** Aborts when the page has left. */
   readonly signal: AbortSignal
-  /** Domains are looked up from these root servers, separated by commas. The default is the public ones. */
-  readonly roots: string | undefined
 }
 
 export interface ServerContext extends OperationContext {
