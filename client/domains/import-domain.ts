@@ -22,7 +22,7 @@ import { certificatesOf, exposureOf } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
-import { requireMailKept, requireReadable, requireStillValid, uncheckedMail } from './guard-domain.ts'
+import { requireStillValid } from './guard-domain.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
 import {
   prepareSigning,
@@ -41,7 +41,7 @@ import {
 import { type ImportedZone, importRecords, readExport } from './read-export.ts'
 import { reviewZone } from './review-zone.ts'
 import { scanZone } from './scan-zone.ts'
-import { mailElsewhere, recordsOf, servedKeys } from './served-records.ts'
+import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
 
 export interface ImportRequest extends DomainRequest, SigningChoices {
   /** A zone file, or an export of a provider. Without it, name servers are asked. */
@@ -124,8 +124,7 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
   const shown = { domain, difference, changed, warnings }
   request.onPlan?.(shown)
   if (!request.dropMx) {
-    requireReadable(domain, served.file, uncheckedMail)
-    requireMailKept(domain, [...served.sets, ...(await mailElsewhere(domain, parent))], draft.recordSets())
+    await requireMailInZone(domain, served, parent, draft.recordSets())
     requireOwnMail(domain, bound)
   }
   const later: string[] = []

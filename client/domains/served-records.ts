@@ -16,7 +16,7 @@ import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { otherServersOf, type Parent } from './ask-parent.ts'
 import type { DomainSession } from './domain-session.ts'
-import { keyOctets, keysIn } from './guard-domain.ts'
+import { keyOctets, keysIn, requireMailKept, requireReadable, uncheckedMail } from './guard-domain.ts'
 import { type PublishedFile, readPublishedFile } from './published-file.ts'
 import type { RemoteZone } from './remote-zone.ts'
 import { askServers } from './scan-zone.ts'
@@ -58,10 +58,21 @@ export function recordsOf(session: DomainSession): Promise<ServedRecords> {
 }
 
 /** Returns the MX records at the previous provider, if it answers. */
-export async function mailElsewhere(domain: string, parent: Parent): Promise<RecordSet[]> {
+async function mailElsewhere(domain: string, parent: Parent): Promise<RecordSet[]> {
   const apex = parseName(domain)
   const answer = await askServers(otherServersOf(parent), apex, types.MX).catch(withoutFault)
   return setsOfRecords(answer?.records ?? [], apex)
+}
+
+/** Checks the records that replace a whole zone. Faults: dns/drops-mail, content/missing. */
+export async function requireMailInZone(
+  domain: string,
+  { sets, file }: ServedRecords,
+  parent: Parent | undefined,
+  after: readonly RecordSet[],
+): Promise<void> {
+  requireReadable(domain, file, uncheckedMail)
+  requireMailKept(domain, [...sets, ...(parent ? await mailElsewhere(domain, parent) : [])], after)
 }
 
 /**

@@ -3,7 +3,12 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedMember } from '../../client/team/members.ts'
 import type { OwnerRemoval, Removal, TeamRemoval } from '../../client/team/removal-requests.ts'
-import { endingVersionsText, inheritanceWarnings, teamWarnings, type Wording } from '../../client/team/removal-sentences.ts'
+import {
+  endingVersionsText,
+  inheritanceWarnings,
+  teamWarnings,
+  type Wording,
+} from '../../client/team/removal-sentences.ts'
 import { Check, Field } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Warnings } from '../controls/states.tsx'

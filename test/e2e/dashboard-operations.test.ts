@@ -8,6 +8,8 @@ import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { lockOwner } from '../../base/io/folder-lock.ts'
+import { signerOf } from '../../cli/commands/domain/describe-signer.ts'
 import type { ActionContext } from '../../cli/dashboard/action-context.ts'
 import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import { runOperation } from '../../cli/dashboard/run-operation.ts'
@@ -18,11 +20,14 @@ import { importDomain } from '../../client/domains/import-domain.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
 import type { Question } from '../../client/question.ts'
+import { listClaims } from '../../client/registry-from-edges.ts'
+import { removeMember } from '../../client/team/removal-requests.ts'
 import { servingOf } from '../../dashboard/sites/serving-state.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { newPrivateKey } from '../../registry-contract/built-in/io/testing-network.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type Application, applicationFile } from '../../services/hosting/application.ts'
 import { until } from './devnet.ts'
@@ -128,6 +133,18 @@ describe('operations of the dashboard', () => {
     assert.match(warnings.join('\n'), /shop follows .*\nThe offer of the data to 0x\w+ stays/)
   })
 
+  async function signerText(): Promise<string> {
+    await using chain = await openChainFor({ data: team.edges[0]!.data })
+    const [claimed] = await listClaims(chain, domain)
+    return (await signerOf(claimed!, chain, network))!.lines.join('\n')
+  }
+
+  test('the member who signs a domain has its key', async () => {
+    const file = join(team.folder, 'zone')
+    await importDomain({ network, openWallet: async () => ben, domain, file, edges: 'all' })
+    assert.match(await signerText(), /on the machine of ben\.\n/)
+  })
+
   test('a removal does not end a key that was made after its preview', async () => {
     const member = ben.address
     const { digest } = await perform('member.previewRemoval', { member })
@@ -139,6 +156,27 @@ describe('operations of the dashboard', () => {
     assert.deepEqual(now.isTeam && now.keys.map(({ name }) => name), ['ci'])
     await perform('member.remove', { member, keepsKeys: true, shown: now.digest })
     assert.ok((await perform('member.list', {})).members.every(({ name }) => name !== 'ben'))
+  })
+
+  test('the key of a removed member is to be replaced before its DS record is added', async () => {
+    assert.match(await signerText(), /ben, who is no longer a member.*Replace the key first: .* --new-key/s)
+  })
+
+  test('a zone file that cannot be read is replaced only with --drop-mx, or repaired by keep', async () => {
+    const { data } = team.edges[0]!
+    await using chain = await openChainFor({ data })
+    const names = new NameTransactions({ wallet: ada, addresses: chain.addresses })
+    await names.register('mail')
+    const lose = () => names.setZonehash('mail', `0xe30101701220${'11'.repeat(32)}`)
+    await lose()
+    const zone = '@ 60 SOA ns1.cdn.test. hostmaster 1 60 60 60 60\n@ 60 NS ns1.cdn.test.\n'
+    await writeFile(join(team.folder, 'mail.zone'), zone)
+    const line = `domain zone publish mail.zone mail --data ${data} --keys keys --wallet ${chain.walletFile}`
+    assert.match((await team.run('server', line)).stderr, /no edge delivers the zone file.*--drop-mx/s)
+    await team.json('server', `${line} --drop-mx`)
+    await team.json('server', line)
+    await lose()
+    assert.equal((await team.json<{ done: boolean }>('server', line.replace('publish', 'keep'))).done, true)
   })
 
   test('scaling publishes the new number, and fails if no machine runs the application', async () => {
@@ -173,4 +211,14 @@ describe('operations of the dashboard', () => {
     await until('api is refused', 60_000, async () => (await stateOf('api')) === 'Refused' || undefined)
     assert.equal(await stateOf('other'), 'Live')
   })
+})
+
+test('the result of a removal says that the copies of a silent edge are lost', async () => {
+  await using stack = new AsyncDisposableStack()
+  const [first, second] = (await startTeamNetwork(2, stack)).edges
+  const { walletFile } = stack.use(await openChainFor({ data: first!.data }))
+  const network = { ...(await findEdges({ data: first!.data })), walletFile }
+  process.kill((await lockOwner(second!.data))!, 'SIGKILL')
+  const { warnings } = await removeMember({ network, member: second!.address })
+  assert.match(warnings.join('\n'), /does not answer, so what only it stores is lost/)
 })

@@ -7,13 +7,8 @@ import { askParent } from '../../../client/domains/ask-parent.ts'
 import { changeZone } from '../../../client/domains/change-zone.ts'
 import { type DomainSession, readKeyFile } from '../../../client/domains/domain-session.ts'
 import { admissionHint } from '../../../client/domains/give-secrets.ts'
-import {
-  keyOctets,
-  keysIn,
-  requireMailKept,
-  requireStillValid,
-} from '../../../client/domains/guard-domain.ts'
-import { mailElsewhere, recordsOf, servedKeys } from '../../../client/domains/served-records.ts'
+import { keyOctets, keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { recordsOf, requireMailInZone, servedKeys } from '../../../client/domains/served-records.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAuthor } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
@@ -105,8 +100,7 @@ export async function primarySet(
     throw new Fault('input/invalid', `the key ${name} may not change all records, as a transfer does`)
   const sets = setsOfRecords(await requestTransfer(server, { apex, key }), apex)
   const parent = await requireValidWith(session, sets)
-  const before = [...(await recordsOf(session)).sets, ...(await mailElsewhere(session.domain, parent))]
-  if (!options.dropMx) requireMailKept(session.domain, before, sets)
+  if (!options.dropMx) await requireMailInZone(session.domain, await recordsOf(session), parent, sets)
   const result = await changeZone(session, `follow the primary ${server.address}`, draft => {
     draft.extras.primary = { ...server, key: by }
     if (draft.log.settings.published) draft.extras.published = null

@@ -10,7 +10,7 @@ import { nowInS } from '../../../client/domains/zone-keys.ts'
 import type { Network } from '../../../client/network-profile.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import { nameOf } from '../../../registry-contract/names/rights.ts'
+import { nameOf, stateOf } from '../../../registry-contract/names/rights.ts'
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import { keyRecords } from '../../../resolver/changes/build-served-zone.ts'
 import { isPresigned } from '../../../resolver/changes/zone-records.ts'
@@ -21,6 +21,8 @@ export interface Signer {
   readonly json: {
     readonly by: 'edges' | 'file'
     readonly account?: string | undefined
+    /** The account that has the key-signing key was removed, or is a key that has ended. */
+    readonly hasLeft?: boolean
     readonly endsAtS: number
     readonly ds?: readonly string[]
     readonly parentDnskey?: readonly string[]
@@ -51,14 +53,25 @@ export function signerOf(
     const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())
     const keys = keyOctets(log.settings.signing.keys)
     const [ds, parentDnskey] = [dsTextsOf(log.apex, keys), entryKeyTextsOf(log.apex, keys)]
+    const roster = team.rosterOf(owner) ?? team.people
+    const [member, key] = [roster?.member(account), roster?.key(account)]
+    const hasLeft =
+      member?.isRemoved ?? (key ? stateOf(key, Date.now()) !== 'valid' : team.isRemoved(account))
+    const holder = `The key-signing key is on the machine of ${nameOf(roster, account)}`
+    const command = `inxt domain dns sign ${domain} --new-key`
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
-      `The key-signing key is on the machine of ${nameOf(team.rosterOf(owner) ?? team.people, account)}.`,
+      hasLeft ? `${holder}, ${key ? 'which has ended' : 'who is no longer a member'}.` : `${holder}.`,
       ...ds.map(text => `Its DS record is ${text}`),
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
-      `To replace the key from another machine: inxt domain dns sign ${domain} --new-key`,
+      ...(hasLeft
+        ? [
+            'With that DS record at the registrar, resolvers trust whatever this key signs, so do not add it.',
+            `Replace the key first: ${command}`,
+          ]
+        : [`To replace the key from another machine: ${command}`]),
     ]
-    return { json: { by: 'edges', account, endsAtS, ds, parentDnskey }, lines }
+    return { json: { by: 'edges', account, hasLeft, endsAtS, ds, parentDnskey }, lines }
   }
   return describe().catch(withoutFault)
 }

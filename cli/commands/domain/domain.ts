@@ -151,7 +151,10 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     const secure = count === 0 ? 'no DS: the zone is treated as unsigned' : `DS: ${parent.ds?.join(', ')}`
     terminal.line(`  ${count === undefined ? 'the servers of the parent disagree about DS' : secure}`)
   }
-  const problem = security && securityText(security)
+  const problem =
+    security === 'island' && signer?.json.hasLeft
+      ? 'is signed, but its parent has no DS record: replace the key before you add one'
+      : security && securityText(security)
   if (problem !== undefined) terminal.line(`\n  ${terminal.paint('yellow', `${domain} ${problem}`)}`)
   if (security === 'secure')
     terminal.line('  It matches a key of the served zone, so resolvers can validate the zone.')

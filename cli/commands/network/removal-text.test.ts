@@ -38,7 +38,10 @@ test('a removal names a zone file and a service that would end, and asks even if
 
 test('a removal says that previews and earlier versions go offline, even if the keys are kept', () => {
   for (const keepsKeys of [false, true])
-    assert.match(removalLines(removal, { keepsKeys }).join('\n'), /Previews and earlier versions that ben .* offline/)
+    assert.match(
+      removalLines(removal, { keepsKeys }).join('\n'),
+      /Previews and earlier versions that ben .* offline/,
+    )
 })
 
 test('before a conversion, a member without names is not harmless to remove if DNS keys may end', () => {

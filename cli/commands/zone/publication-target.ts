@@ -7,14 +7,14 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../../../client/domains/change-zone.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
-import { keysIn, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { authorOf, openZone, teamOf } from '../../../client/domains/open-zone.ts'
 import type { PublishedFile } from '../../../client/domains/published-file.ts'
 import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import {
   fileOnChain,
   keepFileInLog,
-  mailElsewhere,
+  requireMailInZone,
   type ServedRecords,
   servedRecords,
 } from '../../../client/domains/served-records.ts'
@@ -56,6 +56,12 @@ interface Claimed {
   readonly claim: ClaimEntry
   /** It is undefined if the edges are of an earlier version. */
   readonly zone: RemoteZone | undefined
+}
+
+interface Leeway {
+  readonly dropsMail: boolean
+  /** `zone keep` runs unattended, and must replace a lost or broken file before the signatures expire. */
+  readonly isRepair: boolean
 }
 
 export class PublicationTarget {
@@ -223,8 +229,12 @@ export class PublicationTarget {
       : hosts.map(nameText)
   }
 
-  /** Shows what `records` change. Faults: dns/drops-mail, dns/bogus. */
-  async check(records: readonly ResourceRecord[], dropsMail: boolean, terminal: Terminal): Promise<void> {
+  /** Shows what `records` change. Faults: dns/drops-mail, dns/bogus, content/missing. */
+  async check(
+    records: readonly ResourceRecord[],
+    { dropsMail, isRepair }: Leeway,
+    terminal: Terminal,
+  ): Promise<void> {
     const [domain, parent] = [this.#domain, this.#parent]
     const after = setsOfRecords(records, this.apex)
     const before = this.#served.sets
@@ -235,8 +245,8 @@ export class PublicationTarget {
     if (foreign.length > 0)
       printWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
     for (const warning of zoneWarnings(domain, after)) printWarning(warning)
-    if (!dropsMail)
-      requireMailKept(domain, [...before, ...(parent ? await mailElsewhere(domain, parent) : [])], after)
+    const served = isRepair ? { sets: before, file: undefined } : this.#served
+    if (!dropsMail) await requireMailInZone(domain, served, parent, after)
     if (parent === undefined) return
     const keys = keysIn(after) ?? []
     const signatures = records

@@ -81,7 +81,7 @@ export async function zonePublish(
   options: PublishOptions,
 ): Promise<void> {
   await withSession(nameArgument, options, async session => {
-    await publish(file, session, options, await targetOf(file, session, options), !options.asIs)
+    await publish(file, session, options, await targetOf(file, session, options), { isToSign: !options.asIs })
   })
 }
 
@@ -113,7 +113,7 @@ async function keepOnce(file: string, nameArgument: string, options: KeepOptions
       return
     }
     session.terminal.line(`  ${why ?? 'this version is not published'}`)
-    await publish(file, session, options, target, why !== undefined)
+    await publish(file, session, options, target, { isToSign: why !== undefined, isRepair: true })
   })
 }
 
@@ -161,7 +161,7 @@ async function publish(
   session: PublishSession,
   options: PublishOptions,
   target: PublicationTarget,
-  isToSign: boolean,
+  { isToSign, isRepair = false }: { readonly isToSign: boolean; readonly isRepair?: boolean },
 ): Promise<void> {
   const { name, chain, live, terminal } = session
   const account = await openOwner(chain, name)
@@ -170,7 +170,8 @@ async function publish(
   const served = { keys, serial: target.serial, withNameServers: await target.nameServerFix() }
   const report = isToSign ? await sign(file, session, options, served) : undefined
   const files = filesOf(file, options)
-  await target.check(readZoneFile(files.zone, target.apex)!.records, options.dropMx, terminal)
+  const { records } = readZoneFile(files.zone, target.apex)!
+  await target.check(records, { dropsMail: options.dropMx, isRepair }, terminal)
   const point = (root: string): Promise<boolean> => target.point(account.wallet, root)
   const copies = copiesNeeded(session.network.edges.length, options.copies)
   const at = {

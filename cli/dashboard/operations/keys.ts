@@ -12,7 +12,10 @@ import { flag, listOf, operation, site, text, whole } from './operation.ts'
 const name = text(400)
 const scopes = listOf(text(40), 20)
 /** An empty list would ask for a limit, which the first deployment of the contracts cannot store. */
-const deployScopes = v.pipe(scopes, v.transform(list => (list.length === 0 ? undefined : list)))
+const deployScopes = v.pipe(
+  scopes,
+  v.transform(list => (list.length === 0 ? undefined : list)),
+)
 const dayMs = 86_400_000
 
 export const keyOperations = {
