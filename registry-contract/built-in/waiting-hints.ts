@@ -23,6 +23,15 @@ export function absentSequencerHint(
     : `Start it again. If it is gone for good, run ${takeOver}.`
 }
 
+/** A take-over needs the silent witnesses too. They may be healthy, while this edge is the one that is cut off. */
+export function absentEdgesHint(own: string, sequencer: string, witnesses: readonly ChainPeer[]): string {
+  const takeOver = `\`inxt network take-over --without ${sequencer},${addressList(witnesses, ',')}\``
+  return (
+    `No answer comes from ${addressList(witnesses)} either. Check the connection of ${own}, and start these edges. ` +
+    `If all their servers are gone for good, run ${takeOver} on ${own}.`
+  )
+}
+
 /** Two silent witnesses may be healthy and have taken over. Their removal would then make two networks. */
 export function absentWitnesses(own: string, witnesses: readonly ChainPeer[]): Obstacle {
   const list = addressList(witnesses)

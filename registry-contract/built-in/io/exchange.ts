@@ -170,13 +170,17 @@ export class Exchange {
     return this.isAnswering(key) && this.#whereabouts.hasCalledSinceFailure(key)
   }
 
+  /** Returns whether requests to the edge fail, and none of its own arrive. */
+  isSilent(key: string): boolean {
+    return this.#whereabouts.isFailing(key) && !this.isOneWay(key)
+  }
+
   /** Returns whether the edge is silent, and another registered edge runs at its address. */
   isGhost(peer: ChainPeer): boolean {
     const answerer = this.#whereabouts.answererFor(peer.peerKey)
     const successor = isSamePlace(peer, this.#options.place) ? this.#self : answerer
     const isSuccessor = (edge: ChainPeer): boolean => edge.peerKey === successor && isSamePlace(edge, peer)
-    const isSilent = this.#whereabouts.isFailing(peer.peerKey) && !this.isOneWay(peer.peerKey)
-    return isSilent && this.#copy.confirmed.edges.some(isSuccessor)
+    return this.isSilent(peer.peerKey) && this.#copy.confirmed.edges.some(isSuccessor)
   }
 
   /** Returns the edge with the address at which it is asked first. */

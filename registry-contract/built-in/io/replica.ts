@@ -12,7 +12,7 @@ import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import { type ChainPeer, compareTerms } from '../blocks.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
-import { absentSequencerHint, absentWitnesses, blockedPath } from '../waiting-hints.ts'
+import { absentEdgesHint, absentSequencerHint, absentWitnesses, blockedPath } from '../waiting-hints.ts'
 import type { Place } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
@@ -311,7 +311,13 @@ export class Replica {
     const { term, tip } = this.#copy
     const hasHeard = this.#exchange.catchUp.hasHeard(term.sequencer)
     const sequencer = this.#copy.addressOf(term.sequencer)
-    return absentSequencerHint(this.#options.place.address, sequencer, tip.edges.length, hasHeard)
+    const own = this.#options.place.address
+    const silent = tip.edges
+      .filter(({ peerKey }) => peerKey !== this.#self && peerKey !== term.sequencer)
+      .filter(peer => this.#exchange.isSilent(peer.peerKey) && !this.#exchange.isGhost(peer))
+    return silent.length > 0
+      ? absentEdgesHint(own, sequencer, silent)
+      : absentSequencerHint(own, sequencer, tip.edges.length, hasHeard)
   }
 
   /** Returns why the sequencer cannot be sure that it has all confirmed blocks. */

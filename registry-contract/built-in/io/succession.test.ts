@@ -90,6 +90,17 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     await eventually('a take-over that was cut short is finished', () => second.copy.isSequencer)
   })
 
+  test('the last of three edges names a take-over that works', async () => {
+    const c = await network.addEdge(a)
+    await level(a, b, c)
+    for (const edge of [c, b, a]) await edge.stop()
+    await c.start()
+    await hasText(c, /If all their servers are gone for good.*take-over --without 192.0.2.1,192.0.2.2`/)
+    await assert.rejects(c.replica.takeOver([a.address]), /needs 192.0.2.2/)
+    await c.replica.takeOver([a.address, b.address])
+    assert.ok(c.copy.isSequencer)
+  })
+
   test('a new address is recorded, and a blocked port is no reason to remove an edge', async () => {
     const edges = [a, b]
     async function move(edge: TestEdge, address: string): Promise<void> {
