@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
-import { installPackage } from '../../../base/io/optional-packages.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
@@ -41,7 +40,7 @@ import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import { type CallOptions, callField, depthField, SiteCalls, withCallFields } from '../site-calls.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
 import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
-import { openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
+import { installRuntime, openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 
@@ -339,7 +338,7 @@ export class FunctionRunner implements SiteFunctions {
       if (!this.#hasWarned) {
         warn(error)
         // An upgrade with npm may need another runtime than the one that the setup installed.
-        installPackage('workerd').catch(warn)
+        installRuntime().catch(warn)
       }
       this.#hasWarned = true
       // The next attempt finds what was installed meanwhile.

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import type { Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { findProgram } from '../../../base/io/optional-packages.ts'
+import { findProgram, installPackage } from '../../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
 import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
@@ -106,10 +106,27 @@ export async function trySandbox(): Promise<void> {
   throw unavailable(`workerd does not run in the sandbox: ${reason}`, systemsHint)
 }
 
+let hasInstallationFailed = false
+
+/** Installs workerd for an edge, unless it is there. Fault tool/missing. */
+export async function installRuntime(): Promise<void> {
+  await installPackage('workerd').catch(error => {
+    hasInstallationFailed = true
+    throw error
+  })
+}
+
 /** Returns the path of workerd. Fault function/unavailable. */
 export function requireRuntime(): string {
   const binary = findProgram('workerd')
   if (binary !== undefined) return binary
+  // Readers of sites see this text, and npm's reason may contain paths of the machine.
+  if (hasInstallationFailed)
+    throw unavailable(
+      'workerd is not installed, because its installation with npm failed',
+      "The edge's log has the reason. Its operator can remove the cause and restart the edge, " +
+        'or copy the package from another machine, as docs/installation.md describes.',
+    )
   throw unavailable(
     'workerd is not installed',
     'An edge installs it with npm when a function is first called. The release archive contains it.',
