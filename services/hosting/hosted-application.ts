@@ -7,7 +7,7 @@ import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
-const tooFew = 'too few of the machines that keep its volumes answer'
+export const tooFew = 'too few of the machines that keep its volumes answer'
 const noCopy = `${tooFew}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
 /** This pause follows a failed start. */
 export const retryMs = 30_000

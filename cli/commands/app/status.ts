@@ -4,6 +4,7 @@ import type { ApplicationResponse } from '../../../base/api/hosting.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
+import { tooFew } from '../../../services/hosting/hosted-application.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../../terminal.ts'
 
@@ -19,21 +20,14 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
   const isStopped = running === 0 && machines.some(({ state }) => state === 'stopped')
   const summary = isStopped ? 'stopped by its owner' : `${running} of ${counted(count, 'machine')} run it`
   terminal.line(`\n  ${name}: ${summary}`)
-  printTable(
-    terminal,
-    ['machine', 'state', 'round trip', ''],
-    machines.map(({ edge, state, rttMs, why }) => [
-      edge,
-      state === 'none' ? 'standby' : state,
-      rttMs === null ? 'unknown' : durationText(rttMs),
-      why,
-    ]),
-  )
+  printTable(terminal, ['machine', 'state', 'round trip', ''], machineRows(application))
   printTable(terminal, ['service', 'machine', 'state', 'restarts'], serviceRows(application))
   printTable(terminal, ['time', 'service', 'machine', 'event'], exitRows(application))
   if (takeover?.isPossible) terminal.line('\n  It would survive the death of its machine.')
   else if (takeover)
     terminal.line(`\n  It would not survive the death of its machine: ${printableText(takeover.why)}.`)
+  const hint = lostMachinesHint(name, application)
+  if (hint !== undefined) terminal.line(`\n  ${hint.join('\n  ')}`)
   terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)
 }
 
@@ -44,6 +38,29 @@ function printTable(terminal: Terminal, head: readonly string[], rows: readonly 
     head,
     rows.map(row => row.map(text => printableText(text))),
   )
+}
+
+type Machines = Pick<ApplicationResponse, 'machines'>
+
+export function machineRows({ machines }: Machines): string[][] {
+  return machines.map(({ peer, edge, state, rttMs, why }) => {
+    // An edge answers with the peer id in place of an address that the registry no longer has.
+    if (state === 'silent' && edge === peer)
+      return [`...${peer.slice(-8)}`, 'gone', '', 'the server is no longer in the network']
+    return [edge, state === 'none' ? 'standby' : state, rttMs === null ? 'unknown' : durationText(rttMs), why]
+  })
+}
+
+/** Returns the way out if the application waits for machines that do not answer. */
+export function lostMachinesHint(name: string, { machines }: Machines): string[] | undefined {
+  const has = (wanted: string): boolean => machines.some(({ state }) => state === wanted)
+  if (has('running') || !has('silent') || !machines.some(({ why }) => why.startsWith(tooFew)))
+    return undefined
+  return [
+    'It waits for the machines that do not answer. If they are lost for good, deploy its Compose file again:',
+    `  inxt app deploy FILE ${name} --drop-silent-machines`,
+    'It then goes on with the newest copy on the other machines, or with empty volumes if they have none.',
+  ]
 }
 
 function serviceRows({ machines }: ApplicationResponse): string[][] {

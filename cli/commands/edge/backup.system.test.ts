@@ -19,12 +19,14 @@ import { encodeNode } from '../../../content/dag/decode-node.ts'
 import { blockPathOf } from '../../../content/io/disk-store.ts'
 import { readObjectLists } from '../../../content/io/object-lists.ts'
 import { backupProblem, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { writeRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
 import { VolumeDisk } from '../../../services/hosting/privileged/volume-disk.ts'
 import { openSqliteLogs } from '../../../services/key-value/io/sqlite-logs.ts'
 import { backUp as backUpEdge } from './backup.ts'
 import { scheduleCommand, timerUnits } from './backup-timer.ts'
-import { restoreBackup, resumeSchedule } from './restore.ts'
+import { memberIn } from './derive-settings.ts'
+import { otherEdgesLines, restoreBackup, resumeSchedule } from './restore.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 
@@ -134,6 +136,23 @@ test('an archive of release 0.3.0 is restored, with the log of its database', as
   await restoreBackup(at('old.tar.gz'), { data: at('new') })
   for (const path of [long, 'values.sqlite-wal'])
     assert.equal(await fs.readFile(at(`new/${path}`), 'utf8'), path)
+})
+
+test('a restore names the other servers, and the steps if they are lost', async t => {
+  const { at, backUp } = await makeEdge(t)
+  const keys = [(await memberIn(at('old')))!.peerKey, `0x${'22'.repeat(32)}`, `0x${'33'.repeat(32)}`]
+  const peers = keys.map((peerKey, i) => ({ peerKey, address: `192.0.2.${i + 1}`, httpPort: 80 }))
+  const restoreOneOf = async (count: number) => {
+    await writeRole(at('old/chain/role.json'), { peers: peers.slice(0, count), height: 1 })
+    return restoreBackup((await backUp(`${count}.tar.gz`)).file, { data: at(`new${count}`) })
+  }
+  assert.deepEqual(otherEdgesLines(await restoreOneOf(1), true), [])
+  const restored = await restoreOneOf(3)
+  assert.match(
+    otherEdgesLines(restored, true).join('\n'),
+    /wait for them.*--without 192.0.2.2,192.0.2.3\n.*remove 192.0.2.2\n.*remove 192.0.2.3\n.*--drop-silent-machines/s,
+  )
+  assert.match(otherEdgesLines(restored, false).join('\n'), /remove 192.0.2.2 --data \S+new3 --config /)
 })
 
 test('a changed archive is refused before the data folder is made', async t => {

@@ -27,6 +27,7 @@ import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/sc
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
+import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { ownerFile, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
@@ -61,6 +62,8 @@ interface Restored {
   readonly changes: Readonly<Record<string, string>>
   /** The volumes of these applications are back. */
   readonly volumes: readonly string[]
+  /** The private network had other edges at these addresses. */
+  readonly otherEdges: readonly string[]
   /** Names what the backup did not contain. */
   readonly without: readonly string[]
   /** These files change the unit of systemd, as on the old server. */
@@ -115,6 +118,23 @@ export async function edgeRestore(
   const isUsual = isService && config === service.config
   const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
   line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)
+  for (const text of otherEdgesLines(restored, isUsual)) line(text && `  ${printableText(text)}`)
+}
+
+/** `isUsual` says whether the edge is the service, whose files the commands find without options. */
+export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual: boolean): string[] {
+  if (otherEdges.length === 0) return []
+  const command = (words: string): string =>
+    isUsual ? `  sudo inxt network ${words}` : `  inxt network ${words} --data ${data} --config ${config}`
+  return [
+    `The network had other servers: ${otherEdges.join(', ')}. Changes, stores and applications wait for them.`,
+    'Start or restore them. If all of them are lost for good, run these commands while this edge runs:',
+    command(`take-over --without ${otherEdges.join(',')}`),
+    ...otherEdges.map(address => command(`remove ${address}`)),
+    'Then deploy each application with volumes again: inxt app deploy FILE NAME --drop-silent-machines',
+    'What only those servers had is then lost. See "All servers are lost" in the manual.',
+    '',
+  ]
 }
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
@@ -192,7 +212,14 @@ async function unpack(
   const dropIns = data === service.data && process.getuid?.() === 0 ? await placeDropIns(stage) : []
   const { createdAt, without, lost } = manifest
   const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
-  return { data, config, createdAt, changes, volumes, without, lost, dropIns, scheduleCommand }
+  const otherEdges = (await otherEdgesIn(data).catch(withoutFault)) ?? []
+  return { data, config, createdAt, changes, volumes, otherEdges, without, lost, dropIns, scheduleCommand }
+}
+
+async function otherEdgesIn(data: string): Promise<string[]> {
+  const { peers } = await readRole(join(data, 'chain', 'role.json'))
+  const self = (await memberIn(data))?.peerKey
+  return peers.flatMap(({ peerKey, address }) => (peerKey === self ? [] : address))
 }
 
 /** Installs the timer of the old server. Returns undefined if there was none, or its folder is not on this machine. */

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { tooFew } from '../../../services/hosting/hosted-application.ts'
+import { lostMachinesHint, machineRows } from './status.ts'
+
+const peer = '12D3KooWS5bEcfFVPtGzbXEW9vtVJNDQB98DN8MmyM2awJ3XczDc'
+const silent = { peer, edge: '192.0.2.1', state: 'silent', rttMs: null, root: '', why: '' } as const
+const waiting = { ...silent, edge: '192.0.2.2', state: 'refused', why: tooFew } as const
+
+test('a removed server is told apart from one that does not answer', () => {
+  assert.deepEqual(machineRows({ machines: [silent, { ...silent, edge: peer }] }), [
+    ['192.0.2.1', 'silent', 'unknown', ''],
+    ['...wJ3XczDc', 'gone', '', 'the server is no longer in the network'],
+  ])
+})
+
+test('dropping machines is offered only while the application waits for silent ones', () => {
+  const hint = lostMachinesHint('pg', { machines: [silent, waiting] })
+  assert.match(hint!.join(' '), /lost for good.*inxt app deploy FILE pg --drop-silent-machines/)
+  const running = { ...silent, state: 'running' } as const
+  for (const machines of [[waiting], [silent, waiting, running], [silent, { ...waiting, why: 'no room' }]])
+    assert.equal(lostMachinesHint('pg', { machines }), undefined)
+})
