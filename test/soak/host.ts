@@ -100,7 +100,7 @@ export class Host {
     if (!this.isOn) return
     const { mountPoint } = this
     const { bed, hasContainers } = this.#premises
-    const namespace = machineOf(dirname(this.#on.root))!
+    const namespace = machineOf(dirname(this.#on.root))
     this.#server = undefined
     bed.setLink(this.machine, 'down')
     const pids = new Set<number>()

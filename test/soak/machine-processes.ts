@@ -16,7 +16,9 @@ export const machineOf = (folder: string): string | undefined =>
   orNothing(() => readlinkSync(`${folder}/ns/uts`))
 
 /** Returns the processes in this UTS namespace, and all their descendants. */
-export function processesWith(machine: string): number[] {
+export function processesWith(machine: string | undefined): number[] {
+  // A machine whose first process has ended has no name. Nor have processes that are on no machine.
+  if (machine === undefined) return []
   const all = readdirSync('/proc').filter(name => /^\d+$/.test(name))
   const found = new Set(all.filter(pid => machineOf(`/proc/${pid}`) === machine))
   for (const pid of found)
