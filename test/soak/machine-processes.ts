@@ -17,8 +17,8 @@ export const machineOf = (folder: string): string | undefined =>
 
 /** Returns the processes in this UTS namespace, and all their descendants. */
 export function processesWith(machine: string | undefined): number[] {
-  // A machine whose first process has ended has no name. Nor have processes that are on no machine.
-  if (machine === undefined) return []
+  // Once the first process of a server has ended, its id names no namespace, or that of the whole computer.
+  if (machine === undefined || machine === machineOf('/proc/self')) return []
   const all = readdirSync('/proc').filter(name => /^\d+$/.test(name))
   const found = new Set(all.filter(pid => machineOf(`/proc/${pid}`) === machine))
   for (const pid of found)
