@@ -18,6 +18,7 @@ import type { Route } from '../edge/dependencies.ts'
 import { faultJson, json } from '../edge/json-response.ts'
 import type { Handler } from '../edge/semantics/message.ts'
 import { serve } from '../edge/serve-route.ts'
+import type { ChannelService } from '../overlay/io/peer-channel.ts'
 import { openSealedBox, sealBox } from '../overlay/io/sealed-box.ts'
 import { type TestEdge, TestEdges } from '../overlay/io/testing-channel.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
@@ -149,6 +150,7 @@ export class BillingEdge {
   readonly wallet: Wallet
   readonly #network: PaymentNetwork
   readonly #account: number
+  readonly #services = new Map<string, ChannelService>()
   #running = new DisposableStack()
   entry = 0
   isExcluded = false
@@ -208,13 +210,26 @@ export class BillingEdge {
     await serveRoutes({ ...statement, ...reports, ...why }, address, httpPort, stack)
   }
 
+  /** The node outlives a restart of the edge, so the services of the new start replace those of the last. */
+  #restartable(): CopyParts['peers']['channel'] {
+    const { channel } = this.node
+    return {
+      connect: (...all) => channel.connect(...all),
+      listen: (name, service) => {
+        const accept: ChannelService['accept'] = (...all) => this.#services.get(name)!.accept(...all)
+        if (!this.#services.has(name)) channel.listen(name, { ...service, accept })
+        this.#services.set(name, service)
+      },
+    }
+  }
+
   /** Stops a running edge without a last count, as a crash does. */
   async start(changes: EdgeChanges = {}): Promise<void> {
     this.stop()
     const network = this.#network
     const { chain } = network
     const { folder, peerKey } = this
-    const { identity, peer, channel } = this.node
+    const { identity, peer } = this.node
     await mkdir(folder, { recursive: true })
     await writeFile(join(folder, 'identity.pem'), identity.key.export({ type: 'pkcs8', format: 'pem' }))
     await copyFile((await network.optionsOf(this.#account)).wallet, join(folder, 'operator.json'))
@@ -224,7 +239,7 @@ export class BillingEdge {
     const database = this.#running.use(await openLedgerFile(folder, log))
     const peers: CopyParts['peers'] = {
       self: peer,
-      channel: changes.channel ?? channel,
+      channel: changes.channel ?? this.#restartable(),
       sign: identity.sign,
       seal: (to, plain, purpose) => sealBox(plain, publicKeyOf(to), purpose),
       open: (box, purpose) => openSealedBox(box, identity.key, purpose),
