@@ -127,8 +127,9 @@ export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual:
   const command = (words: string): string =>
     isUsual ? `  sudo inxt network ${words}` : `  inxt network ${words} --data ${data} --config ${config}`
   return [
-    `The network had other servers: ${otherEdges.join(', ')}. Changes, stores and applications wait for them.`,
-    'Start or restore them. If all of them are lost for good, run these commands while this edge runs:',
+    `The network had other servers: ${otherEdges.join(', ')}.`,
+    'While they are down, changes, stores and applications wait for them.',
+    'Only if all of them are lost for good, run these commands while this edge runs:',
     command(`take-over --without ${otherEdges.join(',')}`),
     ...otherEdges.map(address => command(`remove ${address}`)),
     'Then deploy each application with volumes again: inxt app deploy FILE NAME --drop-silent-machines',
