@@ -71,9 +71,9 @@ export interface DeployRequest extends SessionOptions {
   readonly near?: string | undefined
   readonly engine?: EngineName
   /** The new version may lack volumes of the running one. */
-  readonly dropVolumes?: boolean
+  readonly dropVolumes?: boolean | undefined
   /** Machines that do not answer are given up, with the data that only they have. */
-  readonly dropSilentMachines?: boolean
+  readonly dropSilentMachines?: boolean | undefined
   /** Gets each warning and note at once, so also if the deployment fails. Those of `project` are not repeated. */
   readonly onRemark?: (kind: 'warning' | 'note', text: string) => void
 }
@@ -86,7 +86,7 @@ export interface DeployedApplication extends RunningApplication {
     readonly port: number
     readonly url: string
   }[]
-  /** What may not be as the owner expects, also in the Compose file. */
+  /** The warnings about the Compose file and about the deployment. */
   readonly warnings: readonly string[]
   /** The limits and settings that apply. */
   readonly notes: readonly string[]
@@ -97,12 +97,11 @@ export interface DeployedApplication extends RunningApplication {
  * tool/missing, app/failed, and those of `publish`.
  */
 export async function deployApplication(request: DeployRequest): Promise<DeployedApplication> {
-  const { network, project, dropVolumes = false, dropSilentMachines = false } = request
+  const { network, project } = request
   const name = await labelOf(request.site)
   checkProject(project, name)
   await refuseEarly(request, 'publish', name)
-  const named = { ...request, name, dropVolumes, dropSilentMachines }
-  const deployed = await new Deployment(named, await readBefore(network, name)).run()
+  const deployed = await new Deployment({ ...request, name }, await readBefore(network, name)).run()
   return { ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] }
 }
 
@@ -111,8 +110,7 @@ export function checkProject(project: Project, name: string): void {
   describe(project, name, project.compose.services.map(unpackedService))
 }
 
-type NamedRequest = Required<Pick<DeployRequest, 'dropVolumes' | 'dropSilentMachines'>> &
-  DeployRequest & { readonly name: string }
+type NamedRequest = DeployRequest & { readonly name: string }
 
 interface Offers {
   readonly all: readonly Machine[]
@@ -287,7 +285,7 @@ class Deployment {
     { described, services, owner }: { described: Application; services: FullService[]; owner: string },
     chosen: readonly Machine[],
   ): Promise<Application> {
-    const { name, project, dropSilentMachines } = this.#request
+    const { name, project, dropSilentMachines = false } = this.#request
     const { hasPrivateImages } = project.compose
     const [before, hasVolumes] = [this.#before, volumesOf(described).length > 0]
     const continued = this.#choice.isMove ? undefined : before

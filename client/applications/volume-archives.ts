@@ -2,7 +2,7 @@
 
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { PassThrough, Writable } from 'node:stream'
+import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { Fault } from '../../base/fault.ts'
@@ -41,8 +41,7 @@ export async function importVolume(request: VolumeRequest): Promise<void> {
   if (!(await request.ask?.({ kind: 'consent', details, text: 'Continue?' })))
     throw new Fault('input/declined', 'Nothing was changed.')
   const input = () => archive.createReadStream({ autoClose: false })
-  const output = new Writable({ write: (_bytes, _encoding, done) => done() })
-  await transfer('import', request, { input, output })
+  await transfer('import', request, { input, output: new PassThrough().resume() })
 }
 
 async function transfer(

@@ -65,8 +65,8 @@ export class RemoteZone {
   #held = new Map<EdgeEndpoint, readonly string[]>()
   /** These edges did not answer the last read, and no edge that did has heard from them since its own start. */
   #unheard: readonly string[] = []
-  /** These edges answered the last read, but do not know the claim. */
-  #unaware: readonly string[] = []
+  /** In the last read, an edge did not know the claim. */
+  #isClaimMissing = false
   /** This many edges are of a release that stores no changes. */
   #earlierCount = 0
   /** The lowest limit of the edges that state one. */
@@ -120,7 +120,6 @@ export class RemoteZone {
     const { domain, owner } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
-    const unaware: string[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
     let limit = Number.POSITIVE_INFINITY
     let presentCount = 0
@@ -151,7 +150,6 @@ export class RemoteZone {
         silent = silent.filter(address => address !== edge.address && unheard.includes(address))
       } catch (error) {
         if (isFault(error)) failures.push(error)
-        if (isFault(error, 'name/invalid')) unaware.push(edge.address)
         throw error
       }
     })
@@ -160,7 +158,7 @@ export class RemoteZone {
     this.#bytesMax = limit
     this.#isInStep = presentCount === this.#edges.length
     this.#unheard = silent
-    this.#unaware = unaware
+    this.#isClaimMissing = failures.some(({ code }) => code === 'name/invalid')
     this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
 
@@ -281,14 +279,14 @@ export class RemoteZone {
   async #readUntilClaimIsKnown(): Promise<void> {
     await poll({ withinMs: this.#options.claimMs ?? 0, pauseMs: claimPauseMs }, async () => {
       await this.read()
-      return this.#unaware.length === 0 || this.#obstacle() === undefined
+      return !this.#isClaimMissing || this.#obstacle() === undefined
     })
   }
 
   #obstacle(): string | undefined {
     if (this.#held.size < Math.min(this.#needed(), readFromMax)) {
       const missing = this.#edges.flatMap(edge => (this.#held.has(edge) ? [] : edge.address)).sort()
-      const why = this.#unaware.length > 0 ? 'do not answer or do not know the claim' : 'do not answer'
+      const why = this.#isClaimMissing ? 'do not answer or do not know the claim' : 'do not answer'
       return `a change needs ${this.#needed()} edges, and these ${why}: ${missing.join(', ')}`
     }
     if (this.#unheard.length === 0 || this.#options.copies === 1) return undefined

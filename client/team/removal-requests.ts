@@ -61,7 +61,7 @@ export interface RemovedMember extends AppliedChange {
   readonly names: readonly string[]
   /** These invitations are still open. The member may know some of them. */
   readonly invitations: readonly string[]
-  /** They say what is lost with an edge that did not answer. `onWarning` gets them before the removal. */
+  /** What is lost with an edge that did not answer. `onWarning` gets the same texts before the removal. */
   readonly warnings: readonly string[]
 }
 

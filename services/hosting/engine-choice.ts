@@ -60,7 +60,7 @@ export class EngineChoice {
   /** Fault input/invalid if the wanted engine lacks the data. */
   constructor(
     before: Application | undefined,
-    { engine, dropVolumes }: { engine?: EngineName; dropVolumes: boolean },
+    { engine, dropVolumes = false }: { engine?: EngineName; dropVolumes?: boolean | undefined },
   ) {
     const volumes = before === undefined ? [] : volumesOf(before)
     const holder = volumes.length === 0 ? undefined : (before!.volumeEngine ?? 'podman')

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { soakMissing } from '../soak/network.ts'
 import { runSoak } from '../soak/run.ts'
 
-/** With its set-up and last check, the test takes seven minutes on two slow cores, beside other files. */
+/** With its set-up and last check, the test takes up to nine minutes on two slow cores, beside other files. */
 const options = { skip: soakMissing(), timeout: 1_200_000 }
 
 test('a network of three servers loses nothing that it has confirmed', options, async t => {

@@ -13,8 +13,7 @@ import { createTerminal, printJson, printNote, printWarning, quiet, type Termina
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
 
 type DeployOptions = PublishingOptions &
-  Pick<DeployRequest, 'near' | 'engine'> &
-  Required<Pick<DeployRequest, 'dropVolumes' | 'dropSilentMachines'>>
+  Pick<DeployRequest, 'near' | 'engine' | 'dropVolumes' | 'dropSilentMachines'>
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
   const project = await readProject(file)
