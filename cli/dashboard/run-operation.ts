@@ -3,8 +3,6 @@
 import { devNull } from 'node:os'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { consentMethod } from '../../client/dashboard/action-events.ts'
-import type { Ask } from '../../client/question.ts'
 import { requireRight } from '../../client/rights.ts'
 import { askForCost } from '../../client/wallet/cost-consent.ts'
 import { openChainFor } from '../open-chain.ts'
@@ -13,6 +11,7 @@ import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { type OperationName, operations } from './operations/all-operations.ts'
 import type { Operation, OperationContext, ServerContext } from './operations/operation.ts'
 import { serversOf } from './own-servers.ts'
+import { dialogWith } from './page-dialog.ts'
 
 /** Returns the row and its checked input. Fault input/invalid for a request that the table does not allow. */
 export function requireOperation({ name, input }: Fields): { row: Operation; input: Fields } {
@@ -57,14 +56,13 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
 
 function requestOf(context: ActionContext): OperationContext['request'] {
   const { network, page } = context
-  const ask: Ask = async question =>
-    (await page.askWallet(consentMethod, [question]).catch(() => false)) === true
+  const { ask, onWarning } = dialogWith(page)
   return {
     // Code that read the wallet file directly would find none.
     network: { ...network, walletFile: devNull },
     openWallet: walletOf(context),
     onProgress: page.onProgress,
-    onWarning: warning => page.emit({ warning }),
+    onWarning,
     ask,
     confirm: cost => askForCost(cost, ask),
   }

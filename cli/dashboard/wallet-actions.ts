@@ -28,6 +28,7 @@ import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
+import { confirmShownCost } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
@@ -139,7 +140,7 @@ type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promis
 /** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
-  { name: typed, folder: id, isEncrypted, makePublic, skipTrial, message }: Fields,
+  { name: typed, folder: id, isEncrypted, makePublic, skipTrial, message, shownCost }: Fields,
   run: FolderAction,
 ): Promise<unknown> {
   const name = await siteLabel(textOf(typed))
@@ -152,7 +153,7 @@ async function withFolder(
     const onProgress: OnProgress = event =>
       context.page.onProgress({ ...event, title: event.title.replace(sent.folder, 'the files') })
     const request = {
-      ...sessionOf(context),
+      ...sessionOf(context, shownCost),
       onProgress,
       name,
       ...sent,
@@ -174,12 +175,11 @@ async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey>
   return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)
 }
 
-function sessionOf(context: ActionContext): SessionOptions {
+function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions {
   return {
     network: context.network,
     onProgress: context.page.onProgress,
     openWallet: walletOf(context),
-    // The page has shown the cost, and the wallet shows that of each transaction.
-    confirm: async () => {},
+    confirm: confirmShownCost(context.page, shownCost),
   }
 }

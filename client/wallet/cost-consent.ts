@@ -80,6 +80,23 @@ export async function askForCost(cost: CostSummary, ask: Ask): Promise<void> {
     throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Try again, and accept the cost.' })
 }
 
+/** The gas of a plan is an estimate, and its price changes with each block. */
+const gasTolerancePercent = 125n
+
+/** Asks only if the cost is above the one that the payer has accepted with a plan. Faults as `askForCost`. */
+export async function askIfAboveShown(
+  cost: CostSummary,
+  shown: { readonly rentWei: bigint; readonly gasWei: bigint },
+  { ask, onWarning }: { readonly ask: Ask; readonly onWarning: (text: string) => void },
+): Promise<void> {
+  const { inxt, wei } = totalOf(cost)
+  if (inxt <= shown.rentWei && 100n * wei <= gasTolerancePercent * shown.gasWei) return
+  onWarning(
+    `The cost has risen from ${amountText(shown.rentWei)} INXT and about ${amountText(shown.gasWei)} ETH.`,
+  )
+  await askForCost(cost, ask)
+}
+
 export async function noConsent(): Promise<void> {
   throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
 }

@@ -180,7 +180,8 @@ function Plan({ plan, fields }: PlanProps) {
   const [published, setPublished] = useState<Published>()
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
-    setPublished(await action.run<Published>(kind, fields))
+    const shownCost = { rentWei: plan.rentWei, gasWei: plan.gasWei }
+    setPublished(await action.run<Published>(kind, { ...fields, shownCost }))
     onChange()
   }
   const url = published?.url ?? published?.urls?.[0]
