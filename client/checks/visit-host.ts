@@ -62,6 +62,15 @@ export async function hasCertificate(host: string, address: string, port: number
   return leaf.checkHost(host) !== undefined && +leaf.validToDate > Date.now()
 }
 
+/** Such an edge issues only for the suffix. A handshake without a host starts no order at a public authority. */
+export async function usesLocalAuthority(address: string, port: number): Promise<boolean> {
+  const opened = await shakeHands('', address, port)
+  if ('why' in opened) return false
+  const issuer = issuerOf(opened.getPeerX509Certificate()!)
+  opened.destroy()
+  return hasLocalIssuer({ issuer })
+}
+
 function shakeHands(
   servername: string,
   host: string,
@@ -126,7 +135,8 @@ export function checkCertificate(
   return warning(name, `this machine does not trust the issuer "${issuerOf(leaf)}"`, hint)
 }
 
-export const hasLocalIssuer = ({ issuer }: Visit): boolean => issuer === 'INXT local authority'
+export const hasLocalIssuer = ({ issuer }: Pick<Visit, 'issuer'>): boolean =>
+  issuer === 'INXT local authority'
 
 /** A status from 400 to 499 is the choice of the site, unless the caller `needsPage`. */
 export function checkPage({ host, edge, page }: Visit, needsPage: boolean): CheckResult[] {

@@ -2,6 +2,7 @@
 
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { usesLocalAuthority } from '../checks/visit-host.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { DomainSession } from './domain-session.ts'
 import {
@@ -45,7 +46,13 @@ export async function reportCertificates(
     servers.some(server => server.addresses.includes(addresses[0]!)),
   )
   const certificates = await checkCertificates(await certificatesOf(session), edges)
-  const { problems, notes } = judgeCertificates(certificates, edges, { suffix, isDelegated })
-  const hasAliases = certificates.length > 0 && !isDelegated && suffix.includes('.')
+  const asked = edges.map(async ({ addresses: [address = ''], httpsPort }) => {
+    const lacksOne = certificates.some(({ missingAt }) => missingAt.includes(address))
+    return lacksOne && (await usesLocalAuthority(address, httpsPort)) ? address : []
+  })
+  const local = (await Promise.all(asked)).flat()
+  const { problems, notes } = judgeCertificates(certificates, edges, { suffix, isDelegated, local })
+  const hasAliases =
+    certificates.length > 0 && local.length < edges.length && !isDelegated && suffix.includes('.')
   return { certificates, problems, notes: hasAliases ? [...notes, ...(await exposureOf(session))] : notes }
 }

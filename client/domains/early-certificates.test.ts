@@ -66,3 +66,11 @@ test('an edge without HTTPS is named', () => {
   const { notes } = judgeCertificates(checked, edges, { suffix: 'inxt', isDelegated: true })
   assert.match(notes.join(), /^HTTPS is off at 192\.0\.2\.1/)
 })
+
+test('a local authority excuses only its own edge', () => {
+  const checked = wanted().map(one => ({ ...one, missingAt: ['192.0.2.1', '192.0.2.2'] }))
+  const circumstances = { suffix: 'cdn.example.org', isDelegated: false, local: ['192.0.2.1'] }
+  const { problems, notes } = judgeCertificates(checked, [], circumstances)
+  assert.match(problems[0]!, /no certificate at 192\.0\.2\.2 yet/)
+  assert.match(notes.join(), /^the local authority of 192\.0\.2\.1 .* only with http:/)
+})

@@ -90,11 +90,18 @@ export async function checkCertificates(
   return checked
 }
 
+interface Circumstances {
+  readonly suffix: string
+  readonly isDelegated: boolean
+  /** The edges at these addresses have a local authority. */
+  readonly local?: readonly string[]
+}
+
 /** Browsers refuse a host without a certificate, so that is a problem wherever the owner can still get it in time. */
 export function judgeCertificates(
   checked: readonly CheckedCertificate[],
   edges: readonly Pick<RegisteredEdge, 'addresses' | 'httpsPort'>[],
-  { suffix, isDelegated }: { readonly suffix: string; readonly isDelegated: boolean },
+  { suffix, isDelegated, local = [] }: Circumstances,
 ): { problems: string[]; notes: string[] } {
   const isPossible = isDelegated || suffix.includes('.')
   const adviceFor = (record: string): string => {
@@ -105,6 +112,7 @@ export function judgeCertificates(
       : `a public authority issues it only after the move, because ${suffix} is not in the public DNS`
   }
   const missing = checked
+    .map(one => ({ ...one, missingAt: one.missingAt.filter(address => !local.includes(address)) }))
     .filter(({ missingAt }) => missingAt.length > 0)
     .map(
       ({ host, record, missingAt }) =>
@@ -117,5 +125,10 @@ export function judgeCertificates(
           `HTTPS is off at ${plain.join(', ')}, so browsers reach the sites of the domain there only with http://`,
         ]
       : []
+  if (local.length > 0)
+    notes.push(
+      `the local authority of ${local.join(', ')} issues only for ${suffix}, so browsers reach the sites of the ` +
+        'domain there only with http://. For HTTPS, set certificates.authority to an ACME directory',
+    )
   return isPossible ? { problems: missing, notes } : { problems: [], notes: [...notes, ...missing] }
 }

@@ -90,7 +90,8 @@ export async function startTeamNetwork(
       command.startsWith('edge') || /(inxt1_\S+\s.*){2}/s.test(output) ? output : undefined,
     )
   }
-  const founded = await start(`network create --domain ${suffix} --authority none`, edges[0]!)
+  const authority = own[0]?.includes('certificates.authority=local') ? 'local' : 'none'
+  const founded = await start(`network create --domain ${suffix} --authority ${authority}`, edges[0]!)
   const [ofEdges, invitation] = founded.match(/inxt1_\S+/g)!
   for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
   const chain = stack.use(await openChainFor({ data: edges[0]!.data }))

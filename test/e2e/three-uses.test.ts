@@ -56,7 +56,11 @@ describe('the three uses', () => {
       DNS_PORT: place.flags[place.flags.indexOf('--dns-port') + 1],
       NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(forwardPort53)}`,
     })
-    network = await startTeamNetwork(1, stack, [['domains.retryMs=500']], place)
+    const https = [
+      'certificates.authority=local',
+      `http.tlsPort=${place.flags[place.flags.indexOf('--https-port') + 1]}`,
+    ]
+    network = await startTeamNetwork(1, stack, [['domains.retryMs=500', ...https]], place)
     edge = network.edges[0]!
     await mkdir(join(network.folder, 'site'))
     await inxt(`network join ${network.invitation}`)
@@ -95,6 +99,12 @@ describe('the three uses', () => {
     assert.deepEqual([mail!.priority, mail!.exchange], [10, 'mail.example.org'])
     assert.deepEqual(await dns.resolve4('shop.test'), [edge.address])
     await shows('shop.test', 'first')
+  })
+
+  test('the check of the domain passes with a local authority, and says that it has no HTTPS', async () => {
+    const { code, stdout } = await network.run('ada', 'domain check shop.test')
+    assert.equal(code, 0, stdout)
+    assert.match(stdout, /the local authority of .* only with http:.*2 hosts lack their certificate/s)
   })
 
   test('the resolver finds the site in the network, and the domain from the root', async () => {

@@ -26,7 +26,10 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
   else {
     const hostsLack = uncertified === 1 ? '1 host lacks its' : `${uncertified} hosts lack their`
     terminal.line(`\n  ${compared}The records are ready, but ${hostsLack} certificate.`)
-    terminal.line('  If you change the name servers now, HTTPS fails there until an authority has issued it.')
+    if (!isDelegated)
+      terminal.line(
+        '  If you change the name servers now, HTTPS fails there until an authority has issued it.',
+      )
   }
   if (isDelegated) return terminal.line()
   if (report.hasDs)
