@@ -123,6 +123,7 @@ export type {
   RemovedMember,
   TeamRemoval,
 } from './team/removal-requests.ts'
+export type { EndingKeys } from './team/removal-sentences.ts'
 export type {
   ChangedRole,
   ChangesRequest,
@@ -216,3 +217,24 @@ export type { ClaimRequest, DomainClaim, DomainRelease, ReleaseRequest } from '.
 export type { DomainRequest } from './domains/domain-session.ts'
 export type { DomainImport, ImportRequest } from './domains/import-domain.ts'
 export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains/read-records.ts'
+
+// ## DNSSEC, keys and transfers of domains
+
+const signing = () => import('./domains/sign-domain.ts')
+export const signDomain = lazy(signing, 'signDomain')
+export const unsignDomain = lazy(signing, 'unsignDomain')
+const dnsKeys = () => import('./domains/dns-key-requests.ts')
+export const listDnsKeys = lazy(dnsKeys, 'listDnsKeys')
+export const createDnsKey = lazy(dnsKeys, 'createDnsKey')
+export const adoptDnsKey = lazy(dnsKeys, 'adoptDnsKey')
+export const revokeDnsKey = lazy(dnsKeys, 'revokeDnsKey')
+const transfers = () => import('./domains/zone-transfers.ts')
+export const listTransfers = lazy(transfers, 'listTransfers')
+export const addSecondary = lazy(transfers, 'addSecondary')
+export const removeSecondary = lazy(transfers, 'removeSecondary')
+export const setPrimary = lazy(transfers, 'setPrimary')
+export const removePrimary = lazy(transfers, 'removePrimary')
+export type { DnsKey, DnsKeyRequest, NewDnsKey, NewDnsKeyRequest } from './domains/dns-key-requests.ts'
+export type { SigningRecords } from './domains/prepare-signing.ts'
+export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
+export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'

@@ -41,7 +41,7 @@ export async function listDnsChanges(
 }
 
 /** Zone transfers with `servers` used the key. Faults: input/invalid, access/denied, and those of `RemoteZone`. */
-export async function revokeDnsKey(
+export async function revokeKeyInLog(
   chain: OpenChain,
   wallet: Wallet,
   domain: string,
@@ -56,7 +56,7 @@ export async function revokeDnsKey(
 }
 
 /** The key is then valid while the wallet may change the domain. Faults as above. */
-export function adoptDnsKey(
+export function adoptKeyInLog(
   chain: OpenChain,
   wallet: Wallet,
   domain: string,

@@ -11,7 +11,7 @@ import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import type { AppliedChange } from '../await-access-change.ts'
-import { revokeDnsKey } from '../domains/list-domains.ts'
+import { revokeKeyInLog } from '../domains/list-domains.ts'
 import { nextGeneration } from '../key-generation.ts'
 import { lastPublication, livePublications } from '../live-publisher.ts'
 import { inBatches } from '../payments/paid-edges.ts'
@@ -62,7 +62,7 @@ async function revoke(session: KeySession, name: string): Promise<Outcome> {
   const key = parseKeyName(name)
   if (key.kind === 'key') return revokeTeamKey(session, key.name)
   if (key.kind === 'dns') {
-    const { unconfirmed, servers } = await revokeDnsKey(chain, wallet, key.domain, key.name)
+    const { unconfirmed, servers } = await revokeKeyInLog(chain, wallet, key.domain, key.name)
     return { unconfirmedEdges: unconfirmed, stoppedTransfers: servers }
   }
   const { kind, site } = key

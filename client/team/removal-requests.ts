@@ -18,8 +18,10 @@ import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
 import { findLeaver } from './ghosts.ts'
+import { findLateKeys } from './late-keys.ts'
 import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
+import type { EndingKeys } from './removal-sentences.ts'
 import * as team from './remove-member.ts'
 
 export interface RemovalRequest extends SignedRequest {
@@ -61,7 +63,9 @@ export interface RemovedMember extends AppliedChange {
   readonly names: readonly string[]
   /** These invitations are still open. The member may know some of them. */
   readonly invitations: readonly string[]
-  /** What is lost with an edge that did not answer. `onWarning` gets the same texts before the removal. */
+  /** The member made these keys after `removal` was read. They have ended, also with `keepsKeys`. */
+  readonly lateKeys: EndingKeys
+  /** They name the late keys, and what is lost with an edge that did not answer. `onWarning` gets the same texts. */
   readonly warnings: readonly string[]
 }
 
@@ -99,7 +103,8 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
       : await removeOwner(chain, wallet, removal, steps)
     const applied = await confirmAtEdges(chain, block, steps)
     const { invitations } = await listMembers(chain)
-    return { removal, names, ...applied, invitations: invitations.map(({ id }) => id), warnings }
+    const lateKeys = await findLateKeys(chain, removal, onWarning)
+    return { removal, names, lateKeys, ...applied, invitations: invitations.map(({ id }) => id), warnings }
   })
 }
 

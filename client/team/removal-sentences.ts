@@ -22,6 +22,14 @@ export const endingVersionsText = (leaver: string): string =>
   `Previews and earlier versions that ${leaver} or an ending key published go offline. ` +
   'A rollback to such an earlier version still works.'
 
+export type EndingKeys = Pick<RemovalPlan, 'keys' | 'deployKeys' | 'dnsKeys'>
+
+export const keyTexts = ({ keys, deployKeys, dnsKeys }: EndingKeys): string[] => [
+  ...keys.map(({ name }) => `the key ${name}`),
+  ...deployKeys.map(({ site }) => `the deploy key of ${site}`),
+  ...dnsKeys.map(({ domain, name }) => `the key ${name} of ${domain}`),
+]
+
 export function teamWarnings(plan: RemovalPlan & EndingServices, wording: Wording): string[] {
   const { name, role } = plan.member
   return [

@@ -13,7 +13,7 @@ import type { Roster, TeamKey } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { serversWith } from '../domains/domain-keys.ts'
-import { adoptDnsKey, fromLogs } from '../domains/list-domains.ts'
+import { adoptKeyInLog, fromLogs } from '../domains/list-domains.ts'
 import { expiringZones, type NamedFile, readPublishedFile } from '../domains/published-file.ts'
 import { formatKeyName } from '../keys/key-names.ts'
 import { livePublications, liveZoneFiles } from '../live-publisher.ts'
@@ -48,10 +48,14 @@ export interface RemovalChoices {
   readonly heir?: ListedMember | undefined
 }
 
-/** Changes nothing. Faults of the chain. */
-export async function planRemoval(chain: OpenChain, member: ListedMember): Promise<RemovalPlan> {
+/** Changes nothing. `earlier` replaces the present state of the team. Faults of the chain. */
+export async function planRemoval(
+  chain: OpenChain,
+  member: ListedMember,
+  earlier?: Team,
+): Promise<RemovalPlan> {
   const { account } = member
-  const team = (await readTeam(chain.rpc, chain.addresses))!
+  const team = earlier ?? (await readTeam(chain.rpc, chain.addresses))!
   const roster = team.people
   const isOwn = ({ sponsor }: { readonly sponsor: string }): boolean => sponsor === account
   const authors = [member, ...roster.keys().filter(isOwn), ...roster.deployKeys().filter(isOwn)]
@@ -196,7 +200,7 @@ export async function removeMember(
   if (choices.keepsKeys) {
     for (const account of new Set([...plan.keys, ...plan.deployKeys].map(key => key.account)))
       await wallet.send(teamCall({ kind: 'adopted', account }))
-    for (const { domain, name } of plan.dnsKeys) await adoptDnsKey(chain, wallet, domain, name)
+    for (const { domain, name } of plan.dnsKeys) await adoptKeyInLog(chain, wallet, domain, name)
   }
   if (choices.heir !== undefined)
     await grantSites(wallet, choices.heir, { sites, domains: member.domains ?? [] })

@@ -16,6 +16,7 @@ import { runOperation } from '../../cli/dashboard/run-operation.ts'
 import { findEdges, openChainFor } from '../../cli/open-chain.ts'
 import { networkOverview } from '../../client/dashboard/network-overview.ts'
 import { addDenyRule } from '../../client/deny-rules.ts'
+import { createDnsKey } from '../../client/domains/dns-key-requests.ts'
 import { importDomain } from '../../client/domains/import-domain.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
@@ -41,7 +42,7 @@ describe('operations of the dashboard', () => {
   const questions: Question[] = []
   let team: TeamNetwork
   let network: Network
-  let [ada, ben] = [] as unknown as [Wallet, Wallet]
+  let [ada, ben, cleo] = [] as unknown as [Wallet, Wallet, Wallet]
   const asAda = () => ({ network, openWallet: async () => ada })
 
   /** Ada uses the page, and answers each question with no. */
@@ -71,7 +72,7 @@ describe('operations of the dashboard', () => {
       await new Members(wallet, addresses).join(wallet, parseInvitation(team.invitation), 'publisher', name)
       return wallet
     }
-    ;[ada, ben] = [await admit('ada'), await admit('ben')]
+    ;[ada, ben, cleo] = [await admit('ada'), await admit('ben'), await admit('cleo')]
     await team.change({ kind: 'role', account: ada.address, role: 'administrator', sites: 'all' })
     await team.change({ kind: 'role', account: ben.address, role: 'publisher', sites: 'all' })
     // The edge refuses an origin on loopback, so no request reaches it.
@@ -156,6 +157,25 @@ describe('operations of the dashboard', () => {
     assert.deepEqual(now.isTeam && now.keys.map(({ name }) => name), ['ci'])
     await perform('member.remove', { member, keepsKeys: true, shown: now.digest })
     assert.ok((await perform('member.list', {})).members.every(({ name }) => name !== 'ben'))
+  })
+
+  test('a removal names the keys that were made after its last check', async () => {
+    await team.change({ kind: 'role', account: cleo.address, role: 'publisher', sites: 'all' })
+    const asCleo = { network, openWallet: async () => cleo }
+    const makeKeys = async (name: string, digits: string) => {
+      const key = { account: `0x${digits.repeat(20)}`, name, sites: ['shop'], domains: [] }
+      await cleo.send(teamCall({ kind: 'key', ...key, scopes: ['publish'] }))
+      await createDnsKey({ ...asCleo, domain, name, file: join(team.folder, `${name}.key`) })
+      return true
+    }
+    await makeKeys('early', '34')
+    const removed = await removeMember({ ...asAda(), member: 'cleo', approve: () => makeKeys('late', '56') })
+    assert.deepEqual(removed.lateKeys, {
+      keys: [{ name: 'late', account: `0x${'56'.repeat(20)}` }],
+      deployKeys: [],
+      dnsKeys: [{ domain, name: 'late', servers: [] }],
+    })
+    assert.match(removed.warnings.join(), /ended too: the key late, the key late of example\.test\.$/)
   })
 
   test('the key of a removed member is to be replaced before its DS record is added', async () => {

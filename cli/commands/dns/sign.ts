@@ -1,24 +1,11 @@
 // `inxt domain dns sign|unsign`: lets the admitted edges sign the zone of a domain.
 
-import { Fault } from '../../../base/fault.ts'
-import { admissionOf, admit } from '../../../client/domains/admit-edges.ts'
-import { askParent } from '../../../client/domains/ask-parent.ts'
-import { changeZone } from '../../../client/domains/change-zone.ts'
-import { admissionHint } from '../../../client/domains/give-secrets.ts'
-import { requireStillValid } from '../../../client/domains/guard-domain.ts'
-import {
-  prepareSigning,
-  type SigningChoices,
-  type SigningRecords,
-  signingRecords,
-} from '../../../client/domains/prepare-signing.ts'
-import { servedKeys, zoneOpener } from '../../../client/domains/served-records.ts'
-import { isPresigned } from '../../../resolver/changes/zone-records.ts'
+import type { SigningChoices, SigningRecords } from '../../../client/domains/prepare-signing.ts'
+import { signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
-import type { Terminal } from '../../terminal.ts'
-import { printWarning, resultTerminal } from '../../terminal.ts'
+import { resultTerminal, type Terminal } from '../../terminal.ts'
 import { timeText } from '../zone/open-keyring.ts'
-import { type DnsOptions, openSession, printResult } from './session.ts'
+import { type DnsOptions, domainRequest, printResult } from './session.ts'
 
 export interface SignOptions extends DnsOptions, SigningChoices {
   readonly edges?: string
@@ -27,34 +14,18 @@ export interface SignOptions extends DnsOptions, SigningChoices {
 export const keyPassphrase = (file: string): Promise<string> => readPassphrase({ file: undefined }, file)
 
 export async function dnsSign(domain: string, options: SignOptions): Promise<void> {
-  await using session = await openSession(domain, options)
-  const { zone } = session
-  await session.author()
-  if (zone.log.settings.primary && isPresigned(zone.log))
-    throw new Fault('input/invalid', `the primary of ${session.domain} signs its zone`)
-  const edges = await admissionOf(session, options.edges, printWarning)
-  if (edges === undefined)
-    throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
-  const begin = await zoneOpener(session)
-  const parent = await askParent(zone.answering, zone.log.id)
-  const { signing, commit, inheritedUntilS } = await prepareSigning(session, parent, edges, {
+  const { records, inheritedUntilS, ...result } = await signDomain({
     ...options,
+    ...(await domainRequest(domain, options)),
     keyPassphrase,
   })
-  const result = await changeZone(session, 'sign', draft => {
-    begin(draft)
-    admit(draft, edges)
-    draft.extras.signing = signing
-  })
-  await commit()
   const terminal = resultTerminal(options)
-  const records = signingRecords(session, parent, signing)
   printResult(result, options, signingJson(records))
-  printSigningSteps(terminal, session.domain, records)
+  printSigningSteps(terminal, result.domain, records)
   if (inheritedUntilS === undefined) return
   terminal.line(
     `\n  The old keys are valid until you take two steps, from ${timeText(inheritedUntilS)} on:\n` +
-      `  remove the old DS record at the registrar, and run \`inxt domain dns sign ${session.domain}\`.`,
+      `  remove the old DS record at the registrar, and run \`inxt domain dns sign ${result.domain}\`.`,
   )
 }
 
@@ -82,16 +53,5 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
 }
 
 export async function dnsUnsign(domain: string, options: DnsOptions): Promise<void> {
-  await using session = await openSession(domain, options)
-  const { zone } = session
-  const parent = await askParent(zone.answering, zone.log.id)
-  requireStillValid(session.domain, parent, {
-    served: await servedKeys(session),
-    entryKeys: [],
-    zoneKeys: [],
-  })
-  const result = await changeZone(session, 'unsign', draft => {
-    if (draft.log.settings.signing) draft.extras.signing = null
-  })
-  printResult(result, options)
+  printResult(await unsignDomain(await domainRequest(domain, options)), options)
 }

@@ -2,7 +2,12 @@
 
 import type { EndingServices } from '../../../client/team/ending-services.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
-import { endingVersionsText, sentenceIf, teamWarnings } from '../../../client/team/removal-sentences.ts'
+import {
+  endingVersionsText,
+  keyTexts,
+  sentenceIf,
+  teamWarnings,
+} from '../../../client/team/removal-sentences.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
@@ -15,12 +20,6 @@ export async function confirmRemoval(plan: Removal, choices: RemovalChoices, yes
   createTerminal(process.stderr).line(`\n  ${removalLines(plan, choices).join('\n  ')}\n`)
   if (needsConsent(plan, choices)) await requireConsent(yes)
 }
-
-const keyTexts = ({ keys, deployKeys, dnsKeys }: RemovalPlan): string[] => [
-  ...keys.map(({ name }) => `the key ${name}`),
-  ...deployKeys.map(({ site }) => `the deploy key of ${site}`),
-  ...dnsKeys.map(({ domain, name }) => `the key ${name} of ${domain}`),
-]
 
 export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices): string[] {
   const { name } = plan.member

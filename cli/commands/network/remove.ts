@@ -43,7 +43,7 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
     discardsCopies: options.discardCopies,
   }
   const removed = await removeMember({ ...asked, approve: removal => approve(removal, asked, options) })
-  const { removal, names, unconfirmedEdges, invitations } = removed
+  const { removal, names, lateKeys, unconfirmedEdges, invitations } = removed
   const { member } = removal
   warnOfLateEdges(removed)
   if (removal.isLastAdministrator)
@@ -51,7 +51,7 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
       `${member.name} was the last administrator. ` +
         'To get a new one, run `sudo inxt network invite administrator` on a server.',
     )
-  const outcome = { names, ...endedOf(removal, options), unconfirmedEdges, invitations }
+  const outcome = { names, ...endedOf(removal, options), lateKeys, unconfirmedEdges, invitations }
   await using chain = await openToRead(request.network)
   await reportRemoval({ chain, settings }, member, outcome, options)
 }

@@ -1,0 +1,61 @@
+// Finds the keys that ended with a member although the plan did not list them. The member can make keys until the
+// removal is in a block, so no check before it is complete.
+
+import { withoutFault } from '../../base/fault.ts'
+import { teamEventsIn, teamMethod } from '../../registry-contract/io/read-team.ts'
+import { Team } from '../../registry-contract/names/team.ts'
+import { planInheritance } from '../plan-inheritance.ts'
+import { digestOf } from '../shown-plan.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type EndingKeys, keyTexts } from './removal-sentences.ts'
+import { planRemoval, type RemovalPlan } from './remove-member.ts'
+
+/** Outside a team, a member makes only keys of domains. */
+type Removal = Pick<RemovalPlan, 'member' | 'dnsKeys' | 'unreadDomains'> &
+  (({ readonly isTeam: true } & EndingKeys) | { readonly isTeam: false })
+
+/** Call it after the removal. It warns of each finding, and throws no Fault, because the removal has happened. */
+export async function findLateKeys(
+  chain: OpenChain,
+  removal: Removal,
+  onWarning: (text: string) => void,
+): Promise<EndingKeys> {
+  const { name } = removal.member
+  const ended = await readEnded(chain, removal).catch(withoutFault)
+  const unchecked = `Keys that ${name} made during the removal have ended, but could not be listed`
+  if (ended === undefined) {
+    onWarning(`${unchecked}.`)
+    return { keys: [], deployKeys: [], dnsKeys: [] }
+  }
+  const unread = beyond(ended.unreadDomains, removal.unreadDomains)
+  if (unread.length > 0) onWarning(`${unchecked} for ${unread.join(', ')}.`)
+  const late = {
+    keys: removal.isTeam ? beyond(ended.keys, removal.keys) : [],
+    deployKeys: removal.isTeam ? beyond(ended.deployKeys, removal.deployKeys) : [],
+    dnsKeys: beyond(ended.dnsKeys, removal.dnsKeys),
+  }
+  const texts = keyTexts(late)
+  if (texts.length > 0)
+    onWarning(`These keys of ${name} are newer than the plan, and have ended too: ${texts.join(', ')}.`)
+  return late
+}
+
+function beyond<Item>(items: readonly Item[], shown: readonly Item[]): Item[] {
+  const known = new Set(shown.map(digestOf))
+  return items.filter(item => !known.has(digestOf(item)))
+}
+
+async function readEnded(
+  chain: OpenChain,
+  { isTeam, member }: Removal,
+): Promise<(EndingKeys & Pick<Removal, 'unreadDomains'>) | undefined> {
+  if (!isTeam)
+    return {
+      ...(await planInheritance(chain, { ...member, names: [], isRemoved: true })),
+      keys: [],
+      deployKeys: [],
+    }
+  const { events = [] } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest'])) ?? {}
+  const end = events.findLastIndex(event => event.kind === 'removed' && event.account === member.account)
+  return end < 0 ? undefined : planRemoval(chain, member, new Team(events.slice(0, end)))
+}
