@@ -50,21 +50,30 @@ await using network = new PrivateNetwork(flags.profile)
 await network.start()
 await network.publishPage(probedSite)
 if (!flags.json)
-  console.log('row          DNS 99%  HTTP 99%   longest    lost   seconds     CPU s   meanwhile')
+  console.log('row          DNS 99%  HTTP 99% probe 99%   longest    lost   seconds     CPU s   meanwhile')
 for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) {
   const work = await row.prepare(network)
-  const [startedAt, usedUs] = [performance.now(), cpuTimeUs(network.sequencer)]
-  const { dns, http, lost, result } = await probeDuring(network.target(probedSite), work)
+  const usedUs = cpuTimeUs(network.sequencer)
+  const target = { ...network.target(probedSite), zone: row.zone }
+  const { dns, http, own, lost, result: outcome } = await probeDuring(target, work)
+  const { endUs = dns.at(-1)!.dueUs, ...result } = outcome ?? {}
+  // Idle time would lower the percentiles. A long wait counts also after the work.
+  const p99 = (waits: readonly Wait[]): number =>
+    percentile(
+      waits.filter(({ dueUs }) => dueUs <= endUs),
+      0.99,
+    )
   const figures = {
-    dnsP99Ms: percentile(dns, 0.99),
-    httpP99Ms: percentile(http, 0.99),
+    dnsP99Ms: p99(dns),
+    httpP99Ms: p99(http),
+    probeP99Ms: p99(own),
     longestMs: percentile([...dns, ...http], 1),
     lost,
-    s: rounded((performance.now() - startedAt) / 1000),
+    s: rounded((endUs - dns[0]!.dueUs) / 1e6),
     cpuS: rounded((cpuTimeUs(network.sequencer) - usedUs) / 1e6),
   }
   const columns = Object.values(figures).map(value => `${value}`.padStart(10))
-  const more = Object.entries(result ?? {}).map(([name, value]) => `; ${name} ${value}`)
+  const more = Object.entries(result).map(([name, value]) => `; ${name} ${value}`)
   const line = `${row.name.padEnd(11)}${columns.join('').slice(1)}   ${row.meanwhile}${more.join('')}`
   console.log(flags.json ? JSON.stringify({ row: row.name, ...figures, ...result }) : line)
   if (flags.profile === undefined) continue

@@ -13,7 +13,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { inxtPath } from '../devnet.ts'
 import { stop } from '../server-process.ts'
-import type { Target } from './probe.ts'
+import { nowUs, type Target } from './probe.ts'
 
 export const suffix = 'cdn.test'
 /** The edges ask this address in place of the root servers. */
@@ -92,12 +92,18 @@ export class PrivateNetwork implements AsyncDisposable {
 
   /** Runs a command of the publisher, and returns its JSON output. */
   command<T>(...words: readonly string[]): Promise<T> {
-    return this.#run(inBackground, words)
+    return this.#run(inBackground, [inxtPath, ...words, '--json'])
+  }
+
+  /** In this process, the publication would have the priority of the probe, and delay it. */
+  publishElsewhere(folder: string, name: string): Promise<{ root: string; uploadedTo: string }> {
+    const program = join(import.meta.dirname, 'publish-elsewhere.ts')
+    return this.#run(inBackground, [program, suffix, folder, name, addressOf(1)])
   }
 
   /** Runs a command as the operator of the sequencer does, on its core. */
   commandOnSequencer<T>(...words: readonly string[]): Promise<T> {
-    return this.#run(onCore0, [...words, '--data', this.sequencerData])
+    return this.#run(onCore0, [inxtPath, ...words, '--data', this.sequencerData, '--json'])
   }
 
   /** Returns the folder of a new site. */
@@ -123,16 +129,20 @@ export class PrivateNetwork implements AsyncDisposable {
     return callEdge({ address: addressOf(edge), httpPort }, edgeApi.status, { timeoutMs: 30_000 })
   }
 
-  /** Waits until no edge has stored anything new for three seconds, so that a row does not get the work of another. */
-  async settle(): Promise<void> {
-    let [stored, changedAt] = ['', 0]
+  /**
+   * Waits until no edge has stored anything new for three seconds, so that a row does not get the work of
+   * another. Returns the time at which the last such work was seen.
+   */
+  async settle(): Promise<number> {
+    let [done, changedUs] = ['', 0]
     await until('the edges are idle', async () => {
       const all = await Promise.all(Array.from({ length: this.#edgeCount }, (_, i) => this.status(i + 1)))
       const now = all.map(({ content }) => content.bytes).join()
-      if (now !== stored) [stored, changedAt] = [now, performance.now()]
-      await delay(500)
-      return performance.now() > changedAt + 3000
+      if (now !== done) [done, changedUs] = [now, nowUs()]
+      await delay(300)
+      return nowUs() > changedUs + 3e6
     })
+    return changedUs
   }
 
   peakMib(): number {
@@ -153,7 +163,7 @@ export class PrivateNetwork implements AsyncDisposable {
 
   async #run<T>([program, ...node]: readonly string[], words: readonly string[]): Promise<T> {
     const options = { cwd: this.folder, maxBuffer: 2 ** 28 }
-    const running = promisify(execFile)(program!, [...node, inxtPath, ...words, '--json'], options)
+    const running = promisify(execFile)(program!, [...node, ...words], options)
     this.#children.push(running.child)
     return JSON.parse((await running).stdout)
   }

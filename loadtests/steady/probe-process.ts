@@ -1,35 +1,49 @@
 // The probe: sends 400 DNS queries and 100 HTTP requests a second, whether or not the earlier ones have an answer.
 
+import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Target, Wait, Waits } from './probe.ts'
+import { nowUs, type Target, type Wait, type Waits } from './probe.ts'
 
-const { address, dnsPort, httpPort, host } = JSON.parse(process.argv[2]!) as Target
+const { address, dnsPort, httpPort, host, zone } = JSON.parse(process.argv[2]!) as Target
 const queryEveryUs = 2500
 const queriesPerRequest = 4
 const warmUpMs = 500
 const patienceMs = 3000
 
-const nowUs = (): number => Number(process.hrtime.bigint() / 1000n)
 const waitSince = (dueUs: number): Wait => ({ dueUs, ms: (nowUs() - dueUs) / 1000 })
-const [dns, http]: [Wait[], Wait[]] = [[], []]
+const [dns, http, own]: [Wait[], Wait[], Wait[]] = [[], [], []]
 /** The values are the times at which the open queries and requests were due. */
 const queries = new Map<number, number>()
 const requests = new Map<object, number>()
 
-const labels = [...host.split('.'), ''].map(label => String.fromCharCode(label.length) + label).join('')
-const question = Buffer.from(`\0\0\0\0\0\x01\0\0\0\0\0\0${labels}\0\x01\0\x01`, 'latin1')
+/** This OPT record asks for signatures. */
+const dnssecOk = '\0\0\x29\x04\xd0\0\0\x80\0\0\0'
+
+function packetFor(name: string, opt = ''): Buffer {
+  const labels = [...name.split('.'), ''].map(label => String.fromCharCode(label.length) + label).join('')
+  return Buffer.from(`\0\0\0\0\0\x01\0\0\0\0\0${opt ? '\x01' : '\0'}${labels}\0\x01\0\x01${opt}`, 'latin1')
+}
+
+const isForZone = (id: number): boolean => zone !== undefined && id % 2 === 1
+
 const udp = createSocket('udp4').on('message', answer => {
-  const dueUs = queries.get(answer.readUInt16BE(0))
-  if (dueUs === undefined || answer.readUInt16BE(6) === 0) return
-  queries.delete(answer.readUInt16BE(0))
+  const [id, answers, authorities] = [answer.readUInt16BE(0), answer.readUInt16BE(6), answer.readUInt16BE(8)]
+  const dueUs = queries.get(id)
+  // A signed denial has the SOA and an NSEC record, each with a signature.
+  const isRight = isForZone(id) ? answers >= 2 || authorities >= 4 : answers > 0
+  if (dueUs === undefined || !isRight) return
+  queries.delete(id)
   dns.push(waitSince(dueUs))
 })
 
 function query(id: number, dueUs: number): void {
-  const packet = Buffer.from(question)
+  const packet = isForZone(id)
+    ? packetFor(`host-${randomInt(zone!.hosts)}.${zone!.domain}`, dnssecOk)
+    : packetFor(host)
+  own.push(waitSince(dueUs))
   packet.writeUInt16BE(id)
   queries.set(id, dueUs)
   udp.send(packet, dnsPort, address)
@@ -66,7 +80,7 @@ function sendDue(): void {
     query(sent % 65_536, dueUs)
     if (sent % queriesPerRequest === 0) request(dueUs)
   }
-  timer = setTimeout(sendDue, Math.ceil((startUs + sent * queryEveryUs - nowUs()) / 1000))
+  timer = setTimeout(sendDue, Math.max(1, Math.ceil((startUs + sent * queryEveryUs - nowUs()) / 1000)))
 }
 
 sendDue()
@@ -81,5 +95,6 @@ const counted = (answered: readonly Wait[], open: Iterable<number>): Wait[] =>
 process.send!({
   dns: counted(dns, queries.values()),
   http: counted(http, requests.values()),
+  own: counted(own, []),
   lost: queries.size + requests.size,
 } satisfies Waits)

@@ -9,7 +9,12 @@ export interface Target {
   readonly dnsPort: number
   readonly httpPort: number
   readonly host: string
+  /** Every second query asks for the signed address of a random `host-N` of this zone, which may not exist yet. */
+  readonly zone?: { readonly domain: string; readonly hosts: number } | undefined
 }
+
+/** All processes of a machine share this clock. */
+export const nowUs = (): number => Number(process.hrtime.bigint() / 1000n)
 
 /** A wait counts from the time at which the request was due, so a stall delays every request in it. */
 export interface Wait {
@@ -20,6 +25,8 @@ export interface Wait {
 export interface Waits {
   readonly dns: readonly Wait[]
   readonly http: readonly Wait[]
+  /** The probe itself sent each query this much too late. That time is a part of the waits. */
+  readonly own: readonly Wait[]
   /** These got a wrong answer or none. They count with the time until the probe gave up. */
   readonly lost: number
 }

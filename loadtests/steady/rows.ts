@@ -6,14 +6,14 @@ import { writeFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { openNetwork, publish } from '../../client/inxt.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { cpuTimeUs } from '../server-process.ts'
-import { type PrivateNetwork, rootAddress, suffix, until } from './private-network.ts'
+import { type PrivateNetwork, rootAddress, until } from './private-network.ts'
+import { probeDuring, type Target } from './probe.ts'
+import { registerMany } from './register-many.ts'
 
-/** It may return further figures. */
+/** It may return further figures. `endUs` is the end of the work, if it has gone on to wait for more. */
 type Work = () => Promise<Readonly<Record<string, number>> | undefined>
 
 export interface Row {
@@ -21,9 +21,11 @@ export interface Row {
   readonly meanwhile: string
   /** What this does before it returns the work is not measured. */
   readonly prepare: (network: PrivateNetwork) => Promise<Work>
+  readonly zone?: Target['zone']
 }
 
 export const probedSite = 'probed'
+const domain = 'large.test'
 
 /** Later rows use what the earlier ones have stored. */
 export function rowsOf({ records, sites }: { readonly records: number; readonly sites: number }): Row[] {
@@ -38,11 +40,16 @@ export function rowsOf({ records, sites }: { readonly records: number; readonly 
     row('file', 'a file of 400 MB is published', network => publication(network, 'file', largeFile(400))),
     row('files', '10,000 files are published', network => publication(network, 'files', pages(10_000))),
     row('replication', '100 MB and 5,000 files come from another edge', replication),
-    row('zone', `a signed zone of ${records} records is imported and changed`, one => zone(one, records)),
-    row('compression', '100 new scripts of 300 kB are read with Brotli', compression),
+    {
+      ...row('zone', `a signed zone of ${records} records is imported and changed`, one =>
+        zone(one, records),
+      ),
+      zone: { domain, hosts: records },
+    },
     row('backup', 'a backup of the edge', backup),
     row('join', 'a fourth edge joins and fetches its sites', joining),
     row('list', `${sites} sites are listed`, network => list(network, sites)),
+    row('compression', '100 new scripts of 300 kB are read with Brotli', compression),
     row('scrub', 'stored blocks are checked at 8 MiB a second', scrub),
   ]
 }
@@ -75,8 +82,8 @@ async function newPages(network: PrivateNetwork): Promise<Work> {
     await work()
     return { s: secondsSince(startedAt), cpuS: (cpuTimeUs(network.sequencer) - usedUs) / 1e6 }
   }
+  const { result: idle } = await probeDuring(network.target(probedSite), () => timed(() => delay(3000)))
   return async () => {
-    const idle = await timed(() => delay(2000))
     const busy = await timed(async () => {
       for (let i = 0; i < count; i++) await network.publishPage(`page-${i}`)
     })
@@ -93,33 +100,25 @@ async function publication(network: PrivateNetwork, name: string, files: Files):
     const { uploadedTo } = await network.command<{ uploadedTo: string }>('publish', folder, name)
     const publishS = secondsSince(startedAt)
     if (uploadedTo !== network.target(name).address) throw new Error(`The upload went to ${uploadedTo}.`)
-    await network.settle()
-    return { publishS }
+    return { publishS, endUs: await network.settle() }
   }
 }
 
 async function replication(network: PrivateNetwork): Promise<Work> {
   const folder = network.writeSite('copied', [...largeFile(100), ...pages(5000)])
-  const profile = await openNetwork(suffix)
   const { address } = network.target('copied')
-  // The first edge gets the upload.
-  const edges = profile.edges.toSorted(
-    (a, b) => Number(a.address === address) - Number(b.address === address),
-  )
   return async () => {
-    const { root, uploadedTo } = await publish(folder, 'copied', { network: { ...profile, edges } })
+    const { root, uploadedTo } = await network.publishElsewhere(folder, 'copied')
     if (uploadedTo === address) throw new Error('The upload went to the sequencer.')
     await until('the sequencer has its copy', async () =>
       (await network.status()).content.holds.includes(root),
     )
-    await network.settle()
-    return undefined
+    return { endUs: await network.settle() }
   }
 }
 
 /** The root server needs port 53, and so the rights of root. */
 async function zone(network: PrivateNetwork, records: number): Promise<Work> {
-  const domain = 'large.test'
   const claim = ['domain', 'claim', domain, probedSite, '--yes']
   const { servers } = await network.command<{ servers: { host: string; addresses: string[] }[] }>(...claim)
   const zoneFile = (name: string, lines: readonly string[]): string => {
@@ -135,13 +134,16 @@ async function zone(network: PrivateNetwork, records: number): Promise<Work> {
   const root = zoneFile('root', [`ns.test. A ${rootAddress}`, ...cut])
   await network.startServer(['serve', 'dns', `.=${root}`, '--dns', `${rootAddress}:53`], /127\.0\.96\.53/)
   const { address: server, dnsPort: port } = network.target(probedSite)
-  const served = (name: string): Promise<void> =>
+  const served = (name: string, wanted: number = types.RRSIG): Promise<void> =>
     until(`${name} is served`, async () => {
-      const reply = await queryDns({ server, port, name, type: types.A, timeoutMs: 10_000 })
-      return reply.answers.length > 0
+      const reply = await queryDns({ server, port, name, type: types.A, timeoutMs: 10_000, dnssecOk: true })
+      return reply.answers.some(({ type }) => type === wanted)
     })
-  await served(domain)
+  await served(domain, types.A)
   const hosts = Array.from({ length: records }, (_, i) => `host-${i} A 198.51.100.${i % 250}`)
+  // The first import signs the zone, so that the probe gets signatures from its start.
+  await network.command('domain', 'import', domain, zoneFile(domain, hosts.slice(0, 1)))
+  await served(`host-0.${domain}`)
   const file = zoneFile(domain, hosts)
   return async () => {
     const startedAt = performance.now()
@@ -175,8 +177,8 @@ async function compression(network: PrivateNetwork): Promise<Work> {
       if (response.statusCode !== 200) throw new Error(`${path} has the status ${response.statusCode}.`)
       await once(response.resume(), 'end')
     }
-    // The edge goes on with the best compression.
-    return void (await delay(4000))
+    // The best compression has begun meanwhile. It goes on with long pauses, until the row `scrub` restarts the edge.
+    return undefined
   }
 }
 
@@ -188,16 +190,17 @@ async function backup(network: PrivateNetwork): Promise<Work> {
 async function joining(network: PrivateNetwork): Promise<Work> {
   return async () => {
     await network.addEdge()
-    return void (await network.settle())
+    return { endUs: await network.settle() }
   }
 }
 
 /** The names are registered with the content of the probed site, which is faster than a publication for each. */
 async function list(network: PrivateNetwork, sites: number): Promise<Work> {
-  await using chain = await openChainFor({})
-  const { registrar } = await chain.openRegistrar()
-  const { contenthash } = await registrar.record(probedSite)
-  for (let i = 0; i < sites; i++) await registrar.register(`listed-${i}`, { contenthash })
+  await registerMany(
+    probedSite,
+    Array.from({ length: sites }, (_, i) => `listed-${i}`),
+  )
+  await network.settle()
   return async () => {
     const startedAt = performance.now()
     await network.command('sites')
