@@ -8,9 +8,9 @@ const workMs = 15
 const unitsPerLook = 16
 /**
  * This suits a thread that answers queries. libuv reads at most 32 datagrams from a socket in one turn. With slices of
- * 2 ms the server still answers 16,000 queries a second.
+ * 1 ms the server still answers 32,000 queries a second.
  */
-const sliceMs = 2
+const sliceMs = 1
 
 /** The returned function is called between units of work; it gives a promise to await if it is time for a break. */
 export function createYield(betweenMs = workMs, unitsEach = unitsPerLook): () => Promise<void> | undefined {

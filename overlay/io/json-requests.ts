@@ -2,7 +2,9 @@
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import type { Log } from '../../base/io/log.ts'
-import { type Infer, parseJson, type Schema } from '../../base/schema.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { readJsonInSteps, writeJsonInSteps } from '../../base/json-in-steps.ts'
+import { type Infer, parse, parseJson, type Schema } from '../../base/schema.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { PeerChannel } from './peer-channel.ts'
 import { PeerRequests } from './peer-requests.ts'
@@ -13,6 +15,8 @@ export interface JsonService<Request extends Schema, Response extends Schema> {
   readonly response: Response
   readonly bytesMax: number
   readonly timeoutMs: number
+  /** Messages are read and written in slices, so a small request may overtake a large one. */
+  readonly isBulk?: boolean
   /** How errors call a message. The default is "a message of NAME". */
   readonly subject?: string
   /** Throws to refuse a request before it is parsed. */
@@ -32,19 +36,27 @@ export function openJsonRequests<Request extends Schema, Response extends Schema
   log: Pick<Log, 'error'>,
   service: JsonService<Request, Response>,
 ): Ask<Request, Response> {
-  const { name, bytesMax, timeoutMs, subject = `a message of ${name}` } = service
+  const { name, bytesMax, timeoutMs, isBulk, subject = `a message of ${name}` } = service
   const read = <S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> =>
     parseJson(schema, fromUtf8(bytes) ?? '', 'bytes/malformed', subject)
+  const readBulk = async <S extends Schema>(schema: S, bytes: Uint8Array): Promise<Infer<S>> => {
+    const json = await runInSlices(readJsonInSteps(fromUtf8(bytes) ?? '', 'bytes/malformed', subject))
+    return parse(schema, json, 'bytes/malformed', subject)
+  }
+  const writeBulk = (message: unknown): Promise<Uint8Array> => runInSlices(writeJsonInSteps(message))
   const requests = new PeerRequests(channel, {
     name,
     bytesMax,
     timeoutMs,
     async answer(bytes, from) {
       service.admit?.(from)
+      if (isBulk) return writeBulk(await service.answer(await readBulk(service.request, bytes), from))
       return utf8(JSON.stringify(await service.answer(read(service.request, bytes), from)))
     },
     onBug: err => log.error({ err, service: name }, 'a request of another edge failed because of a bug'),
   })
   return async (peer, request) =>
-    read(service.response, await requests.ask(peer, utf8(JSON.stringify(request))))
+    isBulk
+      ? readBulk(service.response, await requests.ask(peer, await writeBulk(request)))
+      : read(service.response, await requests.ask(peer, utf8(JSON.stringify(request))))
 }

@@ -24,8 +24,8 @@ test('changes on two sides of a partition both apply', async () => {
 test('a new change conflicts only with an unseen change of the same set', async () => {
   const log = await logWith('www A 192.0.2.1')
   const later = await edited(log, adding('www A 192.0.2.2'))
-  assert.equal(later.conflictOf(await changeOf(log, adding('www A 192.0.2.3'))), 'www A')
-  assert.equal(later.conflictOf(await changeOf(log, adding('api A 192.0.2.3'))), undefined)
+  assert.equal(runToEnd(later.conflictOf(await changeOf(log, adding('www A 192.0.2.3')))), 'www A')
+  assert.equal(runToEnd(later.conflictOf(await changeOf(log, adding('api A 192.0.2.3')))), undefined)
 })
 
 test('a change conflicts with an unseen one that would make it void or the zone invalid', async () => {
@@ -36,10 +36,13 @@ test('a change conflicts with an unseen one that would make it void or the zone 
   })
   const behind = await changeOf(log, adding('c TXT 3'))
   assert.deepEqual(dataAt(withChanges(complete, behind), 'c', 'TXT'), [])
-  assert.equal(complete.conflictOf(behind), 'the zone')
+  assert.equal(runToEnd(complete.conflictOf(behind)), 'the zone')
   const aliased = await edited(log, adding('c CNAME other.example.'))
-  assert.equal(aliased.conflictOf(behind), 'c')
-  assert.equal((await edited(log, granting)).conflictOf(await changeOf(log, granting)), 'the key acme')
+  assert.equal(runToEnd(aliased.conflictOf(behind)), 'c')
+  assert.equal(
+    runToEnd((await edited(log, granting)).conflictOf(await changeOf(log, granting))),
+    'the key acme',
+  )
 })
 
 test('three edges agree after random changes and exchanges', async () => {
@@ -88,7 +91,7 @@ test('a change that is too large comes in parts, of which the last makes the zon
   let log = draft.log
   const states = runToEnd(draft.bodies({ author: { by: 'owner' }, note: 'import', date: 1 })).map(body => {
     const change = readChange({ body, signature: '' })
-    assert.equal(log.conflictOf(change), undefined)
+    assert.equal(runToEnd(log.conflictOf(change)), undefined)
     log = runToEnd(log.withVerified([change]))
     return log.hasZone || log.settings.edges !== undefined
   })

@@ -14,7 +14,7 @@ import {
   changeText,
   commonSeries,
   type Grant,
-  idOf,
+  idOfSigned,
   inOrder,
   type LogId,
   readChangeInSteps,
@@ -212,7 +212,7 @@ export class ChangeLog {
   }
 
   /** Returns what `change` touches, and what has changed since its author read the log. */
-  conflictOf(change: Change): string | undefined {
+  *conflictOf(change: Change): Work<string | undefined> {
     const isStale = (write: Write): boolean => this.stampsOf(write).some(stamp => !hasSeen(write, stamp))
     const later = this.changes.slice(
       this.changes.findLastIndex(({ sequence }) => sequence < change.sequence) + 1,
@@ -222,8 +222,10 @@ export class ChangeLog {
     if (isEnded(this.#state, change)) return 'the zone'
     // A restatement changes no set, whatever came in between.
     if (change.compaction !== undefined) return undefined
-    const stale = change.writes.find(isStale)
-    if (stale !== undefined) return setKey(stale)
+    for (const write of change.writes) {
+      if (isStale(write)) return setKey(write)
+      yield
+    }
     const written = Map.groupBy(
       later.flatMap(({ writes }) => writes),
       ({ name }) => name,
@@ -249,7 +251,7 @@ export class ChangeLog {
   ): Work<ChangeLog> {
     const fresh: Change[] = []
     for (const one of signed) {
-      if (!this.has(idOf(one.body))) fresh.push(yield* readChangeInSteps(one))
+      if (!this.has(idOfSigned(one))) fresh.push(yield* readChangeInSteps(one))
       yield
     }
     return yield* this.addRead(fresh, signerOf, date, isOwner)

@@ -7,7 +7,8 @@ import * as v from 'valibot'
 import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import { type Infer, parse, parseJson, wholeNumber } from '../../base/schema.ts'
+import { readJsonInSteps } from '../../base/json-in-steps.ts'
+import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 
@@ -121,7 +122,7 @@ const body = v.object({
   revoke: v.optional(v.object({ id: digest, kept: v.array(digest) })),
 })
 
-const head = v.object({ ...body.entries, writes: v.array(v.unknown()) })
+const head = v.object({ ...body.entries, writes: v.custom<unknown[]>(Array.isArray, 'must be a list') })
 
 export type Entry = Infer<typeof entry>
 export type Write = Infer<typeof write>
@@ -154,13 +155,14 @@ export function readChange(signed: SignedChange): Change {
 export function* readChangeInSteps(signed: SignedChange): Work<Change> {
   if (signed.body.length > changeBytesMax)
     throw new Fault('bytes/too-large', `a change may have ${changeBytesMax} bytes, not ${signed.body.length}`)
-  const content = parseJson(head, signed.body, 'bytes/malformed', 'the change')
+  const json = yield* readJsonInSteps(signed.body, 'bytes/malformed', 'the change')
+  const content = parse(head, json, 'bytes/malformed', 'the change')
   const writes: Write[] = []
   for (const one of content.writes) {
     yield
     writes.push(parse(write, one, 'bytes/malformed', 'a write of the change'))
   }
-  return { ...content, writes, id: idOf(signed.body), signed }
+  return { ...content, writes, id: idOfSigned(signed), signed }
 }
 
 export function inOrder(a: Change, b: Change): number {
@@ -176,6 +178,14 @@ export function seriesOf({ by, via }: Pick<ChangeBody, 'by' | 'via'>): string {
 }
 
 export const idOf = (bodyText: string): string => hash('sha256', bodyText)
+
+const ids = new WeakMap<SignedChange, string>()
+
+/** Several steps need the id of a change, and hashing a large one takes milliseconds. */
+export function idOfSigned(signed: SignedChange): string {
+  if (!ids.has(signed)) ids.set(signed, idOf(signed.body))
+  return ids.get(signed)!
+}
 
 /** Returns the text that a wallet (EIP-191) or a key signs. */
 export function changeText({ network, domain, owner }: LogId, id: string): string {

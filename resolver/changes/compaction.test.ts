@@ -63,7 +63,7 @@ class Edge {
   #store(body: string | undefined): void {
     if (body === undefined) return
     const change = readChange({ body, signature: '' })
-    assert.equal(this.log.conflictOf(change), undefined)
+    assert.equal(runToEnd(this.log.conflictOf(change)), undefined)
     this.take([change])
   }
 }

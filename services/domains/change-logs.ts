@@ -11,7 +11,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, idOf, readChangeInSteps } from '../../resolver/changes/change.ts'
+import { type Change, idOfSigned, readChangeInSteps } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
@@ -135,10 +135,10 @@ export class ChangeLogs {
     const { access } = this.#options
     const own = this.find(claimant)
     // Other edges take a change from this one on trust.
-    if (proposed !== undefined || changes.some(({ body }) => !own?.has(idOf(body))))
+    if (proposed !== undefined || changes.some(one => !own?.has(idOfSigned(one))))
       await access?.confirmRights()
     const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
-    const id = proposed && !accountOfKeyLog(claimant) && idOf(proposed.body)
+    const id = proposed && !accountOfKeyLog(claimant) && idOfSigned(proposed)
     const change = id ? log.changes.findLast(one => one.id === id) : undefined
     const account = change && log.accountOf(change, signerOfText)
     if (account !== undefined) access?.noteUse(claimant.owner, account)
@@ -176,7 +176,7 @@ export class ChangeLogs {
       ? all
       : this.#withPermitted(
           log,
-          changes.filter(({ body }) => !refused.has(idOf(body))),
+          changes.filter(one => !refused.has(idOfSigned(one))),
         )
   }
 
@@ -192,7 +192,7 @@ export class ChangeLogs {
       const isHeldElsewhere = after !== before
       const change = proposed && (await runInSlices(readChangeInSteps(proposed)))
       if (change !== undefined && !after.has(change.id)) {
-        requireAcceptable(after, change)
+        await requireAcceptable(after, change)
         const refusal = this.rights.refusalOf(after, change)
         if (refusal !== undefined) throw denied(claimant.domain, refusal)
         after = await runInSlices(
@@ -288,10 +288,10 @@ function denied(domain: string, refusal: string): Fault {
   })
 }
 
-function requireAcceptable(log: ChangeLog, change: Change): void {
+async function requireAcceptable(log: ChangeLog, change: Change): Promise<void> {
   const refusal = log.refusalOf(change)
   if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
-  const conflict = log.conflictOf(change)
+  const conflict = await runInSlices(log.conflictOf(change))
   if (conflict !== undefined)
     throw new Fault('dns/conflict', `${conflict} of ${log.id.domain} was changed at the same time`)
 }

@@ -1,8 +1,11 @@
 // Serves the routes of base/api/domains.ts.
 
 import { domainApi } from '../../base/api/domains.ts'
+import type { ResponseOf } from '../../base/api/route.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { writeJsonInSteps } from '../../base/json-in-steps.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { nameText } from '../../resolver/wire/name.ts'
@@ -42,7 +45,8 @@ export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: st
         })
       }
       const ids = log === undefined || 'next' in page ? [] : log.ids()
-      return { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
+      const response = { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
+      return runInSlices(writeJsonInSteps(response satisfies ResponseOf<typeof domainApi.read>))
     }),
     ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
       const claimant = { domain, owner }

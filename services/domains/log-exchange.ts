@@ -18,7 +18,7 @@ import { settingDefinitions } from '../../config/all-settings.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { idOf } from '../../resolver/changes/change.ts'
+import { idOfSigned } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { BaseHost } from '../host.ts'
@@ -90,6 +90,7 @@ export class LogExchange {
       response,
       bytesMax: 3 * host.settings['zones.bytesMax'] + 2 ** 20,
       timeoutMs: 20_000,
+      isBulk: true,
       answer: async (asked, from) => {
         if (asked.kind === 'give') {
           const size = asked.from === undefined ? unpagedBytes : undefined
@@ -144,7 +145,7 @@ export class LogExchange {
     // Other edges rely on the check of this one, so they get only what it has stored.
     await this.spread(
       claimant,
-      [...changes, proposed].filter(({ body }) => log.has(idOf(body))),
+      [...changes, proposed].filter(one => log.has(idOfSigned(one))),
     )
     return log
   }

@@ -15,9 +15,10 @@ import { changeBytesMax, type SignedChange, signedChange } from '../../../base/a
 import { Fault, isFault } from '../../../base/fault.ts'
 import { fileLimits, isSystemError, readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
+import { jsonPieces, writeJsonInSteps } from '../../../base/json-in-steps.ts'
 import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
-import { type Change, idOf, readChangeInSteps } from '../../../resolver/changes/change.ts'
+import { type Change, idOfSigned, readChangeInSteps } from '../../../resolver/changes/change.ts'
 import { ChangeLog } from '../../../resolver/changes/change-log.ts'
 
 const head = v.object({
@@ -82,8 +83,9 @@ export class LogFile {
     forgotten: readonly Change[],
   ): Promise<number | undefined> {
     const ids = forgotten.length > 0 && { forgotten: forgotten.map(({ id }) => id) }
-    const items = added.map(({ signed }, i) => `,${JSON.stringify({ ...signed, ...(i === 0 && ids) })}`)
-    const bytes = Buffer.from(`${items.join('')}\n${closing}`)
+    const items = added.map(({ signed }, i) => ({ ...signed, ...(i === 0 && ids) }))
+    const list = await runInSlices(writeJsonInSteps(items))
+    const bytes = Buffer.concat([Buffer.from(','), list.subarray(1, -1), Buffer.from(`\n${closing}`)])
     try {
       await using file = await open(this.#path, 'r+')
       if ((await file.stat()).size !== end + closing.length) return undefined
@@ -102,11 +104,15 @@ export class LogFile {
       const empty = JSON.stringify({ version: 1, domain, owner, lines: changes.length, changes: [] })
       let text = `${empty.slice(0, -closing.length)}\n`
       for (const [i, { signed }] of changes.entries()) {
-        text += `${i === 0 ? '' : ','}${JSON.stringify(signed)}\n`
-        if (text.length < chunkBytes) continue
-        size += Buffer.byteLength(text)
-        yield Buffer.from(text)
-        text = ''
+        if (i > 0) text += ','
+        for (const piece of jsonPieces(signed)) {
+          text += piece
+          if (text.length < chunkBytes) continue
+          size += Buffer.byteLength(text)
+          yield Buffer.from(text)
+          text = ''
+        }
+        text += '\n'
       }
       size += Buffer.byteLength(text)
       yield Buffer.from(text + closing)
@@ -120,7 +126,7 @@ export class LogFile {
     // Release 0.3.0 wrote a single line.
     const first = at === 0 ? bytes.toString() : bytes.toString('utf8', 0, at) + closing
     const { domain, owner, lines, changes } = parseJson(head, first, 'state/broken', this.#path)
-    const kept = new Map<string, SignedChange>(changes.map(signed => [idOf(signed.body), signed]))
+    const kept = new Map<string, SignedChange>(changes.map(signed => [idOfSigned(signed), signed]))
     let count = 0
     for (let end = bytes.indexOf('\n', at); end >= 0; end = bytes.indexOf('\n', at)) {
       const isLast = bytes.indexOf('\n', end + 1) < 0
@@ -128,7 +134,7 @@ export class LogFile {
       if (items === undefined) break
       for (const { forgotten = [], ...signed } of items) {
         for (const id of forgotten) kept.delete(id)
-        kept.set(idOf(signed.body), signed)
+        kept.set(idOfSigned(signed), signed)
         yield
       }
       at = end + 1
