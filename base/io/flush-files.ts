@@ -1,7 +1,7 @@
 // Flushes many files that were written without waiting for the disk. Nothing here runs on the main thread.
 //
 // A flush for each file costs a journal commit for each. So many files are flushed with one syncfs(2), which Node.js
-// reaches only through the program `sync`.
+// reaches only through the program `sync`. A server passes a shell, which starts it without a pause for readers.
 
 import { execFile } from 'node:child_process'
 import { open, readdir } from 'node:fs/promises'
@@ -9,6 +9,7 @@ import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { syncFolder } from './file.ts'
 import { thisPlatform } from './platform.ts'
+import type { Shell } from './shell.ts'
 
 /** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
 const singlyMax = 32
@@ -16,8 +17,8 @@ const singlyMax = 32
 const threadsMax = 2
 
 /** Flushes files in `top` or below, with the folders that lead to them from there. Deleted files are skipped. */
-export async function flushFiles(top: string, paths: readonly string[]): Promise<void> {
-  if (paths.length > singlyMax && (await flushFileSystem(top))) return
+export async function flushFiles(top: string, paths: readonly string[], shell?: Shell): Promise<void> {
+  if (paths.length > singlyMax && (await flushFileSystem(top, shell))) return
   await inThreads(paths, flushFile)
   const folders = new Set(paths.map(path => dirname(resolve(path))))
   for (const folder of folders) if (folder.length > resolve(top).length) folders.add(dirname(folder))
@@ -34,10 +35,11 @@ export async function flushTree(folder: string): Promise<void> {
 }
 
 /** Returns false if the program is missing or fails. Flushing each file then succeeds, or finds the cause. */
-export async function flushFileSystem(folder: string): Promise<boolean> {
+export async function flushFileSystem(folder: string, shell?: Shell): Promise<boolean> {
   if (!thisPlatform.flushesFileSystems) return false
   try {
-    await promisify(execFile)('sync', ['-f', resolve(folder)])
+    const words = ['-f', resolve(folder)]
+    await (shell?.run('sync', ...words) ?? promisify(execFile)('sync', words))
     return true
   } catch {
     return false

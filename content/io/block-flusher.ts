@@ -8,12 +8,14 @@ import { join } from 'node:path'
 import { batchRuns } from '../../base/concurrency/batched-runs.ts'
 import { syncFolder, unwritten } from '../../base/io/file.ts'
 import { flushFiles } from '../../base/io/flush-files.ts'
+import type { Shell } from '../../base/io/shell.ts'
 
 /** A flush begins by itself at these amounts. They bound what a start after a crash must hash. */
 const [unflushedBytesMax, unflushedFilesMax] = [256 * 1024 * 1024, 20_000]
 
 export class BlockFlusher {
   readonly #folder: string
+  readonly #shell: Shell | undefined
   readonly #mark: string
   readonly #writes = new Set<Promise<unknown>>()
   #paths = new Set<string>()
@@ -21,12 +23,13 @@ export class BlockFlusher {
   #markedAt: number
   #unmarking: Promise<void> | undefined
 
-  static async open(folder: string): Promise<BlockFlusher> {
+  static async open(folder: string, shell?: Shell): Promise<BlockFlusher> {
     const stats = await stat(join(folder, 'flushed')).catch(() => undefined)
-    return new BlockFlusher(folder, stats?.mtimeMs ?? Number.NEGATIVE_INFINITY)
+    return new BlockFlusher(folder, stats?.mtimeMs ?? Number.NEGATIVE_INFINITY, shell)
   }
 
-  private constructor(folder: string, markedAt: number) {
+  private constructor(folder: string, markedAt: number, shell: Shell | undefined) {
+    this.#shell = shell
     this.#folder = folder
     this.#mark = join(folder, 'flushed')
     this.#markedAt = markedAt
@@ -71,7 +74,7 @@ export class BlockFlusher {
     this.#paths = new Set()
     this.#bytes = 0
     try {
-      await flushFiles(this.#folder, paths)
+      await flushFiles(this.#folder, paths, this.#shell)
     } catch (cause) {
       for (const path of paths) this.#paths.add(path)
       throw unwritten(`the blocks in ${this.#folder}`, cause)

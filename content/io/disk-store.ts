@@ -19,6 +19,7 @@ import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { makeFolder, unwritten } from '../../base/io/file.ts'
+import type { Shell } from '../../base/io/shell.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
@@ -35,6 +36,8 @@ export type DiskStoreOptions = {
   readonly folder: string
   readonly bytesMax: number
   readonly meter: Meter
+  /** It starts the program that flushes many blocks at once. */
+  readonly shell?: Shell
   /** Returns the free bytes that the store may use. By default, the disk is measured. */
   readonly spareBytes?: () => Promise<number>
   /** Receives the roots that pin a lost block: a damaged or missing file. */
@@ -56,7 +59,7 @@ export interface DiskStore extends BlockStore {
 export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStore> {
   const eviction = new EvictionPolicy(options.bytesMax, grainBytes)
   const verified = await openVerifiedFiles(join(options.folder, 'verified'))
-  const flusher = await BlockFlusher.open(options.folder)
+  const flusher = await BlockFlusher.open(options.folder, options.shell)
   const half = join(options.folder, 'half')
   try {
     await makeFolder(join(options.folder, 'shards'))

@@ -8,6 +8,8 @@ import { isFault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
+import { Shell } from '../../base/io/shell.ts'
 import { inSlice, runInSlices } from '../../base/io/yield.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
@@ -78,6 +80,14 @@ export interface ContentPart {
   readonly isResponsible: (root: string) => boolean
 }
 
+/** The shell starts now, while no reader waits. */
+function startShell({ stack }: EdgeContext): Shell {
+  const shell = new Shell(output => new Error(output))
+  if (thisPlatform.flushesFileSystems) shell.start()
+  stack.defer(() => shell.close())
+  return shell
+}
+
 /** Faults: config/unreadable, config/invalid. */
 export async function openContent(
   context: EdgeContext,
@@ -89,6 +99,7 @@ export async function openContent(
   const { denied } = enforcer
   await loadDenyList(context, list => enforcer.apply(list))
   const disk = await openDiskStore({
+    shell: startShell(context),
     folder: join(folder, 'blocks'),
     get bytesMax() {
       return settings['store.bytesMax']

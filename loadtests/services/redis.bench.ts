@@ -138,11 +138,11 @@ await until(
   async () => (await sendCommand(bare, 'WAIT', '2', '100')) === 2 || undefined,
 )
 
-// The engine is the only child of an edge.
+// The engine is a second child beside the shell of an edge.
 const children = await Promise.all(
   edges.map(({ pid }) => readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')),
 )
-const leader = edges[children.findIndex(Boolean)]!.address
+const leader = edges[children.findIndex(ids => /\d \d/.test(ids))]!.address
 const [atLeader, atOther] = [true, false].map(
   is => (urls as string[]).find(url => url.includes(`@${leader}:`) === is)!,
 )

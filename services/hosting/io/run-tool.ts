@@ -35,8 +35,3 @@ export async function endOf(child: ChildProcess, explain: (text: string) => stri
   const [code] = await once(child, 'close')
   if (code !== 0) throw new Fault('app/failed', explain(text.trim()))
 }
-
-/** Quotes words for a shell. */
-export function shellLine(words: readonly string[]): string {
-  return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
-}

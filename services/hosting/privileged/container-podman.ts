@@ -19,10 +19,11 @@ import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { shellLine } from '../../../base/io/shell.ts'
 import type { Command } from '../engine.ts'
 import { limitBytes } from '../io/limit-bytes.ts'
 import { unmount } from '../io/loop-disk.ts'
-import { isInstalled, shellLine } from '../io/run-tool.ts'
+import { isInstalled } from '../io/run-tool.ts'
 
 const execFileAsync = promisify(execFile)
 

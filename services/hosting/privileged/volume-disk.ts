@@ -16,8 +16,9 @@ import { join } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { makeFolder } from '../../../base/io/file.ts'
+import { Shell } from '../../../base/io/shell.ts'
 import { growDisk, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
-import { runTool } from '../io/run-tool.ts'
+import { lastWords, runTool } from '../io/run-tool.ts'
 import type { Copy } from '../volume-replica.ts'
 import {
   btrfs,
@@ -33,7 +34,6 @@ import {
   sendSubvolume,
   writeDiskState,
 } from './volume-files.ts'
-import { Shell } from './volume-shell.ts'
 
 type About = Omit<Copy, 'id'>
 
@@ -43,7 +43,9 @@ export class VolumeDisk {
   readonly #live: string
   /** The empty key is that of the copies and the volumes, and each draft has its own. */
   readonly #inTurn = createKeyedMutex()
-  readonly #shell = new Shell()
+  readonly #shell = new Shell(
+    (output, program) => new Fault('app/failed', `${program}: ${lastWords(output) || 'it failed'}`),
+  )
   /** These programs may not have opened their copies yet. */
   readonly #startingSends = new Set<Promise<void>>()
   #isReceiving = false

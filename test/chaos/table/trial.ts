@@ -108,11 +108,11 @@ export class Trial {
     return value
   }
 
-  /** Returns the edge that leads the store: it runs the engine, which is the only child of an edge here. */
+  /** Returns the edge that leads the store: it runs the engine, which is a second child beside the edge's shell. */
   leader(): Promise<number> {
     return until('one edge runs an engine', deadlineMs, async () => {
       const childrenOf = (pid: number): string => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
-      const leaders = this.lab.running().filter(machine => childrenOf(this.lab.pidOf(machine)) !== '')
+      const leaders = this.lab.running().filter(machine => /\d \d/.test(childrenOf(this.lab.pidOf(machine))))
       return leaders.length === 1 ? leaders[0] : undefined
     })
   }

@@ -1,0 +1,61 @@
+// Runs short commands in a shell that stays. Node.js forks itself for each program, which stops a server for 30 ms.
+
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
+import type { Readable, Writable } from 'node:stream'
+import { createKeyedMutex } from '../concurrency/keyed-mutex.ts'
+
+/** The shell ends with its input, and so with this process. */
+const loop = `while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done`
+
+/** Quotes words for a shell. */
+export function shellLine(words: readonly string[]): string {
+  return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+}
+
+type Failure = (output: string, program: string) => Error
+
+export class Shell {
+  readonly #failure: Failure
+  readonly #inTurn = createKeyedMutex()
+  #child: ChildProcessByStdio<Writable, Readable, null> | undefined
+  #output: AsyncIterator<string> | undefined
+
+  constructor(failure: Failure) {
+    this.#failure = failure
+  }
+
+  /** Without this call, the first command starts the shell. */
+  start(): void {
+    if (this.#child !== undefined) return
+    const child = spawn('sh', ['-c', loop], { stdio: ['pipe', 'pipe', 'ignore'] }).on('error', () => {})
+    child.stdin.on('error', () => {})
+    this.#output = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
+    this.#child = child
+  }
+
+  /** Runs one program at a time, and returns its output. */
+  run(...words: readonly string[]): Promise<string> {
+    return this.#inTurn('', async () => {
+      if (words.some(word => word.includes('\n'))) throw this.#failure('a word has a line break', words[0]!)
+      if (this.#child?.stdin.destroyed) this.#child = undefined
+      this.start()
+      this.#child!.stdin.write(`${shellLine(words)}\n`)
+      for (let text = ''; ; ) {
+        const { done, value = '' } = await this.#output!.next()
+        text += value
+        const [output, code, rest] = text.split('\0')
+        if (done) this.#child = undefined
+        if (rest !== undefined && code === '0') return output!
+        if (rest !== undefined || done) throw this.#failure(output!, words[0]!)
+      }
+    })
+  }
+
+  /** The next command starts another shell. */
+  close(): Promise<void> {
+    return this.#inTurn('', async () => {
+      this.#child?.stdin.end()
+      this.#child = undefined
+    })
+  }
+}
