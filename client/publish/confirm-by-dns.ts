@@ -36,7 +36,7 @@ export function awaitEdges(
     let checkedAt = startedAt
     const current: Resolution[] = []
     const awaitEdge = async (edge: NetworkEdge): Promise<void> => {
-      const rules = { withinMs: deadlineMs, pauseMs: 30, signal: monitor.signalOf(edge) }
+      const rules = { withinMs: deadlineMs, pauseMs: 8, pauseMsMax: 30, signal: monitor.signalOf(edge) }
       const hasAnswered = await poll(rules, async () => {
         if (await isCurrent(edge).catch(withoutFault)) return true
         if (performance.now() >= checkedAt + checkMs) {

@@ -118,7 +118,7 @@ export async function ownName(
         'If the name is not yours, choose another one.',
     })
   // Also rejects a name in its grace period, before anybody is asked for consent.
-  if (isFree) await registrar.requireFree(name)
+  if (isFree && !isPrivate) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }
   const before = isFree ? '0x' : contenthash.toLowerCase()
   const isClearedFirst = clearsFirst && before !== '0x'

@@ -32,7 +32,8 @@ export interface Upload {
   readonly root: string
 }
 
-const registrationPauseMs = 300
+/** The pause grows by this with each attempt. An edge of a private network lags by milliseconds, others by seconds. */
+const registrationPauseMs = 30
 const registrationAttemptsMax = 20
 /** One edge has this long for its copy before the next one is asked. The copies are counted as often. */
 const intervalMs = 3000
@@ -86,7 +87,7 @@ async function accepts<Edge extends { readonly peer: string }>(
         onRefused(edge, error)
         return false
       }
-      await pause(registrationPauseMs)
+      await pause(attempt * registrationPauseMs)
     }
   }
 }

@@ -18,9 +18,16 @@ export function signText(privateKey: string, text: string): string {
   return `0x${toHex(bytes.subarray(1))}${(27 + bytes[0]!).toString(16)}`
 }
 
+/** Finding a signer takes 3 ms. A route finds that of a statement, and the table of statements checks it again. */
+let last:
+  | { readonly text: string; readonly signature: string; readonly signer: string | undefined }
+  | undefined
+
 /** `signature` is 65 bytes as 0x… hexadecimal. Returns the address as 0x… in lower case; undefined if it is invalid. */
-export function signerOfText(signedText: string, signature: string): string | undefined {
-  return signerOfHash(hashOfText(signedText), signature)
+export function signerOfText(text: string, signature: string): string | undefined {
+  if (last?.text !== text || last.signature !== signature)
+    last = { text, signature, signer: signerOfHash(hashOfText(text), signature) }
+  return last.signer
 }
 
 /** Like contracts, it rejects the second form of a signature (EIP-2). */

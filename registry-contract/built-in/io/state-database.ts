@@ -50,6 +50,8 @@ export class StateDatabase {
   readonly #database: DatabaseSync
   readonly #path: string
   readonly #statements = new LRUCache<string, StatementSync>({ max: 50 })
+  /** Every call reads the code of its contracts and the tops of their tries. A key is the hash of its value. */
+  readonly #nodes = new LRUCache<string, Uint8Array>({ max: 1000 })
 
   private constructor(database: DatabaseSync, path: string) {
     this.#database = database
@@ -64,8 +66,14 @@ export class StateDatabase {
     )
   }
 
-  readonly node = (key: string): Uint8Array | undefined =>
-    this.#one('SELECT value FROM nodes WHERE key = unhex(?)', key) as Uint8Array | undefined
+  readonly node = (key: string): Uint8Array | undefined => {
+    if (!this.#nodes.has(key))
+      this.#nodes.set(
+        key,
+        this.#one('SELECT value FROM nodes WHERE key = unhex(?)', key) as Uint8Array | undefined,
+      )
+    return this.#nodes.get(key)
+  }
 
   /** Returns -1 without a block. */
   height(): number {

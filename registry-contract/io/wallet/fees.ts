@@ -37,6 +37,9 @@ async function latestBlock(rpc: Rpc): Promise<{ baseFeePerGas?: unknown; gasLimi
   return (await rpc.call('eth_getBlockByNumber', ['latest', false])) ?? {}
 }
 
+/** Gas has no price on the built-in chain. */
+export const builtInFees: Fees = { base: 0, maxFeePerGas: 0, maxPriorityFeePerGas: 0, blockGas: 30_000_000 }
+
 /** Twice the base fee is enough for six full blocks, each of which raises it by an eighth. */
 export async function readFees(rpc: Rpc): Promise<Fees> {
   const [block, tip] = await Promise.all([latestBlock(rpc), rpc.call('eth_maxPriorityFeePerGas', [])])

@@ -85,6 +85,7 @@ export async function readPrice(
 ): Promise<Price> {
   const { address, calls } = registrarOf(addresses)
   const values = [requireLabel(label), requireYears(years)]
+  if (addresses.builtIn) return { rent: 0n, premium: 0n }
   const [rent, premium] = await createViewCaller(reader)(address, calls, 'price', ...values)
   return { rent, premium }
 }
@@ -232,11 +233,14 @@ export class NameTransactions {
 
   /** Commits, unless the commitment exists. Returns the time until it can be used. */
   async #commit(commitment: string, progress: Progress): Promise<number> {
-    const [madeAt, ageMin, ageMax] = await Promise.all([
-      this.#view('commitments', commitment),
-      this.#view('commitmentAgeMin'),
-      this.#view('commitmentAgeMax'),
-    ])
+    // On the built-in chain, a commitment can be used at once, and repeating it costs nothing.
+    const [madeAt, ageMin, ageMax] = this.#addresses.builtIn
+      ? [0n, 0n, 0n]
+      : await Promise.all([
+          this.#view('commitments', commitment),
+          this.#view('commitmentAgeMin'),
+          this.#view('commitmentAgeMax'),
+        ])
     const age = BigInt(Math.floor(realClock.now() / 1000)) - madeAt
     // The clocks may differ: a commitment that the chain considers too old is made again.
     if (madeAt > 0n && age < ageMax && BigInt(await this.#wallet.now()) < madeAt + ageMax) {

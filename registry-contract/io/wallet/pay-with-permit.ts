@@ -93,6 +93,7 @@ export function createPayment({ wallet, token }: PaymentOptions) {
 
   /** Throws `wallet/empty` with both amounts if the wallet has less. */
   const requireFunds = async (cost: bigint): Promise<void> => {
+    if (cost === 0n) return
     const has = await balance()
     if (has >= cost) return
     const what = `${wallet.address} has ${amountText(has, 'down')} INXT; this costs ${amountText(cost)} INXT.`

@@ -15,9 +15,10 @@ import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type Call, createReader, faultOf, nonceOf, type Reader } from './contract-reader.ts'
-import { estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
+import { builtInFees, estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
 import { devnetAccount, type WalletKey } from './private-key.ts'
 import { type SentTransaction, SentTransactions } from './sent-transactions.ts'
 import {
@@ -218,7 +219,10 @@ class Sender {
     const { rpc, chainId } = this.#options
     const from = this.#signer.address
     const gas = await estimateGas(rpc, from, call)
-    const [fees, count] = await Promise.all([readFees(rpc), nonceOf(rpc, from)])
+    const [fees, count] = await Promise.all([
+      isPrivateNetwork({ chainId }) ? builtInFees : readFees(rpc),
+      nonceOf(rpc, from),
+    ])
     const nonce = Math.max(count, nonceMin)
     // A transaction in between may raise the gas of this one.
     const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
