@@ -1,14 +1,17 @@
 // An edge stores a whole site from providers on real sockets: which requests it sends, and what it does when they fail.
 
 import assert from 'node:assert/strict'
+import { getEventListeners, once } from 'node:events'
 import { after, describe, test } from 'node:test'
 import { listedMax, peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
+import { blockOf } from '../dag/block.ts'
 import { exportBlocks } from '../dag/block-batch-car.ts'
-import { formatCid, parseCid } from '../dag/cid.ts'
+import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 import { buildFixture, collect, type Fixture, noise } from '../dag/testing-dags.ts'
 import { blocksFrom, closeProviders, listenAsProvider } from '../io/testing-providers.ts'
 import { createPinnedSites } from '../replication/pinned-sites.ts'
+import { createBlockBatches } from './block-batches.ts'
 import type { Provider } from './provider-lookup.ts'
 
 after(closeProviders)
@@ -140,4 +143,18 @@ describe('storing a site of many small files', () => {
     await assert.rejects(sites.pin(site.root, { signal: stop.signal, onProgress }), /enough/)
     assert.equal(sites.isComplete(site.root), false)
   })
+})
+
+test('the requests with one signal share a listener, and all end with it', async () => {
+  const blocks = Array.from({ length: 20 }, (_, i) => blockOf(rawCodec, Uint8Array.of(i)))
+  const batches = createBlockBatches(async function* (_root, _cids, signal) {
+    yield blocks[0]!
+    await once(signal, 'abort')
+  })
+  const stop = new AbortController()
+  const [first, ...others] = blocks.map(({ cid }) => batches.get(cid, blocks[0]!.cid, stop.signal))
+  assert.equal(await first, blocks[0])
+  assert.equal(getEventListeners(stop.signal, 'abort').length, 1)
+  stop.abort(new Error('enough'))
+  await Promise.all(others.map(other => assert.rejects(other, /enough/)))
 })

@@ -47,6 +47,12 @@ export function createBlockBatches<Delivered extends Block>(
 ): BlockBatches<Delivered> {
   const queues = new Map<string, Queue<Delivered>>()
 
+  /** A signal searches all its listeners for each one that comes or goes, so the callers with one signal share one. */
+  const callers = new WeakMap<AbortSignal, Set<() => void>>()
+  const onAbort = ({ target }: Event): void => {
+    for (const leave of callers.get(target as AbortSignal)!) leave()
+  }
+
   const start = (root: CID, queue: Queue<Delivered>): void => {
     while (queue.streams < streamsMax && queue.waiters.size > 0) void run(root, queue)
     const site = formatCid(root)
@@ -99,6 +105,7 @@ export function createBlockBatches<Delivered extends Block>(
       return new Promise((resolve, reject) => {
         if (signal.aborted) return reject(signal.reason)
         if (group.waiters.has(key)) return resolve(undefined)
+        const leaving = callers.get(signal) ?? new Set()
         const leave = (): void => {
           const { waiters, abandoned } = waiter.group
           waiters.delete(key)
@@ -106,11 +113,13 @@ export function createBlockBatches<Delivered extends Block>(
           reject(signal.reason)
         }
         const settle = (block: Delivered | undefined): void => {
-          signal.removeEventListener('abort', leave)
+          leaving.delete(leave)
+          if (leaving.size === 0) signal.removeEventListener('abort', onAbort)
           resolve(block)
         }
         const waiter: Waiter<Delivered> = { cid, settle, group }
-        signal.addEventListener('abort', leave, { once: true })
+        if (leaving.size === 0) signal.addEventListener('abort', onAbort, { once: true })
+        callers.set(signal, leaving.add(leave))
         group.waiters.set(key, waiter)
         // Blocks that are requested at the same time share a stream.
         queueMicrotask(() => start(root, group))

@@ -304,3 +304,22 @@ test('the owner of a name and its delegate may publish, and nobody else', async 
   const other = edge.post(publisherApi.preview, 'one', root, utf8('{}'), Wallet.createRandom())
   await assert.rejects(other, { code: 'publish/refused' })
 })
+
+test('an upload keeps few blocks waiting for a slow disk, and reports a write that fails', async t => {
+  const edge = openEdge()
+  const blocks = Array.from({ length: 300 }, (_, i) => blockOf(rawCodec, utf8(`${i}`)))
+  const car = await collect(writeCar([blocks[0]!.cid], blocks))
+  const { put } = edge.store
+  let [writing, most] = [0, 0]
+  const slow = t.mock.method(edge.store, 'put', async (block: Block) => {
+    most = Math.max(most, ++writing)
+    for (let turn = 0; turn < 1000; turn++) await new Promise(setImmediate)
+    writing--
+    return put(block)
+  })
+  const upload = (): Promise<unknown> => edge.post(publisherApi.blocks, 'shop', blocks[0]!.cid, car)
+  assert.deepEqual(await upload(), { stored: 300 })
+  assert.deepEqual([writing, most], [0, 64])
+  slow.mock.mockImplementationOnce(() => Promise.reject(new Fault('store/full', 'no space')))
+  await assert.rejects(upload(), { code: 'store/full' })
+})

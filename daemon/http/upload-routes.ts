@@ -41,8 +41,8 @@ export interface UploadsOptions extends GrantCheckOptions {
 /** Roots of one name that are fetched at once: a site and its zone. */
 const fetchesMax = 2
 
-/** Blocks of an upload that are written at a time: each pause for the disk costs a change of threads. */
-const writtenBytesMax = 4 * 1024 * 1024
+/** An upload writes this much at a time. Blocks that wait longer outlive the young generation, and lengthen its pauses. */
+const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 64]
 
 function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): GrantCheck {
   return {
@@ -83,13 +83,14 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     const { grant } = caller
     const root = parseCid(grant.root)
     const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
-    const put = async ({ cid, bytes }: Block): Promise<void> => {
+    const put = async ({ cid, bytes }: Block): Promise<number> => {
       await options.blocks.put({ cid, bytes })
       if (!replication.blockUploaded(root, cid, steadyNow()))
         quota.notPinned(grant.name, grant.root, bytes.length)
+      return bytes.length
     }
     let stored = 0
-    let writes: Promise<void>[] = []
+    const writes: Promise<number>[] = []
     let bytes = 0
     for await (const block of blocks) {
       await inSlice()
@@ -101,9 +102,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
       writes.push(written)
       stored++
       bytes += block.bytes.length
-      if (bytes < writtenBytesMax) continue
-      await Promise.all(writes)
-      ;[writes, bytes] = [[], 0]
+      while (bytes >= writingBytesMax || writes.length >= writingBlocksMax) bytes -= await writes.shift()!
     }
     await Promise.all(writes)
     return { stored }

@@ -37,7 +37,8 @@ export class ChannelStream extends Duplex {
     gatherWindowUpdates(stream as unknown as YamuxStream)
     stream.addEventListener('message', ({ data }) => {
       this.#idleTimer?.refresh()
-      this.#isFull = !this.push(data.subarray())
+      // Joining the parts would copy them.
+      for (const part of data instanceof Uint8Array ? [data] : data) this.#isFull = !this.push(part)
       if (!this.#isResuming) this.#pauseIfFull()
     })
     stream.addEventListener('remoteCloseWrite', () => {
