@@ -10,7 +10,7 @@ import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { cpuTimeUs } from '../server-process.ts'
 import { type PrivateNetwork, rootAddress, until } from './private-network.ts'
-import { probeDuring, type Target } from './probe.ts'
+import type { Target } from './probe.ts'
 import { registerMany } from './register-many.ts'
 
 /** It may return further figures. `endUs` is the end of the work, if it has gone on to wait for more. */
@@ -72,23 +72,22 @@ async function nothing(network: PrivateNetwork): Promise<Work> {
   return async () => void (await delay(5000))
 }
 
-/** The CPU time for each site is what the sequencer uses above that for the probe. */
+/** The cost of a site is measured before the probe starts, whose answers would take more CPU time than the site. */
 async function newPages(network: PrivateNetwork): Promise<Work> {
   const count = 10
+  const publishAll = async (prefix: string): Promise<void> => {
+    for (let i = 0; i < count; i++) await network.publishPage(`${prefix}-${i}`)
+  }
+  const each = (total: number): number => Math.round((100 * total) / count) / 100
   await network.publishPage('page-first')
   await network.settle()
-  const timed = async (work: () => Promise<unknown>) => {
-    const [startedAt, usedUs] = [performance.now(), cpuTimeUs(network.sequencer)]
-    await work()
-    return { s: secondsSince(startedAt), cpuS: (cpuTimeUs(network.sequencer) - usedUs) / 1e6 }
-  }
-  const { result: idle } = await probeDuring(network.target(probedSite), () => timed(() => delay(3000)))
+  const [startedAt, usedUs] = [performance.now(), cpuTimeUs(network.sequencer)]
+  await publishAll('timed')
+  const siteS = each(secondsSince(startedAt))
+  const siteCpuS = each((cpuTimeUs(network.sequencer) - usedUs) / 1e6)
   return async () => {
-    const busy = await timed(async () => {
-      for (let i = 0; i < count; i++) await network.publishPage(`page-${i}`)
-    })
-    const each = (total: number): number => Math.round((100 * total) / count) / 100
-    return { siteS: each(busy.s), siteCpuS: each(busy.cpuS - (idle.cpuS * busy.s) / idle.s) }
+    await publishAll('page')
+    return { siteS, siteCpuS }
   }
 }
 
