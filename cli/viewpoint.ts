@@ -2,9 +2,10 @@
 
 import { type Fault, isFault, withoutFault } from '../base/fault.ts'
 import type { NetworkCheckOptions } from '../client/checks/check-network.ts'
+import { chainOrFault, usualRoots } from '../client/checks/diagnose.ts'
 import { reachedAt, type Viewpoint } from '../client/checks/zone-path.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
-import { type Settings, settingDefinitions } from '../config/all-settings.ts'
+import type { Settings } from '../config/all-settings.ts'
 import { overlayListenAddress } from '../daemon/edge-context.ts'
 import { edgeUrls, isEdgeUrls, parseEdgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { withUsualPaths } from './commands/edge/settings-file.ts'
@@ -31,7 +32,7 @@ export async function openForChecks(
   const viewpoint =
     server?.settings['edge.suffix'] === suffix
       ? viewpointOf(server.settings, options.roots)
-      : { roots: (options.roots ?? settingDefinitions['domains.roots'].default).split(',') }
+      : { roots: options.roots?.split(',') ?? usualRoots }
   const endpoints = endpointsFrom(viewpoint, rpc)
   const reached = endpoints === rpc ? options : { ...options, rpc: endpoints }
   // A profile may have no endpoint, and its edges can be checked all the same.
@@ -55,15 +56,6 @@ export function endpointsFrom(viewpoint: Viewpoint, rpc: string): string {
   return edgeUrls(parseEdgeUrls(rpc).map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) })))
 }
 
-/** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */
-export async function tryChain(
-  options: AccountOptions,
-  stack: AsyncDisposableStack,
-): Promise<OpenChain | Fault> {
-  try {
-    return stack.use(await openChainFor(options))
-  } catch (error) {
-    if (isFault(error) && error.code.startsWith('chain/')) return error
-    throw error
-  }
+export function tryChain(options: AccountOptions, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {
+  return chainOrFault(openChainFor(options), stack)
 }

@@ -32,7 +32,11 @@ export type { JoinedNetwork, JoinRequest } from './team/join.ts'
 // ## Sites and edges
 
 const team = () => import('./team/team-requests.ts')
-export const publish = lazy(() => import('./publish/publish-site.ts'), 'publish')
+const publishing = () => import('./publish/publish-site.ts')
+export const publish = lazy(publishing, 'publish')
+export const publishPreview = lazy(publishing, 'publishPreview')
+export const planPublish = lazy(publishing, 'planPublish')
+export const publishFromIpfs = lazy(publishing, 'publishFromIpfs')
 export const listSites = lazy(team, 'listSites')
 
 /** Returns the status of every edge of the network. */
@@ -42,9 +46,25 @@ export async function status(network: Network): Promise<EdgeReport[]> {
 export type { EdgeStatus } from '../base/api/edge.ts'
 export type { OwnSite } from './own-sites.ts'
 export type { OnProgress, ProgressEvent } from './progress.ts'
+export type { PublicationPlan } from './publish/dry-run.ts'
+export type { ImportOptions } from './publish/import-site.ts'
+export type { PublishedPreview } from './publish/prepared-site.ts'
 export type { Publication } from './publish/publish.ts'
 export type { PublishOptions } from './publish/publish-site.ts'
 export type { EdgeReport } from './status.ts'
+
+// ## Checks and notifications
+
+export const diagnose = lazy(() => import('./checks/diagnose.ts'), 'diagnose')
+export const explainAnswer = lazy(() => import('./explain-answer.ts'), 'explainAnswer')
+const notifications = () => import('./team/notifications.ts')
+export const readNotifications = lazy(notifications, 'readNotifications')
+export const changeNotifications = lazy(notifications, 'changeNotifications')
+export type { CheckResult } from './check-result.ts'
+export type { Diagnosis, DiagnosisRequest } from './checks/diagnose.ts'
+export type { Judgement, Verdict } from './checks/verdict.ts'
+export type { ExplainRequest, Explanation } from './explain-answer.ts'
+export type { NotificationRequest, NotificationState } from './team/notifications.ts'
 
 // ## Versions and names
 
@@ -97,6 +117,7 @@ export const listMembers = lazy(team, 'listMembers')
 export const inviteMember = lazy(team, 'inviteMember')
 export const revokeInvitation = lazy(team, 'revokeInvitation')
 export const setRole = lazy(team, 'setRole')
+export const assignSite = lazy(() => import('./team/assign-site.ts'), 'assignSite')
 export const listChanges = lazy(team, 'listChanges')
 const removal = () => import('./team/removal-requests.ts')
 export const previewRemoval = lazy(removal, 'previewRemoval')
@@ -114,6 +135,7 @@ export type { KeyRequest, KeysRequest } from './keys/key-requests.ts'
 export type { KeyFilter, KeyList } from './keys/list-keys.ts'
 export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
+export type { AssignedSite, AssignRequest } from './team/assign-site.ts'
 export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
 export type {
@@ -139,9 +161,13 @@ export const listValues = lazy(data, 'listValues')
 export const getValue = lazy(data, 'getValue')
 export const putValue = lazy(data, 'putValue')
 export const deleteValue = lazy(data, 'deleteValue')
+export const recoverStore = lazy(() => import('./recover-store.ts'), 'recoverStore')
+export const listDatabases = lazy(data, 'listDatabases')
 export const queryDatabase = lazy(data, 'queryDatabase')
 export const exportDatabase = lazy(data, 'exportDatabase')
 export const importDatabase = lazy(data, 'importDatabase')
+export const migrateDatabase = lazy(() => import('./databases/migrate-database.ts'), 'migrateDatabase')
+export const deleteDatabase = lazy(data, 'deleteDatabase')
 export const listObjects = lazy(data, 'listObjects')
 export const downloadObject = lazy(data, 'downloadObject')
 export const getObject = lazy(data, 'getObject')
@@ -150,6 +176,7 @@ export const deleteObject = lazy(data, 'deleteObject')
 const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
+export type { MigratedDatabase, MigrationRequest } from './databases/migrate-database.ts'
 export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 export type { ListedObjects } from './site-bucket.ts'
 export type {
@@ -201,6 +228,7 @@ const changes = () => import('./domains/change-records.ts')
 const records = () => import('./domains/read-records.ts')
 export const claimDomain = lazy(claims, 'claimDomain')
 export const importDomain = lazy(() => import('./domains/import-domain.ts'), 'importDomain')
+export const readDomain = lazy(() => import('./domains/read-domain.ts'), 'readDomain')
 export const checkDomain = lazy(() => import('./domains/check-domain.ts'), 'checkDomain')
 export const releaseDomain = lazy(claims, 'releaseDomain')
 export const listRecords = lazy(records, 'listRecords')
@@ -214,8 +242,10 @@ export type { ChangeRequest, RecordRequest, UndoRequest } from './domains/change
 export type { RecordChange } from './domains/change-zone.ts'
 export type { DomainCheck } from './domains/check-domain.ts'
 export type { ClaimRequest, DomainClaim, DomainRelease, ReleaseRequest } from './domains/claim-domain.ts'
+export type { Signer } from './domains/describe-signer.ts'
 export type { DomainRequest } from './domains/domain-session.ts'
 export type { DomainImport, ImportRequest } from './domains/import-domain.ts'
+export type { DomainReport } from './domains/read-domain.ts'
 export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains/read-records.ts'
 
 // ## DNSSEC, keys and transfers of domains
@@ -238,3 +268,51 @@ export type { DnsKey, DnsKeyRequest, NewDnsKey, NewDnsKeyRequest } from './domai
 export type { SigningRecords } from './domains/prepare-signing.ts'
 export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
 export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'
+
+// ## Zone files
+
+const zoneFiles = () => import('./zone-files/publish-zone-file.ts')
+export const publishZoneFile = lazy(zoneFiles, 'publishZoneFile')
+export const keepZoneFile = lazy(zoneFiles, 'keepZoneFile')
+export const signZoneFile = lazy(() => import('./zone-files/sign-zone-file.ts'), 'signZoneFile')
+export const checkZoneFile = lazy(() => import('./zone-files/check-zone-file.ts'), 'checkZoneFile')
+const keysOfZones = () => import('./zone-files/key-requests.ts')
+export const zoneKeys = lazy(keysOfZones, 'zoneKeys')
+export const rollZoneKey = lazy(keysOfZones, 'rollZoneKey')
+export type { CheckedZone } from './zone-files/check-zone-file.ts'
+export type { ZoneKeyRequest } from './zone-files/key-folder.ts'
+export type { RollRequest, ZoneKeyList, ZoneKeysRequest } from './zone-files/key-requests.ts'
+export type { PublishedZone, ZoneFileRequest } from './zone-files/publish-zone-file.ts'
+export type { SignedZone, SignZoneRequest } from './zone-files/sign-zone-file.ts'
+
+// ## Sources on IPFS
+
+const following = () => import('./publish/follow-requests.ts')
+export const startFollowing = lazy(following, 'startFollowing')
+export const readFollowing = lazy(following, 'readFollowing')
+export const stopFollowing = lazy(following, 'stopFollowing')
+export const makePinningKey = lazy(following, 'makePinningKey')
+export type { NewPinningKey, SourceRequest, SourceState } from './publish/follow-requests.ts'
+export type { EdgeState, Followed } from './publish/follow-source.ts'
+
+// ## Payments on open networks
+
+const account = () => import('./payments/account-requests.ts')
+export const readAccount = lazy(account, 'readAccount')
+export const deposit = lazy(account, 'deposit')
+export const setAccountRules = lazy(account, 'setAccountRules')
+export const withdraw = lazy(account, 'withdraw')
+export const cancelWithdrawal = lazy(account, 'cancelWithdrawal')
+export const allowEdges = lazy(account, 'allowEdges')
+export const dropEdges = lazy(account, 'dropEdges')
+export const acceptSites = lazy(account, 'acceptSites')
+export const reviewAccount = lazy(account, 'reviewAccount')
+export type { AccountState } from './payments/account-overview.ts'
+export type {
+  AllowRequest,
+  ChangedAccount,
+  ReviewRequest,
+  RulesRequest,
+} from './payments/account-requests.ts'
+export type { Review } from './payments/review-edges.ts'
+export type { AccountRequest } from './payments/send-changes.ts'

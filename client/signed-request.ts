@@ -1,5 +1,6 @@
 // The part of a request that names the network and the signer, and opens them for one operation.
 
+import { Fault } from '../base/fault.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
@@ -36,6 +37,11 @@ export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposa
   const { PrivateEdges } = await import('./io/private-edges.ts')
   const channel = stack.use(await PrivateEdges.open(chain))
   return { wallet, ...(await channel.wayTo(network.edges, onWarning)) }
+}
+
+/** Fault input/declined. */
+export async function requireYes({ ask }: Pick<SignedRequest, 'ask'>, text: string): Promise<void> {
+  if (!(await ask?.({ kind: 'consent', text }))) throw new Fault('input/declined', 'Nothing was changed.')
 }
 
 /** Faults: name/*. */

@@ -11,7 +11,7 @@ import { remoteDatabases } from './databases/remote-databases.ts'
 import { SiteDatabase } from './databases/site-database.ts'
 import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf } from './publish/publication-session.ts'
-import { labelOf, type SignedRequest } from './signed-request.ts'
+import { labelOf, requireYes, type SignedRequest } from './signed-request.ts'
 import { type ListedObjects, SiteBucket } from './site-bucket.ts'
 import { type ListedValues, openValueAccess, SiteValues, type ValueAccess } from './site-values.ts'
 
@@ -67,7 +67,10 @@ export function withDatabases<T>(
   return withAccess(request, async access => use(await remoteDatabases(access, request.isPreview ?? false)))
 }
 
-function withDatabase<T>(request: DatabaseRequest, use: (database: SiteDatabase) => Promise<T>): Promise<T> {
+export function withDatabase<T>(
+  request: DatabaseRequest,
+  use: (database: SiteDatabase) => Promise<T>,
+): Promise<T> {
   return withDatabases(request, access => use(new SiteDatabase(access, request.database)))
 }
 
@@ -109,6 +112,17 @@ export function putValue(request: ValueRequest & { readonly value: Uint8Array })
 /** Deletes a value, if it exists. Fault access/denied. */
 export function deleteValue(request: ValueRequest): Promise<void> {
   return withValues(request, values => values.delete(request.key))
+}
+
+/** Lists the databases of a site with their sizes. Fault access/denied. */
+export function listDatabases(request: DataRequest): Promise<readonly { name: string; bytes: number }[]> {
+  return withDatabases(request, access => access.list())
+}
+
+/** Deletes a database if `ask` agrees. Faults: input/declined, input/invalid, access/denied. */
+export async function deleteDatabase(request: DatabaseRequest): Promise<void> {
+  await requireYes(request, `Delete the database ${request.database}? This cannot be undone.`)
+  await withDatabase(request, database => database.delete())
 }
 
 /** Runs statements as one transaction, and returns the rows of the last. Faults: input/invalid, access/denied. */

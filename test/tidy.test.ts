@@ -52,6 +52,7 @@ const mayImport: Record<string, readonly string[]> = {
     'resolver',
     'services/discovery',
     'services/hosting',
+    'services/key-value',
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client'],
   dashboard: ['base', 'client'],

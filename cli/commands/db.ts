@@ -11,11 +11,12 @@ import { Fault } from '../../base/fault.ts'
 import { readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import { openLocal } from '../../client/databases/local-databases.ts'
+import { applyMigrations, readMigrations } from '../../client/databases/migrate-database.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
 import { readWrangler } from '../../client/project/wrangler-config.ts'
-import { databaseOptionsOf, migrationsIn } from '../../client/project/wrangler-databases.ts'
+import { databaseOptionsOf } from '../../client/project/wrangler-databases.ts'
 import { withDatabases } from '../../client/site-data.ts'
-import { openLocal } from '../local-databases.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
@@ -105,11 +106,12 @@ export async function dbMigrate(
     migrations ? { name, migrations } : [],
   )
   const migrate = async (database: SiteDatabase, migrations: (typeof own)[number]['migrations']) => {
-    const { pending } = await (dryRun ? database.plan(migrations) : database.migrate(migrations))
+    const done = await applyMigrations(database, migrations, dryRun)
+    const pending = dryRun ? done.missing : done.applied
     const said =
       pending.length === 0 ? 'has all migrations' : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
     if (!options.json) createTerminal().line(`${database.name} ${said}.`)
-    return { name: database.name, applied: dryRun ? [] : pending, missing: dryRun ? pending : [] }
+    return done
   }
   const databases: object[] = []
   if (folder === undefined && own.length > 0)
@@ -118,9 +120,8 @@ export async function dbMigrate(
         databases.push(await migrate(new SiteDatabase(access, name), migrations))
     })
   else {
-    const found = migrationsIn(folder ?? 'migrations')
     // With another list, all applied migrations would run again.
-    const migrations = { ...found, table: own[0]?.migrations.table ?? found.table }
+    const migrations = readMigrations({ folder: folder ?? 'migrations', table: own[0]?.migrations.table })
     databases.push(await withDatabase(typed, options, database => migrate(database, migrations)))
   }
   if (options.json) printJson({ databases })

@@ -1,9 +1,7 @@
 // `inxt doctor`: checks a network, the edge of this machine, a site or a resolver, and says what to do about problems.
 
 import { Fault } from '../../base/fault.ts'
-import type { CheckResult } from '../../client/check-result.ts'
-import { checkNetwork } from '../../client/checks/check-network.ts'
-import { checkSite } from '../../client/checks/check-site.ts'
+import { type Diagnosis, diagnoseFrom } from '../../client/checks/diagnose.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { printChecks, printVerdict } from '../print-checks.ts'
 import { siteLabel } from '../project.ts'
@@ -28,8 +26,7 @@ export async function doctor(site: string | undefined, options: DoctorOptions): 
     if (site !== undefined) throw new Fault('input/invalid', 'name either a site or --resolver')
     return (await import('./resolver/control.ts')).resolverDoctor(options.resolver, options.json)
   }
-  const checks = await checksFor(site, options)
-  const verdict = verdictOf(checks)
+  const { verdict, checks } = await diagnosisFor(site, options)
   if (hasFailed(verdict)) markFailed()
   if (options.json) return printJson({ verdict, checks })
   const terminal = createTerminal()
@@ -37,11 +34,13 @@ export async function doctor(site: string | undefined, options: DoctorOptions): 
   printChecks(terminal, checks)
 }
 
-async function checksFor(site: string | undefined, options: DoctorOptions): Promise<readonly CheckResult[]> {
+async function diagnosisFor(site: string | undefined, options: DoctorOptions): Promise<Diagnosis> {
   const ofServer = options.network === undefined ? withUsualPaths(options) : options
-  if (site === undefined && (ofServer.data ?? ofServer.config) !== undefined) return checkServer(ofServer)
+  if (site === undefined && (ofServer.data ?? ofServer.config) !== undefined) {
+    const checks = await checkServer(ofServer)
+    return { verdict: verdictOf(checks), checks }
+  }
   const name = site && (await siteLabel(site))
   await using stack = new AsyncDisposableStack()
-  const opened = await openForChecks(options, stack)
-  return name === undefined ? (await checkNetwork(opened)).checks : await checkSite(opened, name)
+  return await diagnoseFrom(await openForChecks(options, stack), name)
 }

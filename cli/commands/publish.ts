@@ -8,20 +8,21 @@ import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { withMigrations } from '../../client/databases/migrate-first.ts'
-import { readerLinks } from '../../client/encryption/site-key.ts'
-import { rememberPreview } from '../../client/io/preview-list.ts'
-import { prepareFolder } from '../../client/project/folder-request.ts'
+import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../client/project/project.ts'
-import { planPublication } from '../../client/publish/dry-run.ts'
-import { previewFolder } from '../../client/publish/preview.ts'
-import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import type { ImportOptions } from '../../client/publish/import-site.ts'
+import {
+  type PreparedSite,
+  planPrepared,
+  previewPrepared,
+  publishPrepared,
+} from '../../client/publish/prepared-site.ts'
+import type { Publication } from '../../client/publish/publish.ts'
+import { type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
-import { requestStartPage, type StartPage } from '../../client/publish/start-page.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
-import { openLocal } from '../local-databases.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
 import { markFailed } from '../standard-streams.ts'
@@ -34,7 +35,6 @@ import {
   type Terminal,
 } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
-import type { ImportOptions } from './import-site.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
   browserUrl,
@@ -47,6 +47,8 @@ import { keepReceipts, printReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface PublishOptions extends PublishingOptions, ImportOptions {
+  include: string[]
+  skipUnsupported: boolean
   hidden: boolean
   preview: boolean
   dryRun: boolean
@@ -59,8 +61,6 @@ interface PublishOptions extends PublishingOptions, ImportOptions {
   message?: string
   branch?: string
   env?: string
-  /** It is no flag: the build of the preview has had the values of this environment. */
-  builtFor?: string | undefined
 }
 
 /** The names of ENS belong to another registry, which this command does not change. Fault input/invalid. */
@@ -154,12 +154,6 @@ async function buildFor({ name, encrypt, project, build }: SiteBuild, options: P
   return options.preview ? { source: { branch } } : undefined
 }
 
-/** Names the environment whose values a preview has, unless they are those of the live version. */
-function environmentOf({ isWorker, target: { env, liveEnv } }: Project): string | undefined {
-  // The build of a Worker learns neither that it is a preview nor its address.
-  return isWorker && env === liveEnv ? undefined : (env ?? 'previews')
-}
-
 export async function publish(
   typedFolder: string | undefined,
   typedName: string | undefined,
@@ -185,7 +179,13 @@ export async function publish(
   for (const note of notes) printNote(noticeTerminal(options), note)
   await using stack = new AsyncDisposableStack()
   const imported = isImport(typedFolder)
-    ? await (await import('./import-site.ts')).importFromIpfs(site.folder, options, network, terminal, stack)
+    ? await (await import('../../client/publish/import-site.ts')).importFromIpfs(
+        site.folder,
+        options,
+        network,
+        terminal,
+        stack,
+      )
     : undefined
   const request = {
     imported,
@@ -195,22 +195,14 @@ export async function publish(
     include,
     newKey,
     publicCode,
+    encrypt,
+    readerPassphraseFile,
+    builtFor,
+    skipsMigrations: Boolean(options.print),
+    onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  if (!encrypt) {
-    await tryFunctions(request, terminal)
-    const run = (final: PublishRequest) =>
-      new PublishCommand(final, { ...options, builtFor }, terminal).run(startedAt)
-    if (options.print || imported !== undefined) return await run(request)
-    const onNote = (note: string): void => printNote(noticeTerminal(options), note)
-    const openScratch = () => openLocal(':memory:')
-    return await withMigrations(request, { isPreview: options.preview, openScratch, onNote }, run)
-  }
-  const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')
-  const key = await readSiteKey(`${site.name}.${network.suffix}`, readerPassphraseFile, newKey)
-  await withEncryptedFolder(request, key, (encrypted, notes) => {
-    for (const note of notes) printNote(noticeTerminal(options), note)
-    return new PublishCommand(encrypted, { ...options, builtFor }, terminal).run(startedAt)
-  })
+  if (!encrypt) await tryFunctions(request, terminal)
+  await new PublishCommand(request, options, terminal).run(startedAt)
 }
 
 const changesShown = 20
@@ -224,11 +216,11 @@ const readerTexts = {
 }
 
 class PublishCommand {
-  readonly #request: PublishRequest
+  readonly #request: PreparedSite
   readonly #options: PublishOptions
   readonly #terminal: Terminal
 
-  constructor(request: PublishRequest, options: PublishOptions, terminal: Terminal) {
+  constructor(request: PreparedSite, options: PublishOptions, terminal: Terminal) {
     this.#request = request
     this.#options = options
     this.#terminal = terminal
@@ -240,9 +232,8 @@ class PublishCommand {
   }
 
   async #goLive(startedAt: number): Promise<void> {
-    const { network, siteKey } = this.#request
-    const published = await publishFolder(this.#request)
-    const done = { ...published, urls: readerLinks(published.urls, siteKey) }
+    const { network } = this.#request
+    const done = await publishPrepared(this.#request)
     warnOfExpiry(done.name, done)
     const receiptFile = await keepReceipts(done, network.suffix)
     const pages = await requestPages(this.#request, done)
@@ -271,15 +262,11 @@ class PublishCommand {
   }
 
   async #preview(): Promise<void> {
-    const { network, siteKey } = this.#request
-    const preview = await previewFolder(this.#request)
-    const urls = readerLinks(preview.urls, siteKey)
-    const { name, cid, expiresAt } = preview
-    const { builtFor } = this.#options
-    await rememberPreview({ suffix: network.suffix, name, cid, publishedAt: Date.now(), builtFor })
+    const { branchLinks, ...preview } = await previewPrepared(this.#request)
+    const { name, urls, expiresAt } = preview
+    const { builtFor } = this.#request
     const pages = await requestPages(this.#request, preview)
-    if (this.#options.json)
-      return printJson({ ...preview, urls, ...(siteKey && { url: urls[0]! }), ...pages })
+    if (this.#options.json) return printJson({ ...preview, ...pages })
     const { line } = this.#terminal
     this.#printNotes(preview)
     line(`\n  ${sizeOf(preview)}, as a preview until ${timeText(expiresAt)}`)
@@ -289,7 +276,7 @@ class PublishCommand {
     else if (preview.serverCode?.guardedFiles)
       line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
     this.#printPages(pages, name)
-    this.#printAddresses(urls, 'this branch', readerLinks(preview.branchUrls, siteKey))
+    this.#printAddresses(urls, 'this branch', branchLinks)
     if (builtFor !== undefined && builtFor !== 'production')
       return line(
         `\n  ${name} is unchanged. This build is for ${builtFor}; \`inxt publish\` builds the live version.\n`,
@@ -299,7 +286,7 @@ class PublishCommand {
   }
 
   async #dryRun(): Promise<void> {
-    const plan = await planPublication(this.#request, !this.#options.preview)
+    const plan = await planPrepared(this.#request, this.#options.preview)
     const { name, ownership, expenses, gasWei, rentWei } = plan
     if (ownership === 'taken') markFailed()
     if (this.#options.json) {
@@ -368,28 +355,4 @@ class PublishCommand {
 
 function sizeOf({ files, bytes }: Pick<Publication, 'files' | 'bytes'>): string {
   return `${counted(files, 'file')}, ${sizeText(bytes)}`
-}
-
-interface RequestedPages {
-  readonly startPage?: StartPage
-  /** A visitor without credentials gets this answer for one of the guarded files. */
-  readonly guardedPage?: StartPage & { readonly path: string }
-}
-
-/** The edge that received the upload is asked, so that no other one fetches the site for these requests. */
-async function requestPages(
-  { network }: PublishRequest,
-  { urls: [url], holders, serverCode }: Pick<Publication, 'urls' | 'holders' | 'serverCode'>,
-): Promise<RequestedPages> {
-  const edge = network.edges.find(({ address }) => address === holders[0])
-  if (edge === undefined || url === undefined) return {}
-  const { hostname, search } = new URL(url)
-  const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))
-  const startPage = await request('/')
-  const path = serverCode?.guardedPath
-  if (path === undefined) return { startPage }
-  return {
-    startPage,
-    guardedPage: { path, ...(path === '/' ? startPage : await request(path)) },
-  }
 }

@@ -1,11 +1,12 @@
 // `inxt redis`: the addresses under which programs use the values of a site by the Redis protocol.
 
+import { Fault } from '../../base/fault.ts'
 import { createRedisAccess, revokeRedisAccess } from '../../client/keys/redis-passwords.ts'
-import { type AccountOptions, openChainFor } from '../open-chain.ts'
+import { recoverStore } from '../../client/recover-store.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { chainRequestFor, requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
-import { recoverStore } from './recover-store.ts'
 
 interface RedisOptions extends AccountOptions {
   json: boolean
@@ -19,10 +20,7 @@ interface RedisOptions extends AccountOptions {
 export async function redis(typed: string | undefined, options: RedisOptions): Promise<void> {
   const name = await siteLabel(typed)
   if (options.revoke) return await revoke(name, options)
-  if (options.recover) {
-    await using chain = await openChainFor(options)
-    return await recoverStore(chain, name, options)
-  }
+  if (options.recover) return await recover(name, options)
   const { days, tls } = options
   const { urls, untilAt, edgeCount } = await createRedisAccess({
     ...(await requestFor(options)),
@@ -42,4 +40,24 @@ async function revoke(name: string, options: RedisOptions): Promise<void> {
   const terminal = createTerminal()
   terminal.line(`\n  Within a minute, edges refuse every password of ${name} that was made until now.`)
   terminal.line('  Edges of an earlier version accept them until they expire.\n')
+}
+
+const outcomes = {
+  intact: 'has a leader. Nothing was changed',
+  recovered: 'continues from its newest copy. Its last writes may be lost',
+  emptied: 'starts empty, because no edge that answers has a copy',
+}
+
+async function recover(name: string, options: RedisOptions): Promise<void> {
+  if (!options.yes)
+    throw new Fault(
+      'input/invalid',
+      `a recovery discards what only the missing edges of ${name} have stored`,
+      {
+        hint: 'Bring them back if you can. Otherwise make sure that they stay off, and add --yes.',
+      },
+    )
+  const outcome = await recoverStore({ ...(await requestFor(options)), site: name })
+  if (options.json) return printJson({ name, outcome })
+  createTerminal().line(`\n  The store of ${name} ${outcomes[outcome]}.\n`)
 }

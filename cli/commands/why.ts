@@ -1,12 +1,8 @@
 // `inxt why`: which edges DNS names for a client, and why not others.
 
-import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
-import { isIpAddress } from '../../base/ip-address.ts'
-import { askInTurn } from '../../client/ask-in-turn.ts'
+import type { WhyResponse } from '../../base/api/edge.ts'
+import { explainAnswer } from '../../client/explain-answer.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { noEdgeAnswers } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
@@ -19,22 +15,12 @@ interface WhyOptions extends NetworkOptions {
 
 type Candidate = WhyResponse['candidates'][number]
 
-const timeoutMs = 5000
-
 /** Faults: input/invalid for the name or the client, net/unreachable if no edge answers. */
 export async function why(name: string, options: WhyOptions): Promise<void> {
   const { client, json } = options
-  if (client !== undefined && !isIpAddress(client))
-    throw new Fault('input/invalid', `--client ${client}: this is not an IP address`, {
-      hint: 'Use the address of a reader or of its resolver, such as 198.51.100.7.',
-    })
   const { edges } = await findEdges(options)
   const asked = options.edge === undefined ? edges : [edgeByOption(edges, options.edge)]
-  const call = { query: { name, client }, timeoutMs }
-  const ask = async (edge: NetworkEdge) => ({ edge, answer: await callEdge(edge, edgeApi.why, call) })
-  const { edge, answer } = await askInTurn(asked, ask).catch(error => {
-    throw isFault(error, 'net/unreachable') ? noEdgeAnswers(asked) : error
-  })
+  const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client })
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)
 }

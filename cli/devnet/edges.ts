@@ -9,8 +9,9 @@ import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { lockName } from '../../services/hosting/privileged/places.ts'
 import type { IpcMessage } from './ipc-message.ts'
@@ -90,13 +91,12 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
 }
 
 async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<string>): Promise<void> {
-  const over = new AbortController()
-  const message = await Promise.race([
+  const outcome = Promise.race([
     once(child, 'message').then(([message]) => message as IpcMessage),
     ended.then(reason => `ended with ${reason}`),
-    delay(startDeadlineMs, over.signal).then(() => `is not ready after ${startDeadlineMs / 1000} s`),
   ])
-  over.abort()
+  const message =
+    (await within(realClock, startDeadlineMs, outcome)) ?? `is not ready after ${startDeadlineMs / 1000} s`
   if (typeof message === 'string') {
     throw new Fault('net/unreachable', `edge ${plan.number} ${message}`, {
       hint: `Its log has the reason: ${plan.logFile}`,

@@ -103,7 +103,7 @@ export function addZones(domain: Command): void {
     .option('--split', 'with --make: create separate keys for the key set and the zone', false)
     .option('--algorithm <name>', 'with --make: algorithm, as for `inxt domain zone sign`', 'p256')
     .option('--advance', 'advance keys that are ready; `inxt domain zone sign` does this too', false)
-    .action(async options => (await import('../commands/zone/keys.ts')).zoneKeys(options))
+    .action(async options => (await import('../commands/zone/keys.ts')).showKeys(options))
 
   example(withKeys(zone.command('roll')), 'inxt domain zone roll --zone example.com')
     .description('replace a key; every signing of the zone continues the rollover')

@@ -13,7 +13,6 @@ import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { PrivateEdges } from '../io/private-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { PublishRequest } from '../publish/publish.ts'
 import { openValueAccess } from '../site-values.ts'
@@ -22,7 +21,6 @@ import { SiteDatabase } from './site-database.ts'
 
 interface MigrationOptions {
   readonly isPreview: boolean
-  readonly openScratch: () => DatabaseAccess & Disposable
   readonly onNote: (note: string) => void
 }
 
@@ -79,7 +77,7 @@ export class MigrationRun {
 async function migrateSite(
   request: PublishRequest,
   run: MigrationRun,
-  { isPreview, openScratch, onNote }: MigrationOptions,
+  { isPreview, onNote }: MigrationOptions,
 ): Promise<void> {
   const databases = await databasesWithMigrations(request)
   if (databases.length === 0) return
@@ -89,12 +87,13 @@ async function migrateSite(
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   if (contenthash === '0x') {
     // Edges may not know a new name yet, so the migrations are only tried.
-    using scratch = openScratch()
+    using scratch = (await import('./local-databases.ts')).openLocal(':memory:')
     await new MigrationRun(true, () => {}).apply(scratch, databases)
     for (const one of databases)
       onNote(`the database ${one.name} gets its migrations at its first query, if it is empty`)
     return
   }
+  const { PrivateEdges } = await import('../io/private-edges.ts')
   await using channel = await PrivateEdges.open(chain)
   const access = await remoteDatabases(await openValueAccess(chain, channel, edges, name), isPreview).catch(
     error => {
@@ -112,8 +111,11 @@ async function migrateSite(
 async function databasesWithMigrations({ folder, generated }: PublishRequest): Promise<DatabaseOptions[]> {
   const bytes = generated?.get(optionsFile)
   const text = bytes === undefined ? await readOptionalText(join(folder, optionsFile)) : fileText(bytes)
-  // The trial of the functions has reported any error of the file.
-  const json = text?.trim() ? parseJsonText(text) : {}
-  const { databases = {} } = v.parse(v.object({ databases: v.optional(databaseBindingsSchema) }), json)
-  return Object.values(databases).filter(({ migrations }) => migrations !== undefined)
+  try {
+    const json = text?.trim() ? parseJsonText(text) : {}
+    const { databases = {} } = v.parse(v.object({ databases: v.optional(databaseBindingsSchema) }), json)
+    return Object.values(databases).filter(({ migrations }) => migrations !== undefined)
+  } catch (cause) {
+    throw new Fault('config/invalid', `${optionsFile}: ${(cause as Error).message}`, { cause })
+  }
 }

@@ -32,6 +32,12 @@ export function nowInS(): number {
   return Math.floor(Date.now() / 1000)
 }
 
+export function timeText(atS: number): string {
+  return Number.isFinite(atS)
+    ? `${new Date(atS * 1000).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+    : 'never'
+}
+
 export function defaultKeyFolder(apex: Name): string {
   return join(settingsFolder(), 'zones', fileNameOf(apex).replace(/\.$/, '') || 'root')
 }

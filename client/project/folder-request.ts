@@ -45,3 +45,9 @@ export async function prepareFolder(
     notes: [...unsupported.map(({ what }) => `left out: ${what}`), ...notes],
   }
 }
+
+/** Names the environment whose values a preview has, unless they are those of the live version. */
+export function environmentOf({ isWorker, target: { env, liveEnv } }: Project): string | undefined {
+  // The build of a Worker learns neither that it is a preview nor its address.
+  return isWorker && env === liveEnv ? undefined : (env ?? 'previews')
+}

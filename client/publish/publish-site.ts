@@ -1,33 +1,79 @@
 // Publishes a folder as `inxt publish` does with a folder that needs no build.
 
-import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
-import { readSiteKey, withEncryptedFolder } from '../encryption/io/encrypted-folder.ts'
-import { readerLinks } from '../encryption/site-key.ts'
 import { createSteps } from '../progress.ts'
-import { prepareFolder } from '../project/folder-request.ts'
+import { environmentOf, prepareFolder } from '../project/folder-request.ts'
 import { Project } from '../project/project.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import type { PublicationPlan } from './dry-run.ts'
+import type { ImportOptions } from './import-site.ts'
+import {
+  type PreparedSite,
+  type PublishedPreview,
+  planPrepared,
+  previewPrepared,
+  publishPrepared,
+  type SiteChoices,
+} from './prepared-site.ts'
 import { type Publication, type PublishRequest, publishFolder } from './publish.ts'
 
 export interface PublishOptions
-  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'> {
+  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'>,
+    SiteChoices {
   /** What edges cannot run is left out of a project of another host, instead of stopping the publication. */
   readonly skipUnsupported?: boolean
-  /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
-  readonly encrypt?: boolean
 }
 
 /** Publishes a folder under a name, and returns when every live edge answers with the new content. Throws Fault. */
 export async function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
-  const { notes, ...site } = await prepareFolder(await Project.around(folder), folder, options)
+  return publishPrepared(await prepare(folder, name, options))
+}
+
+/** Publishes a folder under addresses of its own. The site stays as it is until `promote`. Faults as `publish`. */
+export async function publishPreview(
+  folder: string,
+  name: string,
+  options: PublishOptions,
+): Promise<PublishedPreview> {
+  return previewPrepared(await prepare(folder, name, options, true))
+}
+
+/** Returns what `publish` would change and cost. Uploads and sends nothing. Faults as `publish`. */
+export async function planPublish(
+  folder: string,
+  name: string,
+  options: PublishOptions,
+): Promise<PublicationPlan> {
+  return planPrepared(await prepare(folder, name, options), false)
+}
+
+/** Publishes a CAR file or `ipfs://CID`, and keeps its CID. Faults as `publish`. */
+export async function publishFromIpfs(
+  source: string,
+  name: string,
+  options: SignedRequest & ImportOptions,
+): Promise<Publication> {
+  const { importFromIpfs } = await import('./import-site.ts')
+  await using stack = new AsyncDisposableStack()
+  const imported = await importFromIpfs(
+    source,
+    options,
+    options.network,
+    createSteps(options.onProgress),
+    stack,
+  )
+  return await publishFolder({ ...options, folder: source, name, imported })
+}
+
+async function prepare(
+  folder: string,
+  name: string,
+  options: PublishOptions,
+  isPreview = false,
+): Promise<PreparedSite> {
+  const project = await Project.around(folder, { isPreview })
+  const { notes, ...site } = await prepareFolder(project, folder, options)
   const steps = createSteps(options.onProgress)
   for (const note of notes) await steps.note(note)
-  const request = { ...site, ...options, name }
-  if (!options.encrypt) return publishFolder(request)
-  const { label } = await normalizeLabel(name)
-  const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined, options.newKey)
-  const published = await withEncryptedFolder(request, key, async (encrypted, ignoredRules) => {
-    for (const note of ignoredRules) await steps.note(note)
-    return publishFolder(encrypted)
-  })
-  return { ...published, urls: readerLinks(published.urls, key) }
+  const builtFor = isPreview && project?.isWorker ? environmentOf(project) : undefined
+  return { ...site, ...options, name, builtFor, onNote: note => void steps.note(note) }
 }

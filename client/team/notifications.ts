@@ -16,6 +16,7 @@ import { askInTurn } from '../ask-in-turn.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** A grant lasts longer than clocks differ. */
@@ -36,21 +37,40 @@ export function formatOf(url: string): WebhookFormat {
   return hostname.startsWith('ntfy.') ? 'ntfy' : 'json'
 }
 
-/** Faults: access/denied, input/invalid, net/unreachable. */
-export function readNotifications(chain: OpenChain, wallet: Signer): Promise<Notifications> {
-  return askAnEdge(chain, wallet, (edge, authorization) =>
-    callEdge(edge, notificationApi.show, { authorization, timeoutMs }),
+export interface NotificationRequest extends SignedRequest {
+  /** This URL gets a message about each problem. Null removes it, and undefined keeps it. */
+  readonly webhook?: string | null | undefined
+  /** By default, the format follows from the URL of the webhook. */
+  readonly format?: WebhookFormat | undefined
+  /** This URL is requested once a minute. Null removes it, and undefined keeps it. */
+  readonly heartbeat?: string | null | undefined
+}
+
+export interface NotificationState extends Notifications {}
+
+/** Returns the receivers and the reported problems. Faults: input/invalid, access/denied, net/unreachable. */
+export function readNotifications(request: SignedRequest): Promise<NotificationState> {
+  return withWallet(request, (chain, wallet) =>
+    askAnEdge(chain, wallet, (edge, authorization) =>
+      callEdge(edge, notificationApi.show, { authorization, timeoutMs }),
+    ),
   )
 }
 
-/** An edge tries each new URL first. Fault input/invalid if one fails, and those of `readNotifications`. */
-export function changeNotifications(
-  chain: OpenChain,
-  wallet: Signer,
-  body: NotificationChange,
-): Promise<Notifications> {
-  return askAnEdge(chain, wallet, (edge, authorization) =>
-    callEdge(edge, notificationApi.change, { authorization, body, timeoutMs }),
+/** Sets or removes receivers. An edge tries each new URL first. Faults as `readNotifications`. */
+export async function changeNotifications(request: NotificationRequest): Promise<NotificationState> {
+  const { webhook, heartbeat, format } = request
+  const body: NotificationChange = {
+    webhook:
+      typeof webhook === 'string'
+        ? { url: receiverUrl(webhook), format: format ?? formatOf(webhook) }
+        : webhook,
+    heartbeat: typeof heartbeat === 'string' ? { url: receiverUrl(heartbeat) } : heartbeat,
+  }
+  return await withWallet(request, (chain, wallet) =>
+    askAnEdge(chain, wallet, (edge, authorization) =>
+      callEdge(edge, notificationApi.change, { authorization, body, timeoutMs }),
+    ),
   )
 }
 

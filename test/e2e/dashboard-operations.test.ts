@@ -1,7 +1,7 @@
 // The operations of the dashboard on a private network of one edge, while somebody else changes things too.
 
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -9,13 +9,13 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { lockOwner } from '../../base/io/folder-lock.ts'
-import { signerOf } from '../../cli/commands/domain/describe-signer.ts'
 import type { ActionContext } from '../../cli/dashboard/action-context.ts'
 import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import { runOperation } from '../../cli/dashboard/run-operation.ts'
 import { findEdges, openChainFor } from '../../cli/open-chain.ts'
 import { networkOverview } from '../../client/dashboard/network-overview.ts'
 import { addDenyRule } from '../../client/deny-rules.ts'
+import { signerOf } from '../../client/domains/describe-signer.ts'
 import { createDnsKey } from '../../client/domains/dns-key-requests.ts'
 import { importDomain } from '../../client/domains/import-domain.ts'
 import type { Network } from '../../client/network-profile.ts'
@@ -23,6 +23,7 @@ import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
 import type { Question } from '../../client/question.ts'
 import { listClaims } from '../../client/registry-from-edges.ts'
 import { removeMember } from '../../client/team/removal-requests.ts'
+import { keepZoneFile, publishZoneFile } from '../../client/zone-files/publish-zone-file.ts'
 import { servingOf } from '../../dashboard/sites/serving-state.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
@@ -197,6 +198,25 @@ describe('operations of the dashboard', () => {
     await team.json('server', line)
     await lose()
     assert.equal((await team.json<{ done: boolean }>('server', line.replace('publish', 'keep'))).done, true)
+  })
+
+  test('keep drops no mail while the published file cannot be read', async () => {
+    await using chain = await openChainFor({ data: team.edges[0]!.data })
+    const file = join(team.folder, 'mail.zone')
+    const request = { ...asAda(), site: 'mail', file, keys: join(team.folder, 'keys') }
+    const withoutMail = await readFile(file, 'utf8')
+    const other = { ...request, file: join(team.folder, 'colleague.zone') }
+    await writeFile(other.file, `${withoutMail}@ 60 MX 10 mail.example.test.\n`)
+    await publishZoneFile(other)
+    assert.equal(await keepZoneFile(other), undefined)
+    await new NameTransactions({ wallet: ada, addresses: chain.addresses }).setZonehash(
+      'mail',
+      `0xe30101701220${'11'.repeat(32)}`,
+    )
+    await assert.rejects(keepZoneFile(request), { code: 'content/missing' })
+    await writeFile(other.file, withoutMail)
+    await assert.rejects(keepZoneFile(other), { code: 'dns/drops-mail' })
+    assert.equal((await keepZoneFile({ ...other, dropMx: true }))?.edges.length, 1)
   })
 
   test('scaling publishes the new number, and fails if no machine runs the application', async () => {

@@ -8,9 +8,9 @@ import {
   undoRecordChange,
 } from '../../../client/domains/change-records.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
+import { timeText } from '../../../client/domains/zone-keys.ts'
 import { choiceText } from '../../../resolver/changes/record-sets.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import { timeText } from '../zone/open-keyring.ts'
 import { type DnsOptions, domainRequest, printDifference, printResult } from './session.ts'
 
 export interface RecordOptions extends DnsOptions {

@@ -2,9 +2,9 @@
 
 import type { SigningChoices, SigningRecords } from '../../../client/domains/prepare-signing.ts'
 import { signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
+import { timeText } from '../../../client/domains/zone-keys.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { resultTerminal, type Terminal } from '../../terminal.ts'
-import { timeText } from '../zone/open-keyring.ts'
 import { type DnsOptions, domainRequest, printResult } from './session.ts'
 
 export interface SignOptions extends DnsOptions, SigningChoices {

@@ -4,23 +4,15 @@
 // `show` looks the domain up from the root servers, as edges do, and prints their result.
 
 import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
-import {
-  answersFor,
-  delegationOf,
-  domainState,
-  requireRoots,
-  securityAt,
-} from '../../../client/domains/domain-lookup.ts'
-import { teamOf } from '../../../client/domains/open-zone.ts'
+import { requireRoots } from '../../../client/domains/domain-lookup.ts'
+import { readDomain } from '../../../client/domains/read-domain.ts'
+import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
-import { holderOf } from '../../../registry-contract/names/team.ts'
-import { resultText, securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
+import { securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { type AccountOptions, findNetwork, openChainFor } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
-import { signerOf } from './describe-signer.ts'
 import { printContested, printHostRecords, printServers, printSilent } from './print-servers.ts'
 
 interface SpendOptions extends AccountOptions {
@@ -95,47 +87,44 @@ function transactionText(transaction: string | undefined): string {
 
 export async function domainShow(typed: string, options: ShowOptions): Promise<void> {
   const domain = requireDomain(typed)
-  const roots = requireRoots(options.roots)
-  await using chain = await openChainFor(options)
-  const { claims: found, edges, finding, result: evaluated } = await domainState(chain, domain, roots)
-  const claims = found.map(({ claim }) => claim)
-  const rows = await Promise.all(
-    found.map(async ({ claim, label = null }) => ({
-      owner: holderOf(claim),
-      isOfTeam: (await teamOf(chain, claim.owner)).rosterOf(claim.owner) !== undefined,
-      site: label,
-      token: claim.token,
-    })),
-  )
-  const served = evaluated.kind === 'served' ? evaluated.claim : claims.length === 1 ? claims[0] : undefined
-  const shown = found.find(({ claim }) => claim.owner === served?.owner)
-  const signer = shown && (await signerOf(shown, chain, await findNetwork(options)))
-  const parent = delegationOf(finding)
-  const security =
-    evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined
-  const isConfirmedByText = evaluated.kind !== 'served' && (await answersFor(edges, domain))
+  const network = await findNetwork(options)
+  const {
+    claims: rows,
+    verdict,
+    says,
+    isConfirmedByText,
+    security,
+    signer,
+    parent,
+    pending,
+  } = await readDomain({
+    ...requestOn(network, options),
+    domain,
+    roots: options.roots,
+  })
   if (options.json) {
     const result = {
-      verdict: evaluated.kind,
+      verdict,
       isConfirmedByText,
-      says: resultText(evaluated),
+      says,
       ...(security && { security }),
-      ...(signer && { signing: signer.json }),
+      ...(signer && { signing: signer.facts }),
     }
     return printJson({ domain, claims: rows, ...result, ...parent })
   }
+  const { builtIn } = await addressesOf(network)
   const terminal = createTerminal()
-  terminal.line(`\n  ${domain} ${resultText(evaluated)}\n`)
+  terminal.line(`\n  ${domain} ${says}\n`)
   if (isConfirmedByText)
     terminal.line(
-      evaluated.kind === 'unclear'
+      verdict === 'unclear'
         ? '  The edges answer for it nevertheless.\n'
         : '  The edges answer for it nevertheless, because a TXT record confirms the claim.\n',
     )
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
     const table = rows.map(({ owner, isOfTeam, site, token }) => [
-      isOfTeam ? `the team${chain.addresses.builtIn ? '' : ` ${owner}`}` : owner,
+      isOfTeam ? `the team${builtIn ? '' : ` ${owner}`}` : owner,
       site ?? '(an unregistered name)',
       token,
     ])
@@ -152,15 +141,13 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     terminal.line(`  ${count === undefined ? 'the servers of the parent disagree about DS' : secure}`)
   }
   const problem =
-    security === 'island' && signer?.json.hasLeft
+    security === 'island' && signer?.facts.hasLeft
       ? 'is signed, but its parent has no DS record: replace the key before you add one'
       : security && securityText(security)
   if (problem !== undefined) terminal.line(`\n  ${terminal.paint('yellow', `${domain} ${problem}`)}`)
   if (security === 'secure')
     terminal.line('  It matches a key of the served zone, so resolvers can validate the zone.')
   if (signer !== undefined) terminal.line(`\n  ${signer.lines.join('\n  ')}`)
-  if (claims.length === 1 && evaluated.kind !== 'served') {
-    printServers(terminal, claims[0]!, nameServersOf(claims[0]!, edges))
-  }
+  if (pending !== undefined) printServers(terminal, pending.claim, pending.servers)
   terminal.line()
 }

@@ -1,20 +1,15 @@
 // `inxt network members`, `role` and `assign`: who takes part in a private network, and what each one may do.
 
-import { Fault } from '../../../base/fault.ts'
-import { planInheritance, requireInheritable } from '../../../client/plan-inheritance.ts'
-import { findMember, requireAdministrator } from '../../../client/team/members.ts'
-import { grantSites } from '../../../client/team/roles.ts'
+import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
-import { Members } from '../../../registry-contract/built-in/io/members.ts'
-import { readName } from '../../../registry-contract/io/read-name.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
 import type { NetworkOptions } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { confirmAccessChange, warnOfLateEdges } from '../confirm-access-change.ts'
+import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { timeText } from '../publication-options.ts'
-import { type AdministrationOptions, administer, administrator } from './administration.ts'
+import { type AdministrationOptions, administrator } from './administration.ts'
 import { confirmInheritance } from './inheritance-text.ts'
 import { roleText, sitesText } from './role-text.ts'
 
@@ -76,27 +71,17 @@ export async function networkAssign(
   options: AdministrationOptions & { yes: boolean },
 ): Promise<void> {
   const name = await siteLabel(typedName)
-  await administer(options, async ({ chain, wallet }) => {
-    const { isTeam, members } = await requireAdministrator(chain, wallet.address)
-    const heir = findMember(members, typed)
-    const record = await readName(chain.reader, chain.addresses, name)
-    const { owner, expiresAt } = record
-    if (expiresAt === 0) throw new Fault('input/invalid', `${name} is not registered`)
-    let block = isTeam ? await grantSites(wallet, heir, { sites: [name], domains: [] }) : undefined
-    if (!isTeam && owner !== heir.account) {
-      const names = [{ ...record, label: name }]
-      const plan = await planInheritance(chain, { account: owner, names, isRemoved: false })
-      const leaver = members.find(({ account }) => account === owner)?.name ?? owner
-      requireInheritable(plan, [name])
-      await confirmInheritance(plan, { leaver, heir: heir.name, names: [name] }, options.yes)
-      block = (await new Members(chain.reader, chain.addresses).assign(wallet, name, heir.account))
-        .blockNumber
-    }
-    if (block !== undefined) await confirmAccessChange(chain, block, options)
-    if (options.json) return printJson({ name, owner: heir.account })
-    const outcome = isTeam
-      ? `${heir.name} can change ${name}. Nobody has lost a right`
-      : `${name} belongs to ${heir.name}`
-    createTerminal().line(`\n  ${outcome}.\n`)
+  const { heir, isTeam, applied } = await assignSite({
+    ...(await administrator(options)).request,
+    site: name,
+    member: typed,
+    approve: (plan, parties) =>
+      confirmInheritance(plan, { ...parties, names: [name] }, options.yes).then(() => true),
   })
+  if (applied !== undefined) warnOfLateEdges(applied)
+  if (options.json) return printJson({ name, owner: heir.account })
+  const outcome = isTeam
+    ? `${heir.name} can change ${name}. Nobody has lost a right`
+    : `${name} belongs to ${heir.name}`
+  createTerminal().line(`\n  ${outcome}.\n`)
 }

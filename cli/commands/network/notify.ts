@@ -1,17 +1,17 @@
 // `inxt network notify set`, `show` and `remove`.
 
-import type { NotificationChange, Notifications, WebhookFormat } from '../../../base/api/notifications.ts'
+import type { Notifications, WebhookFormat } from '../../../base/api/notifications.ts'
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import {
   changeNotifications,
-  formatOf,
+  type NotificationRequest,
   readNotifications,
   receiverUrl,
 } from '../../../client/team/notifications.ts'
 import { readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { type AdministrationOptions, administer } from './administration.ts'
+import { type AdministrationOptions, administrator } from './administration.ts'
 
 export async function notifySet(
   options: AdministrationOptions & { webhook?: string; heartbeat?: string; format?: WebhookFormat },
@@ -23,11 +23,7 @@ export async function notifySet(
   const urlOf = async (typed: string | undefined): Promise<string | undefined> =>
     typed === undefined ? undefined : receiverUrl(typed === '-' ? (await readInput()).trim() : typed)
   const [webhook, heartbeat] = [await urlOf(options.webhook), await urlOf(options.heartbeat)]
-  const change = {
-    webhook:
-      webhook === undefined ? undefined : { url: webhook, format: options.format ?? formatOf(webhook) },
-    heartbeat: heartbeat === undefined ? undefined : { url: heartbeat },
-  }
+  const change = { webhook, heartbeat, format: options.format }
   await apply(options, change, webhook ? 'The webhook has taken a trial message.' : 'The heartbeat works.')
 }
 
@@ -42,11 +38,15 @@ export async function notifyRemove(
 }
 
 export async function notifyShow(options: AdministrationOptions): Promise<void> {
-  print(options, await administer(options, ({ chain, wallet }) => readNotifications(chain, wallet)))
+  print(options, await readNotifications((await administrator(options)).request))
 }
 
-async function apply(options: AdministrationOptions, change: NotificationChange, title?: string) {
-  const now = await administer(options, ({ chain, wallet }) => changeNotifications(chain, wallet, change))
+async function apply(
+  options: AdministrationOptions,
+  change: Omit<NotificationRequest, 'network'>,
+  title?: string,
+) {
+  const now = await changeNotifications({ ...(await administrator(options)).request, ...change })
   print(options, now, title)
 }
 

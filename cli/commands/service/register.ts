@@ -3,11 +3,16 @@
 import { isIP } from 'node:net'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { counted } from '../../../base/text/counted.ts'
-import type { NearestEdge, ServicesQuery } from '../../../client/discovery/edge-requests.ts'
-import { nearestEdge, readServices } from '../../../client/discovery/edge-requests.ts'
+import {
+  type NearestEdge,
+  nearestEdge,
+  readServices,
+  type ServicesQuery,
+} from '../../../client/discovery/edge-requests.ts'
 import {
   everyService,
   listServices,
@@ -218,18 +223,16 @@ export async function awaitEdges(
   reader: Opened['query'],
 ): Promise<readonly Seen[]> {
   const query = { ...(await reader()), ...(!isAnswered && { state: 'any' }) }
-  const endsAt = performance.now() + spreadMs
   const ask = async (edge: NetworkEdge): Promise<Seen[]> => {
-    while (performance.now() < endsAt) {
+    const seen = await poll({ withinMs: spreadMs, pauseMs: 50 }, async () => {
       const answer = await readServices(edge, domain, query).catch(withoutFault)
       if (answer === undefined) return []
       const entry = answer.services.find(
         one => one.type === type && one.name === name && one.domain === domain,
       )
-      if (entry !== undefined) return [{ edge, entry }]
-      await delay(50)
-    }
-    return []
+      return entry && [{ edge, entry }]
+    })
+    return seen ?? []
   }
   return (await Promise.all(edges.map(ask))).flat()
 }

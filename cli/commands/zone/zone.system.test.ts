@@ -16,6 +16,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../../base/fault.ts'
+import { openZoneKeys } from '../../../client/zone-files/key-folder.ts'
+import { type RollRequest, ringFor, roll } from '../../../client/zone-files/key-requests.ts'
+import {
+  type SignedZone,
+  type SignZoneRequest,
+  signZoneFile,
+} from '../../../client/zone-files/sign-zone-file.ts'
 import { signingKey } from '../../../resolver/dnssec/dnskey.ts'
 import { keyFileName, privateFile, publicFile } from '../../../resolver/dnssec/key-file.ts'
 import { viewPresignedAddresses } from '../../../resolver/dnssec/presigned-addresses-view.ts'
@@ -23,9 +30,6 @@ import { validateZone } from '../../../resolver/dnssec/validate-zone.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { readZone } from '../../../resolver/zone/parse-zone-file.ts'
-import { type RollOptions, ringFor, roll } from './keys.ts'
-import { openZoneKeys } from './open-keyring.ts'
-import { type Report, type SignOptions, signFile } from './zone.ts'
 
 const apex = parseName('example.com')
 const zoneText = `$TTL 3600
@@ -34,25 +38,15 @@ const zoneText = `$TTL 3600
 ns1 A 192.0.2.1
 * TXT "some; thing"
 `
-const usual = {
-  zone: 'example.com',
-  nsec3: false,
-  split: false,
-  digest: true,
-  algorithm: 'p256',
-  days: 14,
-  site: [],
-  https: true,
-  json: true,
-}
+const usual = { zone: 'example.com' }
 
 describe('inxt domain zone', () => {
   let folder: string
   let file: string
   let signed: string
   const at = (name: string): string => join(folder, name)
-  const sign = (more: Partial<SignOptions> = {}): Promise<Report> =>
-    signFile(file, { ...usual, keys: at('keys'), ...more })
+  const sign = (more: Partial<SignZoneRequest> = {}): Promise<SignedZone> =>
+    signZoneFile({ file, ...usual, keys: at('keys'), ...more })
   const refused = (action: Promise<unknown>, words: RegExp): Promise<void> =>
     assert.rejects(action, error => isFault(error) && words.test(error.message))
   const findings = (name: string): readonly string[] =>
@@ -91,7 +85,7 @@ describe('inxt domain zone', () => {
     const bad = at('bad.zone')
     writeFileSync(bad, `${zoneText}a A 1.2.3\nb MX mail\n`)
     await refused(
-      signFile(bad, { ...usual, keys: at('keys'), out: signed }),
+      signZoneFile({ file: bad, ...usual, keys: at('keys'), out: signed }),
       /bad\.zone:6:\d+: .*\n\S+bad\.zone:7:\d+: /,
     )
     assert.equal(readFileSync(signed, 'utf8'), before)
@@ -107,7 +101,7 @@ describe('inxt domain zone', () => {
     await sign({ trustClock: true })
     await refused(sign({ days: 1 }), /--days 1/)
     await refused(sign({ algorithm: 'rsa' }), /--algorithm rsa/)
-    await refused(sign({ site: ['www'] }), /require --edges/)
+    await refused(sign({ hosts: ['www'] }), /require --edges/)
   })
 
   /** Moves the times in the key ring two days back. */
@@ -123,11 +117,11 @@ describe('inxt domain zone', () => {
   test('a rollover waits at each step, and for the parent', async () => {
     const later = (): void => pass('keys')
     const rolls = async (dsSeen: boolean): Promise<string> => {
-      const options: RollOptions = { zone: 'example.com', keys: at('keys'), json: true, dsSeen }
+      const options: RollRequest = { zone: 'example.com', keys: at('keys'), dsSeen }
       await using zoneKeys = await openZoneKeys(options)
       return statesOf(await roll(zoneKeys, options))
     }
-    const statesOf = ({ keys }: Report['ring']): string => keys.map(({ state }) => state).join(' ')
+    const statesOf = ({ keys }: SignedZone['ring']): string => keys.map(({ state }) => state).join(' ')
     const signs = async (): Promise<string> => statesOf((await sign()).ring)
     assert.equal(await rolls(false), 'active generated')
     await refused(rolls(false), /in progress/)
@@ -155,8 +149,8 @@ describe('inxt domain zone', () => {
   for (const [from, to, split, [before, after]] of rolls) {
     test(`a rollover from ${from} to ${to} is valid at each step`, { skip }, async () => {
       const [keys, out] = [at(`${from}-${to}`), at(`${from}.signed`)]
-      const rolls = async (more: Partial<RollOptions>): Promise<void> => {
-        const options = { zone: 'example.com', keys, json: true, dsSeen: false, ...more }
+      const rolls = async (more: Partial<RollRequest>): Promise<void> => {
+        const options = { zone: 'example.com', keys, dsSeen: false, ...more }
         await using session = await openZoneKeys(options)
         await roll(session, options)
       }
@@ -198,7 +192,7 @@ describe('inxt domain zone', () => {
     }
     mkdirSync(keys, { mode: 0o700 })
     writeKey(keys, key, secret)
-    const options = { zone: 'example.com', keys, json: true, algorithm: 'p256', make: true, split: false }
+    const options = { zone: 'example.com', keys, algorithm: 'p256', make: true, split: false }
     {
       await using session = await openZoneKeys(options)
       await refused(ringFor(session, { ...options, advance: false }), /already has keys/)
@@ -213,10 +207,10 @@ describe('inxt domain zone', () => {
     // The signed file as input: its key must be there.
     const again = { ...usual, out: at('again.signed') }
     await refused(
-      signFile(out, { ...again, keys: at('none') }),
+      signZoneFile({ file: out, ...again, keys: at('none') }),
       new RegExp(`signed by key ${key.tag}, which is not`),
     )
-    await signFile(out, { ...again, keys })
+    await signZoneFile({ file: out, ...again, keys })
     const later = new Uint8Array(32).fill(8)
     writeKey(keys, signingKey(apex, true, 13, later), later)
     assert.match((await sign({ keys, out })).warnings.join(), /not in the key ring of the folder/)
@@ -230,7 +224,7 @@ describe('inxt domain zone', () => {
     const lone = join(folder, 'Kexample.com.+013+00001.private')
     writeFileSync(lone, privateFile(13, new Uint8Array(32).fill(9)), { mode: 0o600 })
     await refused(
-      signFile(zone, { ...usual, keys: at('none-yet') }),
+      signZoneFile({ file: zone, ...usual, keys: at('none-yet') }),
       /is a key of this zone, and a new key would/,
     )
     await refused(sign({ keys: folder, out: at('x') }), /00001.private is a key that cannot be used as it is/)
@@ -249,7 +243,7 @@ describe('inxt domain zone', () => {
       split: true,
       algorithm: 'ed25519',
       edges,
-      site: ['www', '@'],
+      hosts: ['www', '@'],
       out,
       bundle: at('places'),
     })
@@ -274,7 +268,7 @@ describe('inxt domain zone', () => {
     const own = at('own.zone')
     const text = zoneText.replace('TXT "some; thing"', 'A 192.0.2.9')
     writeFileSync(own, `${text}www HTTPS 1 . alpn=h3\n_dnslink.www TXT own\n@ CAA 0 issue "ca.test"\n`)
-    const rows: [ports: string, more: Partial<SignOptions>, found: RegExp[], missing: RegExp[]][] = [
+    const rows: [ports: string, more: Partial<SignZoneRequest>, found: RegExp[], missing: RegExp[]][] = [
       [
         ports(443, 443),
         { content: 'bafy' },
@@ -301,11 +295,12 @@ describe('inxt domain zone', () => {
     const out = at('tls.signed')
     for (const [list, more, found, missing] of rows) {
       writeFileSync(edges, list)
-      await signFile(own, {
+      await signZoneFile({
+        file: own,
         ...usual,
         keys: at('tls'),
         edges,
-        site: ['www', '@'],
+        hosts: ['www', '@'],
         out,
         bundle: at('tls.places'),
         ...more,

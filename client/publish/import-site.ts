@@ -1,23 +1,26 @@
-// `inxt publish site.car` and `inxt publish ipfs://CID`: the part before the upload.
+// Reads a site from a CAR file or from IPFS, before its upload.
 
 import { Fault } from '../../base/fault.ts'
 import { createGuard } from '../../base/io/public-address.ts'
-import { type DagSource, download, openCar } from '../../client/io/ipfs-source.ts'
-import type { Network } from '../../client/network-profile.ts'
-import type { Steps } from '../../client/progress.ts'
-import type { ImportedSite } from '../../client/publish/hash-folder.ts'
-import { importDag } from '../../client/publish/import-dag.ts'
-import { edgeReports, requireLive } from '../../client/status.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
+import { type DagSource, download, openCar } from '../io/ipfs-source.ts'
+import type { Network } from '../network-profile.ts'
+import type { Steps } from '../progress.ts'
+import { edgeReports, requireLive } from '../status.ts'
+import type { ImportedSite } from './hash-folder.ts'
+import { importDag } from './import-dag.ts'
 
 export interface ImportOptions {
-  gateway: string[]
-  router: string[]
-  providerNetwork: string[]
-  include: string[]
-  skipUnsupported: boolean
+  /** With these URLs or `router`, no public source learns the CID. */
+  readonly gateway?: readonly string[]
+  /** URLs of delegated routers. */
+  readonly router?: readonly string[]
+  /** Providers may have addresses in these private networks. */
+  readonly providerNetwork?: readonly string[]
+  readonly include?: readonly string[]
+  readonly skipUnsupported?: boolean
 }
 
 /** Edges of release 42b76520 may not state their limit. */
@@ -33,13 +36,13 @@ export async function importFromIpfs(
 ): Promise<ImportedSite> {
   const isRemote = typed.includes('://') || !/\.car$/i.test(typed)
   const source = isRemote ? await fetchSite(typed, options, network, steps) : await openCar(typed)
-  const { skipUnsupported } = options
+  const { skipUnsupported = false, include = [] } = options
   // A source that the user names may be a private node.
   const isPublic = isRemote && !namesSources(options)
-  return importDag(stack.use(source), { include: isPublic ? 'all' : options.include, skipUnsupported }, steps)
+  return importDag(stack.use(source), { include: isPublic ? 'all' : include, skipUnsupported }, steps)
 }
 
-function namesSources({ gateway, router }: ImportOptions): boolean {
+function namesSources({ gateway = [], router = [] }: ImportOptions): boolean {
   return gateway.length + router.length > 0
 }
 
@@ -55,7 +58,7 @@ async function fetchSite(
       hint: `Run: inxt publish ${link.content} NAME. To fetch only from that gateway, add --gateway ${link.gateway}`,
     })
   const path = parseContentPath(/^(Qm|baf)/.test(typed) ? `/ipfs/${typed}` : typed)
-  const { gateway, router, providerNetwork } = options
+  const { gateway = [], router = [], providerNetwork = [] } = options
   // Whoever names a source does not want the public ones to learn the CID.
   const named = namesSources(options)
   const settings = settingsFrom([

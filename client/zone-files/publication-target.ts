@@ -3,32 +3,14 @@
 // The chain names one zone file for each site. A further domain of the site names its file in its own log, and so does
 // a domain that has a log with records. No publication takes the zone of another domain away.
 
-import { Fault, isFault } from '../../../base/fault.ts'
-import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
-import { unconfirmedWarnings } from '../../../client/domains/change-zone.ts'
-import { keysAt } from '../../../client/domains/check-move.ts'
-import { keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
-import { authorOf, openZone, teamOf } from '../../../client/domains/open-zone.ts'
-import type { PublishedFile } from '../../../client/domains/published-file.ts'
-import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
-import {
-  fileOnChain,
-  keepFileInLog,
-  requireMailInZone,
-  type ServedRecords,
-  servedRecords,
-} from '../../../client/domains/served-records.ts'
-import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { readName } from '../../../registry-contract/io/read-name.ts'
-import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
-import { type ClaimEntry, domainHash } from '../../../registry-contract/names/domain-claims.ts'
-import { domainRefusal } from '../../../registry-contract/names/domain-rights.ts'
-import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
-import { holderOf } from '../../../registry-contract/names/team.ts'
-import { differenceLines } from '../../../resolver/changes/draft.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { type ClaimEntry, domainHash } from '../../registry-contract/names/domain-claims.ts'
+import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
+import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import { differenceLines } from '../../resolver/changes/draft.ts'
 import {
   isMadeByEdges,
   type RecordSet,
@@ -36,32 +18,44 @@ import {
   relativeName,
   setKey,
   setsOfRecords,
-} from '../../../resolver/changes/record-sets.ts'
-import { securityOf } from '../../../resolver/delegation/evaluate-claims.ts'
-import { keyTag } from '../../../resolver/dnssec/dnskey.ts'
-import { readSignature } from '../../../resolver/dnssec/rrsig.ts'
-import { types } from '../../../resolver/wire/codes.ts'
-import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '../../../resolver/wire/name.ts'
-import type { ResourceRecord } from '../../../resolver/wire/record.ts'
-import { printWarning, type Terminal } from '../../terminal.ts'
-import { printDifference } from '../dns/session.ts'
+} from '../../resolver/changes/record-sets.ts'
+import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
+import { keyTag } from '../../resolver/dnssec/dnskey.ts'
+import { readSignature } from '../../resolver/dnssec/rrsig.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '../../resolver/wire/name.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import { askParent, type Parent } from '../domains/ask-parent.ts'
+import { unconfirmedWarnings } from '../domains/change-zone.ts'
+import { keysAt } from '../domains/check-move.ts'
+import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
+import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
+import type { PublishedFile } from '../domains/published-file.ts'
+import type { RemoteZone } from '../domains/remote-zone.ts'
+import {
+  fileOnChain,
+  keepFileInLog,
+  requireMailInZone,
+  type ServedRecords,
+  servedRecords,
+} from '../domains/served-records.ts'
+import { zoneWarnings } from '../domains/zone-warnings.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { listClaims, listEdges } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface TargetSite {
   readonly name: string
   readonly chain: OpenChain
   readonly live: readonly NetworkEdge[]
+  readonly onWarning: (text: string) => void
+  readonly onDifference: (lines: readonly string[]) => void
 }
 
 interface Claimed {
   readonly claim: ClaimEntry
   /** It is undefined if the edges are of an earlier version. */
   readonly zone: RemoteZone | undefined
-}
-
-interface Leeway {
-  readonly dropsMail: boolean
-  /** `zone keep` runs unattended, and must replace a lost or broken file before the signatures expire. */
-  readonly isRepair: boolean
 }
 
 export class PublicationTarget {
@@ -198,7 +192,9 @@ export class PublicationTarget {
     return records => {
       const foreign = this.#foreignServers(records)
       if (foreign.length > 0)
-        printWarning(`The NS records ${foreign.join(', ')} are replaced by the name servers of the edges.`)
+        this.#site.onWarning(
+          `The NS records ${foreign.join(', ')} are replaced by the name servers of the edges.`,
+        )
       const isTop = ({ name, type }: ResourceRecord): boolean => type === types.NS && foldCase(name) === apex
       const own =
         foreign.length === 0
@@ -229,24 +225,33 @@ export class PublicationTarget {
       : hosts.map(nameText)
   }
 
-  /** Shows what `records` change. Faults: dns/drops-mail, dns/bogus, content/missing. */
-  async check(
-    records: readonly ResourceRecord[],
-    { dropsMail, isRepair }: Leeway,
-    terminal: Terminal,
-  ): Promise<void> {
+  get isUnreadable(): boolean {
+    return this.#served.file !== undefined && this.#served.file.zone === undefined
+  }
+
+  /** Compares with a local copy in place of the file that cannot be read. */
+  useCopy(file: PublishedFile): void {
+    this.#served = { sets: file.sets, file }
+  }
+
+  /** Fault content/missing. */
+  requireComparable(): void {
+    requireReadable(this.#domain, this.#served.file, uncheckedMail)
+  }
+
+  /** Reports what `records` change. Faults: dns/drops-mail, dns/bogus, content/missing. */
+  async check(records: readonly ResourceRecord[], dropsMail: boolean): Promise<void> {
     const [domain, parent] = [this.#domain, this.#parent]
     const after = setsOfRecords(records, this.apex)
     const before = this.#served.sets
     if (this.#served.file && before.length === 0)
-      printWarning('The published zone cannot be read, so it is not compared.')
-    if (before.length > 0) printDifference(terminal, differenceOf(before, after))
+      this.#site.onWarning('The published zone cannot be read, so it is not compared.')
+    if (before.length > 0) this.#site.onDifference(differenceOf(before, after))
     const foreign = this.#foreignServers(records)
     if (foreign.length > 0)
-      printWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
-    for (const warning of zoneWarnings(domain, after)) printWarning(warning)
-    const served = isRepair ? { sets: before, file: undefined } : this.#served
-    if (!dropsMail) await requireMailInZone(domain, served, parent, after)
+      this.#site.onWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
+    for (const warning of zoneWarnings(domain, after)) this.#site.onWarning(warning)
+    if (!dropsMail) await requireMailInZone(domain, this.#served, parent, after)
     if (parent === undefined) return
     const keys = keysIn(after) ?? []
     const signatures = records
@@ -257,7 +262,7 @@ export class PublicationTarget {
     const entryKeys = signersOf(types.DNSKEY)
     requireStillValid(domain, parent, { served: this.#keys ?? [], entryKeys, zoneKeys: signersOf(types.SOA) })
     if (securityOf(this.apex, parent.ds, entryKeys) === 'bogus')
-      printWarning(
+      this.#site.onWarning(
         `No DS record of ${domain} matches this zone. \`inxt domain check ${domain}\` says what to do.`,
       )
   }
@@ -273,7 +278,7 @@ export class PublicationTarget {
       if (log.settings.published !== root) extras.published = root
       if (log.settings.primary) extras.primary = null
     })
-    for (const text of unconfirmedWarnings(result)) printWarning(text)
+    for (const text of unconfirmedWarnings(result)) this.#site.onWarning(text)
     return false
   }
 }

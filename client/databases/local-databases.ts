@@ -1,7 +1,7 @@
-// The databases that commands keep on this machine.
+// The databases that are kept on this machine.
 
-import { settingDefinitions } from '../config/all-settings.ts'
-import { localFileOf, openLocalDatabases } from '../services/key-value/io/local-databases.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
+import { localFileOf, openLocalDatabases } from '../../services/key-value/io/local-databases.ts'
 
 /** By default, these are the databases of `inxt dev` in the working folder. */
 export const openLocal = (file = localFileOf('.')) =>

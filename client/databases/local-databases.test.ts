@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { Fault } from '../base/fault.ts'
-import { MigrationRun, withMigrations } from '../client/databases/migrate-first.ts'
-import { SiteDatabase } from '../client/databases/site-database.ts'
-import type { PublishRequest } from '../client/publish/publish.ts'
+import { Fault } from '../../base/fault.ts'
+import type { PublishRequest } from '../publish/publish.ts'
 import { openLocal } from './local-databases.ts'
+import { MigrationRun, withMigrations } from './migrate-first.ts'
+import { SiteDatabase } from './site-database.ts'
 
 const local = openLocal(':memory:')
 after(() => local[Symbol.dispose]())
@@ -38,9 +38,7 @@ test('a publication that ends before its upload is complete applies no migration
   const unused = () => assert.fail('a database was used')
   const declined = new Fault('wallet/refused', 'the costs were declined')
   await assert.rejects(
-    withMigrations(request, { isPreview: false, openScratch: unused, onNote: unused }, () =>
-      Promise.reject(declined),
-    ),
+    withMigrations(request, { isPreview: false, onNote: unused }, () => Promise.reject(declined)),
     declined,
   )
 })

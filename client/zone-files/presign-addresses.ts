@@ -1,4 +1,4 @@
-// `inxt domain zone sign --edges`: reads the edges that an owner admits and signs their addresses in advance.
+// Reads the edges that an owner admits and signs their addresses in advance.
 //
 // The owner provides the list as a file and may state there which edges are near each other. Without that, all pairs
 // and triples of a short list are signed.
@@ -8,26 +8,26 @@
 // one set of addresses only, and a signature for each set would make the file half as large again. Browsers avoid the
 // extra round trip by requesting the addresses at the same time.
 
-import { Fault } from '../../../base/fault.ts'
-import { fileLimits, readTextFile } from '../../../base/io/file.ts'
-import { parseIpv4, parseIpv6 } from '../../../base/ip-address.ts'
-import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { Fault } from '../../base/fault.ts'
+import { fileLimits, readTextFile } from '../../base/io/file.ts'
+import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import {
   type AdmittedEdge,
   addressSets,
   addressTypes,
   firstAddresses,
-} from '../../../resolver/dnssec/presigned-addresses.ts'
-import { httpsData } from '../../../resolver/selection/https-record.ts'
-import { classes, types } from '../../../resolver/wire/codes.ts'
-import { childOf, foldCase, labelsOf, type Name, parseName } from '../../../resolver/wire/name.ts'
-import { dataText } from '../../../resolver/wire/presentation.ts'
-import type { RecordData } from '../../../resolver/wire/rdata.ts'
-import type { ResourceRecord } from '../../../resolver/wire/record.ts'
-import { createZone } from '../../../resolver/zone/build-zone.ts'
-import { linkName } from '../../../resolver/zone/domain-zone.ts'
-import { siteAlpn } from '../../../resolver/zone/edge-tls.ts'
-import { linkSet } from '../../../resolver/zone/suffix-zone.ts'
+} from '../../resolver/dnssec/presigned-addresses.ts'
+import { httpsData } from '../../resolver/selection/https-record.ts'
+import { classes, types } from '../../resolver/wire/codes.ts'
+import { childOf, foldCase, labelsOf, type Name, parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
+import type { RecordData } from '../../resolver/wire/rdata.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import { createZone } from '../../resolver/zone/build-zone.ts'
+import { linkName } from '../../resolver/zone/domain-zone.ts'
+import { siteAlpn } from '../../resolver/zone/edge-tls.ts'
+import { linkSet } from '../../resolver/zone/suffix-zone.ts'
 
 /** Short, because edges come and go. Other records keep the owner's TTL. */
 export const addressTtlS = 30
@@ -38,15 +38,16 @@ const nearMax = 4
 
 export interface AddressOptions {
   /**
-   * JSON: `[{ "ipv4": "192.0.2.1", "ipv6": "2001:db8::1", "httpsPort": 443, "near": [1, 2] }, …]`; `near` has
+   * A file: `[{ "ipv4": "192.0.2.1", "ipv6": "2001:db8::1", "httpsPort": 443, "near": [1, 2] }, …]`; `near` has
    * indices.
    */
   readonly edges?: string
-  /** The names are relative to the zone, and `@` is the zone itself. */
-  readonly site: readonly string[]
+  /** These names show the site. They are relative to the zone, and `@` is the zone itself. */
+  readonly hosts?: readonly string[]
+  /** The file for the signed addresses. The default is `FILE.places`. */
   readonly bundle?: string
-  /** Whether the site gets an HTTPS record if all edges serve TLS at one port. */
-  readonly https: boolean
+  /** Whether the site gets an HTTPS record if all edges serve TLS at one port. The default is true. */
+  readonly https?: boolean
   /** The zone gets a DNSLink record only with this CID. */
   readonly content?: string
 }
@@ -68,7 +69,7 @@ export async function readAdmittedEdges(
 ): Promise<AdmittedAddresses | undefined> {
   const { edges: file } = options
   if (file === undefined) {
-    if (options.site.length === 0 && options.bundle === undefined) return undefined
+    if (!options.hosts?.length && options.bundle === undefined) return undefined
     throw new Fault('input/invalid', '--site and --bundle require --edges', {
       hint: 'Use --edges to name a file with the admitted edges.',
     })
@@ -78,10 +79,10 @@ export async function readAdmittedEdges(
 
 export function admit(
   list: readonly ListedEdge[],
-  { site, https, content }: AddressOptions,
+  { hosts = [], https = true, content }: AddressOptions,
   apex: Name,
 ): AdmittedAddresses {
-  const owners = (site.length === 0 ? ['@'] : site).map(text => ownerOf(text, apex))
+  const owners = (hosts.length === 0 ? ['@'] : hosts).map(text => ownerOf(text, apex))
   const all = Array.from({ length: list.length }, (_, i) => i)
   const isShort = list.length <= everySetMax
   const near = (edge: number): readonly number[] => list[edge]!.near ?? (isShort ? all : [])

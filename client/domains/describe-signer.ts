@@ -1,24 +1,23 @@
 // Says on whose machine the DNSSEC of a domain depends, until when, and how to go on without that machine.
 
-import { withoutFault } from '../../../base/fault.ts'
-import { dsTextsOf, entryKeyTextsOf } from '../../../client/domains/check-move.ts'
-import { keyOctets } from '../../../client/domains/guard-domain.ts'
-import { zoneOf } from '../../../client/domains/keep-records.ts'
-import { teamOf } from '../../../client/domains/open-zone.ts'
-import { fileOnChain, servedRecords } from '../../../client/domains/served-records.ts'
-import { nowInS } from '../../../client/domains/zone-keys.ts'
-import type { Network } from '../../../client/network-profile.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import { nameOf, stateOf } from '../../../registry-contract/names/rights.ts'
-import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
-import { keyRecords } from '../../../resolver/changes/build-served-zone.ts'
-import { isPresigned } from '../../../resolver/changes/zone-records.ts'
-import { lifetimeOf, spansOf } from '../../../resolver/dnssec/validate-zone.ts'
-import { timeText } from '../zone/open-keyring.ts'
+import { withoutFault } from '../../base/fault.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { keyRecords } from '../../resolver/changes/build-served-zone.ts'
+import { isPresigned } from '../../resolver/changes/zone-records.ts'
+import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import type { Network } from '../network-profile.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { dsTextsOf, entryKeyTextsOf } from './check-move.ts'
+import { keyOctets } from './guard-domain.ts'
+import { zoneOf } from './keep-records.ts'
+import { teamOf } from './open-zone.ts'
+import { fileOnChain, servedRecords } from './served-records.ts'
+import { nowInS, timeText } from './zone-keys.ts'
 
 export interface Signer {
-  readonly json: {
+  readonly facts: {
     readonly by: 'edges' | 'file'
     readonly account?: string | undefined
     /** The account that has the key-signing key was removed, or is a key that has ended. */
@@ -27,6 +26,7 @@ export interface Signer {
     readonly ds?: readonly string[]
     readonly parentDnskey?: readonly string[]
   }
+  /** These sentences explain the facts, and say what to do. */
   readonly lines: readonly string[]
 }
 
@@ -71,7 +71,7 @@ export function signerOf(
           ]
         : [`To replace the key from another machine: ${command}`]),
     ]
-    return { json: { by: 'edges', account, hasLeft, endsAtS, ds, parentDnskey }, lines }
+    return { facts: { by: 'edges', account, hasLeft, endsAtS, ds, parentDnskey }, lines }
   }
   return describe().catch(withoutFault)
 }
@@ -82,5 +82,5 @@ function ofFile(domain: string, endsAtS: number): Signer {
     `To let the edges sign, run there: inxt domain dns export ${domain} >zone && inxt domain import ${domain} zone`,
     'Without that machine, remove the DS record at the registrar, wait a day, and import with --new-key.',
   ]
-  return { json: { by: 'file', endsAtS }, lines }
+  return { facts: { by: 'file', endsAtS }, lines }
 }

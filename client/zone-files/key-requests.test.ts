@@ -3,26 +3,26 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { isFault } from '../../../base/fault.ts'
-import { silentLog } from '../../../base/io/log.ts'
-import { openOnlineSigning, signWhileServing } from '../../../resolver/dnssec/io/online-signing.ts'
-import { readSignature } from '../../../resolver/dnssec/rrsig.ts'
-import { types } from '../../../resolver/wire/codes.ts'
-import { type Name, parseName } from '../../../resolver/wire/name.ts'
-import { openVersion, parseVersion } from '../../../resolver/zone/io/load-zone-file.ts'
-import type { ReadZone } from '../../../resolver/zone/io/zone-files.ts'
-import type { Zone } from '../../../resolver/zone/zone.ts'
-import { ringFor, roll } from './keys.ts'
-import { openZoneKeys } from './open-keyring.ts'
+import { isFault } from '../../base/fault.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { openOnlineSigning, signWhileServing } from '../../resolver/dnssec/io/online-signing.ts'
+import { readSignature } from '../../resolver/dnssec/rrsig.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { openVersion, parseVersion } from '../../resolver/zone/io/load-zone-file.ts'
+import type { ReadZone } from '../../resolver/zone/io/zone-files.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
+import { openZoneKeys } from './key-folder.ts'
+import { ringFor, roll } from './key-requests.ts'
 
 const apex = parseName('example.com')
 const text = '@ 300 SOA ns h 1 7200 3600 1209600 60\n@ 300 NS ns.example.\n'
 const read = (async zone => openVersion({ ...parseVersion(text, zone), digest: '' })) satisfies ReadZone
-const made = { make: true, split: false, algorithm: 'ed25519', advance: false, json: true }
+const made = { make: true, split: false, algorithm: 'ed25519', advance: false }
 
 describe('online signing', () => {
   let folder: string
-  const session = { zone: 'example.com', json: true }
+  const session = { zone: 'example.com' }
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'inxt-online-'))
     await using open = await openZoneKeys({ ...session, keys: folder })

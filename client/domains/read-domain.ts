@@ -1,0 +1,78 @@
+// Looks a domain up from the root servers, as edges do, and compares the result with its claims.
+
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
+import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import { type Signer, signerOf } from './describe-signer.ts'
+import { answersFor, delegationOf, domainState, requireRoots, securityAt } from './domain-lookup.ts'
+import { teamOf } from './open-zone.ts'
+
+export interface DomainReport {
+  readonly claims: readonly {
+    readonly owner: string
+    readonly isOfTeam: boolean
+    readonly site: string | null
+    readonly token: string
+  }[]
+  readonly verdict: Awaited<ReturnType<typeof domainState>>['result']['kind']
+  /** The verdict in words that follow the name of the domain. */
+  readonly says: string
+  /** The edges answer for the domain although it is not delegated to them. */
+  readonly isConfirmedByText: boolean
+  /** Whether a DS record of the parent matches a key of the served zone. */
+  readonly security: Security | undefined
+  readonly signer: Signer | undefined
+  /** The name servers and DS records in the parent zone. */
+  readonly parent: ReturnType<typeof delegationOf>
+  /** The only claim waits for these name servers at the registrar. */
+  readonly pending: { readonly claim: ClaimEntry; readonly servers: readonly NameServer[] } | undefined
+}
+
+/**
+ * Returns the claims, the delegation and the DNSSEC of a domain. `roots` replaces the addresses of the root servers,
+ * separated by commas. Faults: input/invalid, chain/*.
+ */
+export async function readDomain(
+  request: SignedRequest & { readonly domain: string; readonly roots?: string | undefined },
+): Promise<DomainReport> {
+  const { network } = request
+  const domain = requireDomain(request.domain)
+  const roots = requireRoots(request.roots)
+  await using chain = await openChainOf(request, network.edges)
+  const { claims: found, edges, finding, result: evaluated } = await domainState(chain, domain, roots)
+  const claims = found.map(({ claim }) => claim)
+  const rows = await Promise.all(
+    found.map(async ({ claim, label = null }) => ({
+      owner: holderOf(claim),
+      isOfTeam: (await teamOf(chain, claim.owner)).rosterOf(claim.owner) !== undefined,
+      site: label,
+      token: claim.token,
+    })),
+  )
+  const served = evaluated.kind === 'served' ? evaluated.claim : claims.length === 1 ? claims[0] : undefined
+  const shown = found.find(({ claim }) => claim.owner === served?.owner)
+  const signer = shown && (await signerOf(shown, chain, network))
+  const parent = delegationOf(finding)
+  const security =
+    evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined
+  const isConfirmedByText = evaluated.kind !== 'served' && (await answersFor(edges, domain))
+  const pending =
+    served && evaluated.kind !== 'served'
+      ? { claim: served, servers: nameServersOf(served, edges) }
+      : undefined
+  return {
+    claims: rows,
+    verdict: evaluated.kind,
+    says: resultText(evaluated),
+    isConfirmedByText,
+    security,
+    signer,
+    parent,
+    pending,
+  }
+}

@@ -1,0 +1,135 @@
+// The deposit from which the owner of sites pays the edges of an open network, and the terms on which they may bill it.
+
+import { Fault } from '../../base/fault.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
+import { payingTeam } from '../team/change-open-team.ts'
+import { requireAddress } from '../wallet/parse-address.ts'
+import { type AccountState, overviewOf } from './account-overview.ts'
+import { type AccountPlan, OwnerAccount } from './owner-account.ts'
+import type { Review } from './review-edges.ts'
+import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
+
+export interface RulesRequest extends AccountRequest {
+  /** Edges take at most this much a day, in 1e-18 INXT. */
+  readonly dailyMax?: bigint | undefined
+  /** These accounts sign bills, on a network that pays through its first contract. */
+  readonly approvers?: readonly string[] | undefined
+}
+
+type Allowance = Parameters<OwnerAccount['allow']>[0]
+
+export interface AllowRequest extends AccountRequest, Allowance {}
+
+export interface ChangedAccount extends AccountState {
+  /** It is undefined if nothing had to change. */
+  readonly transaction: string | undefined
+}
+
+export interface ReviewRequest extends Omit<AccountRequest, 'team'> {
+  /** An edge stands out if it bills this many times as much as the others. */
+  readonly factor?: number
+  /** Edges with problems may no longer bill the account. */
+  readonly drop?: boolean
+  /** Receives the findings before any edge is dropped. */
+  readonly onReview?: ((review: Review) => void) | undefined
+}
+
+/** Returns the account at `address`, or else that of the signer. Faults: input/invalid, chain/*. */
+export async function readAccount(
+  request: SignedRequest & { readonly address?: string | undefined },
+): Promise<AccountState> {
+  await using chain = await openChainOf(request, request.network.edges)
+  // The address in a wallet file needs no passphrase.
+  const inFile = async () => (request.openWallet ? undefined : readWalletAddress(chain.walletFile))
+  const payer =
+    request.address === undefined
+      ? ((await inFile()) ?? (await chain.openWallet()).address)
+      : requireAddress(request.address, 'an address')
+  return await overviewOf(await OwnerAccount.read(chain, payer.toLowerCase()))
+}
+
+/** Adds `amount`, in 1e-18 INXT, to the account. Faults: input/invalid, wallet/*, chain/*. */
+export function deposit(request: RulesRequest & { readonly amount: bigint }): Promise<ChangedAccount> {
+  return change(request, account =>
+    account.deposit(request.amount, request.dailyMax, approversIn(account, request)),
+  )
+}
+
+/** Changes the daily maximum or the approvers. Faults as `deposit`. */
+export function setAccountRules(request: RulesRequest): Promise<ChangedAccount> {
+  return change(request, account => account.setRules(request.dailyMax, approversIn(account, request)))
+}
+
+/** Announces a withdrawal. Without `amount`, takes the due one, or announces one of all. Faults as `deposit`. */
+export function withdraw(
+  request: AccountRequest & { readonly amount?: bigint | undefined },
+): Promise<ChangedAccount> {
+  return change(request, account => account.withdraw(request.amount))
+}
+
+/** Leaves the announced amount in the account. Faults as `deposit`. */
+export function cancelWithdrawal(request: AccountRequest): Promise<ChangedAccount> {
+  return change(request, account => account.cancelWithdrawal())
+}
+
+/** Chooses the edges that may bill the account. Faults as `deposit`. */
+export function allowEdges(request: AllowRequest): Promise<ChangedAccount> {
+  return change(request, account => account.allow(request))
+}
+
+/** Ends the right of edges to bill the account. Each is an address or an entry. Faults as `deposit`. */
+export function dropEdges(
+  request: AccountRequest & { readonly edges: readonly string[] },
+): Promise<ChangedAccount> {
+  return change(request, account => account.drop(request.edges))
+}
+
+/** Lets the account pay for these sites. Faults as `deposit`. */
+export function acceptSites(
+  request: AccountRequest & { readonly sites: readonly string[] },
+): Promise<ChangedAccount> {
+  return change(request, async account => account.accept(await Promise.all(request.sites.map(labelOf))))
+}
+
+/** Compares the bills of the edges. `dropped` has the entries of those that it has dropped. Faults as `deposit`. */
+export async function reviewAccount(
+  request: ReviewRequest,
+): Promise<Review & { readonly dropped: readonly number[] }> {
+  const { factor = outlierFactor } = request
+  if (factor < 2) throw new Fault('input/invalid', `--factor ${factor}: it must be at least 2`)
+  // The encrypted channel takes long to load, and the other functions do not need it.
+  const { reviewEdges } = await import('./review-edges.ts')
+  await using chain = await openChainOf(request, request.network.edges)
+  const wallet = await chain.openWallet()
+  const account = await OwnerAccount.read(chain, wallet.address)
+  const review = await reviewEdges(account, wallet, factor)
+  request.onReview?.(review)
+  const dropped = review.edges.flatMap(({ entry, cap, problems }) =>
+    request.drop && cap > 0n && problems.length > 0 ? entry : [],
+  )
+  if (dropped.length > 0)
+    await sendAsOwner(account, wallet, [await account.drop(dropped.map(String))], request)
+  return { ...review, dropped }
+}
+
+function change(request: AccountRequest, plan: AccountPlan): Promise<ChangedAccount> {
+  return withWallet(request, async (chain, wallet) => {
+    const payer =
+      request.team === undefined ? wallet.address : await payingTeam(chain, request.team, wallet.address)
+    const account = await OwnerAccount.read(chain, payer)
+    const send = payer === wallet.address ? sendAsOwner : sendAsTeam
+    const transaction = await send(account, wallet, [await plan(account)].flat(), request)
+    return { ...(await overviewOf(await OwnerAccount.read(chain, payer))), transaction }
+  })
+}
+
+function approversIn({ state }: OwnerAccount, { approvers, onWarning }: RulesRequest): string[] | undefined {
+  if (approvers !== undefined && !state.takesVouchers)
+    onWarning?.(
+      '--approvers has no effect on this network. `inxt account allow` names the edges that may bill.',
+    )
+  return approvers?.map(one => requireAddress(one.trim(), 'an address (--approvers)'))
+}

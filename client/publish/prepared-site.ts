@@ -1,0 +1,81 @@
+// Publishes, previews or plans a site whose files are ready: encrypted on request, and otherwise with its migrations.
+
+import { withMigrations } from '../databases/migrate-first.ts'
+import { readerLinks } from '../encryption/site-key.ts'
+import { rememberPreview } from '../io/preview-list.ts'
+import { labelOf } from '../signed-request.ts'
+import { type PublicationPlan, planPublication } from './dry-run.ts'
+import { type Preview, previewFolder } from './preview.ts'
+import { type Publication, type PublishRequest, publishFolder } from './publish.ts'
+
+export interface SiteChoices {
+  /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
+  readonly encrypt?: boolean
+  /** The key of an encrypted site follows from the passphrase in this file. */
+  readonly readerPassphraseFile?: string | undefined
+}
+
+export interface PreparedSite extends PublishRequest, SiteChoices {
+  readonly onNote: (note: string) => void
+  /** Set it if the transaction is only printed, because the version may never go live. */
+  readonly skipsMigrations?: boolean
+  /** The build of a preview has had the values of this environment. */
+  readonly builtFor?: string | undefined
+}
+
+export interface PublishedPreview extends Preview {
+  /** Unlike `branchUrls`, these contain the key of an encrypted site. */
+  readonly branchLinks: readonly string[]
+}
+
+export function publishPrepared(site: PreparedSite): Promise<Publication> {
+  return withFinalFolder(site, false, async request => {
+    const published = await publishFolder(request)
+    return { ...published, urls: readerLinks(published.urls, request.siteKey) }
+  })
+}
+
+export function previewPrepared(site: PreparedSite): Promise<PublishedPreview> {
+  return withFinalFolder(site, true, async request => {
+    const { network, siteKey } = request
+    const preview = await previewFolder(request)
+    const { name, cid } = preview
+    await rememberPreview({
+      suffix: network.suffix,
+      name,
+      cid,
+      publishedAt: Date.now(),
+      builtFor: site.builtFor,
+    })
+    const urls = readerLinks(preview.urls, siteKey)
+    return {
+      ...preview,
+      urls,
+      ...(siteKey && { url: urls[0]! }),
+      branchLinks: readerLinks(preview.branchUrls, siteKey),
+    }
+  })
+}
+
+export function planPrepared(site: PreparedSite, isPreview: boolean): Promise<PublicationPlan> {
+  return withFinalFolder(site, isPreview, request => planPublication(request, !isPreview))
+}
+
+async function withFinalFolder<Result>(
+  site: PreparedSite,
+  isPreview: boolean,
+  run: (request: PublishRequest) => Promise<Result>,
+): Promise<Result> {
+  const { onNote } = site
+  if (!site.encrypt)
+    return site.skipsMigrations || site.imported
+      ? run(site)
+      : withMigrations(site, { isPreview, onNote }, run)
+  const { readSiteKey, withEncryptedFolder } = await import('../encryption/io/encrypted-folder.ts')
+  const host = `${await labelOf(site.name)}.${site.network.suffix}`
+  const key = await readSiteKey(host, site.readerPassphraseFile, site.newKey)
+  return withEncryptedFolder(site, key, (encrypted, notes) => {
+    for (const note of notes) onNote(note)
+    return run(encrypted)
+  })
+}

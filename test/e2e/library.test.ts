@@ -1,0 +1,127 @@
+// A program manages a private network of one edge through the entry of the package, with the defaults of each function.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { writeWhole } from '../../base/io/file.ts'
+import * as inxt from '../../client/inxt.ts'
+import { fetchSite } from './reader.ts'
+import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+
+describe('the library', () => {
+  const stack = new AsyncDisposableStack()
+  const [site, domain] = ['shop', 'example.test']
+  const declined = { code: 'input/declined' }
+  const ask = async () => true
+  let team: TeamNetwork
+  let network: inxt.Network
+  const at = (path: string): string => join(team.folder, path)
+  const page = async (): Promise<string> =>
+    `${(await fetchSite(team.edges[0]!, `shop.${team.suffix}`, '/')).body}`
+
+  before(async () => {
+    team = await startTeamNetwork(1, stack, [['origin.privateNetworks=127.0.0.1/32']])
+    for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = at('ada')
+    await team.json('ada', `network join ${team.invitation} --as ada`)
+    await team.json('server', `network role ada administrator --data ${team.edges[0]!.data}`)
+    network = await inxt.openNetwork(team.suffix)
+    await writeWhole(at('site/index.html'), 'first')
+    await inxt.publish(at('site'), site, { network })
+  })
+  after(() => stack.disposeAsync())
+
+  test('a plan and a preview leave the site as it is', async () => {
+    await writeWhole(at('site/index.html'), 'second')
+    const plan = await inxt.planPublish(at('site'), site, { network })
+    assert.deepEqual([plan.ownership, plan.changes.length], ['yours', 1])
+    const { cid } = await inxt.publishPreview(at('site'), site, { network })
+    assert.deepEqual([cid, await page()], [plan.root, 'first'])
+    await inxt.promote({ network, site, version: cid })
+    assert.equal(await page(), 'second')
+  })
+
+  test('a diagnosis finds a missing site, and an edge explains its answer', async () => {
+    const { verdict } = await inxt.diagnose({ network, site: 'nothing', roots: [team.rootAddress] })
+    assert.deepEqual(verdict.readers, { state: 'failed', what: 'nothing is not registered' })
+    assert.equal(verdict.changes.state, 'ok')
+    const { answer } = await inxt.explainAnswer({ network, name: site })
+    assert.deepEqual(answer.addresses, [team.edges[0]!.address])
+  })
+
+  test('migrations run once, and a database is deleted only after consent', async () => {
+    const request = { network, site, database: 'orders', folder: at('migrations') }
+    await writeWhole(at('migrations/1.sql'), 'CREATE TABLE orders (id INTEGER);')
+    assert.deepEqual((await inxt.migrateDatabase({ ...request, dryRun: true })).missing, ['1.sql'])
+    assert.deepEqual((await inxt.migrateDatabase(request)).applied, ['1.sql'])
+    assert.deepEqual((await inxt.migrateDatabase(request)).applied, [])
+    await assert.rejects(inxt.deleteDatabase(request), declined)
+    assert.equal((await inxt.listDatabases(request)).length, 1)
+    await inxt.deleteDatabase({ ...request, ask })
+    assert.deepEqual(await inxt.listDatabases(request), [])
+  })
+
+  test('a recovery needs consent, and leaves a working store alone', async () => {
+    await assert.rejects(inxt.recoverStore({ network, site }), declined)
+    assert.equal(await inxt.recoverStore({ network, site, ask }), 'intact')
+  })
+
+  test('a migration that fails stops a publication', async () => {
+    const migrations = { table: 'applied', files: [{ name: '1.sql', sql: 'CREATE NOTHING' }] }
+    await writeWhole(
+      at('worker/_functions.json'),
+      JSON.stringify({ databases: { DB: { name: 'orders', migrations } } }),
+    )
+    await writeWhole(at('worker/_worker.js'), 'export default { fetch: () => new Response("third") }')
+    await assert.rejects(inxt.publish(at('worker'), site, { network }), /syntax error/)
+    assert.equal(await page(), 'second')
+  })
+
+  test('a site follows the pins of a key until it stops', async () => {
+    const { root } = await inxt.makePinningKey({ network, site })
+    assert.equal((await inxt.readFollowing({ network, site })).edges[0]!.root, root)
+    assert.equal((await inxt.stopFollowing({ network, site }))!.root, root)
+    assert.equal((await inxt.readFollowing({ network, site })).source, null)
+  })
+
+  test('a domain is signed and unsigned', async () => {
+    const request = { network, domain, roots: team.rootAddress }
+    await inxt.claimDomain({ ...request, site })
+    const { records } = await inxt.signDomain({ ...request, edges: 'all' })
+    assert.deepEqual((await inxt.readDomain(request)).signer!.facts.ds, records.ds)
+    assert.ok((await inxt.zoneKeys({ zone: domain })).ds.includes(`${domain}. IN DS ${records.ds[0]}`))
+    await inxt.unsignDomain(request)
+    assert.equal((await inxt.readDomain(request)).signer, undefined)
+  })
+
+  test('a revoked key names the secondary that has used it', async () => {
+    const request = { network, domain, name: 'copy', server: team.rootAddress }
+    await inxt.createDnsKey({ ...request, isReadOnly: true, file: at('copy.key') })
+    assert.deepEqual((await inxt.listDnsKeys(request)).keys, [
+      { name: 'copy', names: [], types: [], isKnownToEdges: true, madeBy: 'ada', isValid: true },
+    ])
+    await inxt.addSecondary({ ...request, keyName: 'copy' })
+    await assert.rejects(
+      inxt.setPrimary({ ...request, tsigFile: at('copy.key') }),
+      /may not change all records/,
+    )
+    assert.deepEqual((await inxt.revokeDnsKey(request)).stoppedServers, [request.server])
+    assert.equal((await inxt.listTransfers(request)).servers[0]!.key, null)
+    await inxt.removeSecondary(request)
+    assert.deepEqual((await inxt.listTransfers(request)).servers, [])
+  })
+
+  test('a webhook gets a trial message, and is removed again', async () => {
+    let messages = 0
+    await using server = createServer((_, response) => response.end(`${++messages}`)).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    await inxt.changeNotifications({ network, webhook: `${origin}/hook` })
+    assert.ok(messages > 0)
+    assert.equal((await inxt.readNotifications({ network })).webhook!.origin, origin)
+    await team.json('ada', `network notify remove --network ${team.suffix}`)
+    assert.ok(!(await inxt.readNotifications({ network })).webhook)
+  })
+})
