@@ -7,7 +7,14 @@ import { types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { readZone } from '../zone/parse-zone-file.ts'
-import { algorithms, algorithmText, canSign, privateKeyBytes } from './algorithms.ts'
+import {
+  algorithms,
+  algorithmText,
+  canSign,
+  dnssecSignature,
+  openSslSignature,
+  privateKeyBytes,
+} from './algorithms.ts'
 import { dataOf } from './canonical-form.ts'
 import { dnskeyBytes, readDnskey, signingKey, verifyWithKey } from './dnskey.ts'
 import { parsePrivateFile, privateFile, sealedFile } from './key-file.ts'
@@ -100,4 +107,17 @@ test('data that a short RSA key has signed does not pass as the signature of a l
   const signature = own.sign(data)
   assert.ok(verifyWithKey(own, data, signature))
   assert.ok(!verifyWithKey(other, forged, Buffer.concat([signature, own.bytes, padding])))
+})
+
+test('an ECDSA signature keeps its length when a number is short or has its top bit', () => {
+  for (const [algorithm, bytes] of [
+    [13, 32],
+    [14, 48],
+  ] as const) {
+    const numbers = [0, 1, 2].flatMap(zeros =>
+      [0x7f, 0x80].map(rest => Buffer.alloc(bytes, rest).fill(0, 0, zeros)),
+    )
+    for (const signature of numbers.flatMap(first => numbers.map(second => Buffer.concat([first, second]))))
+      assert.deepEqual(dnssecSignature(algorithm, openSslSignature(algorithm, signature)), signature)
+  }
 })

@@ -113,6 +113,19 @@ export function openSslSignature(algorithm: Algorithm, signature: Uint8Array): U
   return concatBytes([Uint8Array.of(0x30, numbers.length), numbers])
 }
 
+/** Reverses `openSslSignature`. With `dsaEncoding`, Node.js 24 throws and catches exceptions for each signature. */
+export function dnssecSignature(algorithm: Algorithm, signature: Uint8Array): Uint8Array {
+  const { curve } = definitions[algorithm]
+  if (curve?.jwk.kty !== 'EC') return signature
+  const firstEnd = 4 + signature[3]!
+  const first = signature.subarray(4, firstEnd).subarray(-curve.bytes)
+  const second = signature.subarray(firstEnd + 2).subarray(-curve.bytes)
+  const both = Buffer.alloc(2 * curve.bytes)
+  both.set(first, curve.bytes - first.length)
+  both.set(second, both.length - second.length)
+  return both
+}
+
 /** The number has at most 48 octets, so that every length fits into one octet. */
 function derNumber(bytes: Uint8Array): Uint8Array {
   let start = 0

@@ -13,6 +13,7 @@ import {
   type Algorithm,
   algorithmText,
   canSign,
+  dnssecSignature,
   hashOf,
   isPublicKey,
   isSupported,
@@ -118,14 +119,13 @@ export function signingKey(
   const bytes = publicKeyBytes(privateKey)
   const flags = flagsOf(entryPoint)
   const tag = keyTag(dnskeyBytes({ flags, algorithm, bytes }))
-  const options = { key: privateKey, dsaEncoding: 'ieee-p1363' } as const
   return {
     zone: foldCase(zone),
     flags,
     algorithm,
     bytes,
     tag,
-    sign: data => signBytes(hashOf(algorithm), data, options),
+    sign: data => dnssecSignature(algorithm, signBytes(hashOf(algorithm), data, privateKey)),
   }
 }
 
