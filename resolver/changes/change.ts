@@ -160,9 +160,22 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
   const writes: Write[] = []
   for (const one of content.writes) {
     yield
-    writes.push(parse(write, one, 'bytes/malformed', 'a write of the change'))
+    writes.push(packed(parse(write, one, 'bytes/malformed', 'a write of the change')))
   }
   return { ...content, writes, id: idOfSigned(signed), signed }
+}
+
+const none: readonly never[] = []
+const fitted = <T>(items: readonly T[]): readonly T[] => (items.length === 0 ? none : items.slice())
+
+/** The lists of the parser have room for 17 items. A zone keeps them, and each collection of garbage passes them. */
+function packed(parsed: Write): Write {
+  const { before, after, seen } = parsed
+  return Object.assign(
+    parsed,
+    { after: fitted(after), seen: fitted(seen) },
+    before && { before: fitted(before) },
+  )
 }
 
 export function inOrder(a: Change, b: Change): number {
