@@ -121,3 +121,29 @@ test('a name that changes while its proof is requested gets another proof', asyn
   change()
   assert.deepEqual(asked, [1, 2])
 })
+
+test('names that wait for a final block cost one request in each turn, and are all published then', async () => {
+  const labels = Array.from({ length: 100 }, (_, i) => `site-${i}`)
+  const counts = { asked: 0, published: 0 }
+  let proof: Uint8Array | undefined
+  const network = {
+    liveEdges: () => [{ peer: 'self' }],
+    overlay: { peer: 'self', records: { publish: async () => counts.published++ } },
+    follower: { registry: { head: () => ({ number: 1 }) } },
+  }
+  const prove = async () => {
+    counts.asked++
+    return proof
+  }
+  await using stack = new AsyncDisposableStack()
+  const onChanges = publishNames({ settings, stack } as never, network as never, { prove } as never)
+  const turn = async (changed: string[]) => {
+    onChanges({ labels: changed, edges: false, claims: false, gaps: 0 })
+    await setImmediate()
+    return counts
+  }
+  assert.deepEqual(await turn(labels), { asked: 100, published: 0 })
+  assert.deepEqual(await turn([]), { asked: 101, published: 0 })
+  proof = new Uint8Array()
+  assert.deepEqual(await turn([]), { asked: 201, published: 100 })
+})

@@ -153,14 +153,20 @@ function createProver(
   }
 }
 
+/** The last change of a name. */
+interface Change {
+  readonly height: number
+  /** Its block was not final at an earlier turn. */
+  hasWaited: boolean
+}
+
 /** Publishes the names whose home this edge is once the block that changed them is final. */
 export function publishNames(
   { settings, log, stack }: EdgeContext,
   network: Network,
   proofs: Proofs,
 ): (changes: Changes) => void {
-  /** The map holds the block in which each label was changed last. */
-  const waiting = new Map<string, number>()
+  const waiting = new Map<string, Change>()
   let isPublishing = false
   let cancel = (): void => {}
   stack.defer(async () => cancel())
@@ -169,29 +175,39 @@ export function publishNames(
     const peers = network.liveEdges().map(({ peer }) => peer)
     return rendezvous(key, peers, 1)[0] === network.overlay.peer
   }
-  const publish = async (label: string, height: number): Promise<void> => {
+  /** Returns 'early' if the block is not final yet. */
+  const publish = async (label: string, change: Change): Promise<'early' | 'done'> => {
     const key = nameKey(settings['edge.suffix'], label)
-    const proof = isResponsible(key) ? await proofs.prove(label, height) : 'not ours'
-    if (proof === undefined) return
+    const proof = isResponsible(key) ? await proofs.prove(label, change.height) : 'not ours'
+    if (proof === undefined) return 'early'
     // The name may have changed again while its proof was requested.
-    if (waiting.get(label) === height) waiting.delete(label)
+    if (waiting.get(label) === change) waiting.delete(label)
     if (proof !== 'not ours') await network.overlay.records.publish(key, proof, nameLifeMs)
+    return 'done'
   }
   const turn = async (): Promise<void> => {
     cancel()
     isPublishing = true
-    for (const [label, height] of waiting)
-      await publish(label, height).catch(error => {
+    // If one name still has to wait, so do those of later blocks. Each would cost a request to every endpoint.
+    let earlyHeight = Number.POSITIVE_INFINITY
+    for (const [label, change] of waiting) {
+      if (change.hasWaited && change.height >= earlyHeight) continue
+      const outcome = await publish(label, change).catch(error => {
         if (!isFault(error)) throw error
         if (error.code !== 'chain/unreachable') waiting.delete(label)
         log.warn({ label, code: error.code, what: error.message }, 'a name was not published with its proof')
       })
+      if (outcome !== 'early') continue
+      change.hasWaited = true
+      earlyHeight = Math.min(earlyHeight, change.height)
+    }
     isPublishing = false
     if (waiting.size > 0) cancel = realClock.after(nameTurnMs, turn)
   }
   return ({ labels }) => {
     const height = network.follower.registry.head()?.number ?? 0
-    for (const label of labels) if (waiting.size < waitingMax) waiting.set(label, height)
+    for (const label of labels)
+      if (waiting.size < waitingMax) waiting.set(label, { height, hasWaited: false })
     if (!isPublishing && waiting.size > 0) void turn()
   }
 }
