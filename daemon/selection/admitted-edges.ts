@@ -33,7 +33,7 @@ export function openAdmission(
   return label => {
     const name = network.name(label)
     const root = name && network.rootOf(name)
-    const policy = root === undefined ? undefined : policyOf(label, root)
+    const policy = name === undefined || root === undefined ? undefined : policyOf(name.label, root)
     const admitted = policy && admittedBy(policy)
     if (!network.withdrawals.concerns(label)) return admitted
     const isCutOff = 2 * network.members().length <= network.follower.registry.edges().length

@@ -57,6 +57,9 @@ export class NameEntry implements NameFacts {
   readonly sequence: number
   readonly #words: readonly number[]
   readonly #overflow: Overflow
+  /** Queries and requests read these two, so they are converted once. */
+  #owner: string | undefined
+  #contenthash: string | undefined
 
   constructor(label: string, words: readonly number[], overflow: Overflow) {
     this.label = label
@@ -71,7 +74,7 @@ export class NameEntry implements NameFacts {
   }
 
   get owner(): string {
-    return `0x${hexOf(this.#words, at.owner, 20)}`
+    return (this.#owner ??= `0x${hexOf(this.#words, at.owner, 20)}`)
   }
 
   get delegate(): string {
@@ -83,7 +86,7 @@ export class NameEntry implements NameFacts {
   }
 
   get contenthash(): string {
-    return this.#hash(0, at.content)
+    return (this.#contenthash ??= this.#hash(0, at.content))
   }
 
   get zonehash(): string {
