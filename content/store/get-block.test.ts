@@ -145,17 +145,19 @@ describe('blocks', () => {
     assert.equal(meter.read()['blocks.disk'], 41)
   })
 
-  test('a full memory takes a block from the disk at its second read', () => {
+  test('a full memory takes a block from the disk at its second request', () => {
     const all = Array.from({ length: 40 }, (_, seed) => blockOf(rawCodec, noise(seed, 10_000)))
     const onDisk = new Map(all.map(({ cid, bytes }) => [formatCid(cid), bytes]))
     const store = { ...createMemoryStore({ bytesMax: 1 }), getNow: (key: string) => onDisk.get(key) }
-    const { blocks } = world([], { memoryBytesMax: 100_000, store })
+    const { blocks, meter } = world([], { memoryBytesMax: 100_000, store })
     const isKept = (key: string): boolean => {
       assert.equal(blocks.fromDisk(key, key), onDisk.get(key))
       return blocks.inMemory(key) !== undefined
     }
     const keys = [...onDisk.keys()]
     assert.deepEqual(keys.map(isKept), [...Array(10).fill(true), ...Array(30).fill(false)])
+    assert.equal(isKept(keys.at(-1)!), false, 'the request has read the size, and now reads the bytes')
+    assert.equal(meter.read()['blocks.disk'], 40)
     assert.equal(isKept(keys.at(-1)!), true)
   })
 

@@ -85,6 +85,8 @@ const bulkKeptBytesMax = 32 * 1024
 
 /** A full memory takes a block from the disk only if it is read twice among this many others. */
 const readOnceMax = 512
+/** Larger blocks are always taken, because the memory holds what readers of large files load ahead. */
+const smallBytesMax = 128 * 1024
 
 const fromMemory: Source = { from: 'memory' }
 const fromDisk: Source = { from: 'disk' }
@@ -93,6 +95,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
   const { meter } = options
   const fetch = new BlockFetcher(options)
   const here = createLocalBlocks(options)
+  const reads = createSingleFlight<Found | undefined>()
   const fetches = createSingleFlight<Found>()
 
   /** Stores the blocks of a prefetch stream. Its readers do not wait for the disk. */
@@ -130,6 +133,13 @@ export function createBlocks(options: BlocksOptions): Blocks {
     if (hot !== undefined) {
       onSource?.(fromMemory)
       return hot
+    }
+    // Choosing providers takes longer than reading a stored block.
+    const isStored = await options.store.has(cid)
+    const stored = isStored && (await reads.join(formatCid(cid), () => here.find(cid, isBulk), signal))
+    if (stored) {
+      onSource?.(stored.source)
+      return stored.bytes
     }
     const site = formatCid(root)
     // If no responsible edge precedes this one, its readers and requesting edges share one fetch.
@@ -222,6 +232,15 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
     readOnce.add(key)
     return false
   }
+  /** A request reads a block for its size, and then for its bytes. That counts as one read. */
+  let passing: { readonly key: string; readonly bytes: Uint8Array } | undefined
+  const offer = (key: string, bytes: Uint8Array): void => {
+    if (admits(key)) remember(key, bytes)
+    else {
+      inUse.set(key, bytes)
+      passing = { key, bytes }
+    }
+  }
   const hot = (cid: CID): Uint8Array | undefined => {
     const key = formatCid(cid)
     const bytes = inlineBytes(cid) ?? memory.get(key) ?? inUse.get(key)
@@ -241,11 +260,13 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
     hot,
     inMemory: memory.get,
     fromDisk(key: string): Uint8Array | undefined {
+      const last = passing
+      passing = undefined
+      if (last?.key === key) return last.bytes
       const bytes = store.getNow?.(key)
       if (bytes === undefined) return undefined
       meter.count('blocks.disk')
-      if (admits(key)) remember(key, bytes)
-      else inUse.set(key, bytes)
+      offer(key, bytes)
       return bytes
     },
     async find(cid: CID, isBulk = false): Promise<Found | undefined> {
@@ -254,11 +275,13 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       const bytes = await store.get(cid)
       if (bytes === undefined) return undefined
       meter.count('blocks.disk')
-      remember(formatCid(cid), bytes, isBulk)
+      if (isBulk || bytes.length > smallBytesMax) remember(formatCid(cid), bytes, isBulk)
+      else offer(formatCid(cid), bytes)
       return { bytes, source: fromDisk }
     },
     write,
     forget(cid: CID): void {
+      passing = undefined
       memory.delete(formatCid(cid))
       inUse.delete(formatCid(cid))
     },
