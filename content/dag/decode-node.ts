@@ -64,21 +64,22 @@ export function decodeNode(cid: CID, bytes: Uint8Array): Node {
 const linkBytes = 400
 
 /**
- * `decodeNode` with a cache of directories: nearly every request passes one, and decoding takes six times as long as
- * the rest of a path lookup (docs/internals/http.md).
+ * `decodeNode` with a cache of directories and of the inner nodes of files. Nearly every request passes one, and
+ * decoding takes six times as long as the rest of a path lookup (docs/internals/http.md).
  */
 export function createDecoder(options: { bytesMax: number }): typeof decodeNode {
-  const cache = createSieve<Node>({
+  const cache = createSieve<{ readonly node: Node; readonly blockBytes: number }>({
     bytesMax: options.bytesMax,
-    bytesOf: ({ links }) => linkBytes * links.length,
+    // Links are views of their block.
+    bytesOf: ({ node, blockBytes }) => Math.max(blockBytes, linkBytes * node.links.length),
   })
   return (cid, bytes) => {
     if (cid.code === rawCodec) return decodeNode(cid, bytes)
     const key = formatCid(cid)
     const cached = cache.get(key)
-    if (cached !== undefined) return cached
+    if (cached !== undefined) return cached.node
     const node = decodeNode(cid, bytes)
-    if (node.kind === 'directory' || node.kind === 'shard') cache.set(key, node)
+    if (node.kind === 'directory' || node.links.length > 0) cache.set(key, { node, blockBytes: bytes.length })
     return node
   }
 }

@@ -17,7 +17,7 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun, StoredFile } from '../../base/file-part.ts'
 import { formatCid, rawCodec } from './cid.ts'
-import { decodeNode } from './decode-node.ts'
+import { decodeNode, type Node } from './decode-node.ts'
 
 export type ReadOptions = {
   readonly get: (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
@@ -34,6 +34,7 @@ export type ReadOptions = {
 }
 
 export type PartOptions = ReadOptions & {
+  readonly decode?: typeof decodeNode
   /** The file of a verified block on this machine. */
   readonly fileOf?: ((cid: CID) => StoredFile | undefined) | undefined
 }
@@ -70,7 +71,7 @@ export function readFile(options: ReadOptions): AsyncGenerator<Uint8Array, void,
 
 /** `readFile` for readers that can send files. Throws the same. */
 export async function* readParts(options: PartOptions): AsyncGenerator<BodyPart, void, undefined> {
-  const { fileOf } = options
+  const { fileOf, decode = decodeNode } = options
   let start = options.start ?? 0
   const end = options.end ?? Number.POSITIVE_INFINITY
   // Most files are one raw block, which needs no tree and no window.
@@ -107,7 +108,7 @@ export async function* readParts(options: PartOptions): AsyncGenerator<BodyPart,
       window.waitStarted()
       const { data, children } = open(
         part,
-        await (part.loading ?? part.loaded?.deref() ?? options.get(part.cid, signal)),
+        decode(part.cid, await (part.loading ?? part.loaded?.deref() ?? options.get(part.cid, signal))),
       )
       window.arrived()
       const slice = data.subarray(Math.max(0, start - part.offset), Math.max(0, end - part.offset))
@@ -203,8 +204,7 @@ function loadAhead(
   }
 }
 
-function open(part: Part, bytes: Uint8Array): { data: Uint8Array; children: Part[] } {
-  const node = decodeNode(part.cid, bytes)
+function open(part: Part, node: Node): { data: Uint8Array; children: Part[] } {
   if (node.kind !== 'file') throw new Fault('content/unsupported', `${formatCid(part.cid)} is not a file`)
   if (part.sizeBytes !== undefined && part.sizeBytes !== node.sizeBytes) {
     throw new Fault(

@@ -61,7 +61,7 @@ describe('paths', () => {
     }
   })
 
-  test('only decoded directories are cached', async () => {
+  test('only decoded directories and inner nodes of files are cached', async () => {
     const { root, blocks, get } = await buildFixture(site)
     const decode = createDecoder({ bytesMax: 1_000_000 })
     let decoded = 0
@@ -75,9 +75,9 @@ describe('paths', () => {
     }
     assert.equal(decoded, 3 * (5 + 2))
     for (const { cid, bytes } of blocks.values()) {
-      const isDirectory = decodeNode(cid, bytes).kind === 'directory'
+      const { kind, links } = decodeNode(cid, bytes)
       const [first, second] = [decode(cid, bytes), decode(cid, bytes)]
-      assert.equal(first === second, isDirectory)
+      assert.equal(first === second, kind === 'directory' || links.length > 0)
       assert.deepEqual(first, decodeNode(cid, bytes))
     }
   })

@@ -435,7 +435,16 @@ export function contentFor(
     }
     const get = (cid: CID, signal: AbortSignal) => blocks.get(cid, { root: site, signal, onSource: notify })
     try {
-      yield* readParts({ get, fileOf: findFile, cid: parseCid(cid), start, end, signal, now: realClock.now })
+      yield* readParts({
+        get,
+        decode,
+        fileOf: findFile,
+        cid: parseCid(cid),
+        start,
+        end,
+        signal,
+        now: realClock.now,
+      })
     } finally {
       // The rest of the site is fetched after the reader has been served.
       replication.siteRequested(root)
