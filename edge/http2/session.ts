@@ -27,6 +27,7 @@ import { CompressionError, Decoder, Encoder, type Head } from './hpack.ts'
 import { isValidField, parseRequest, type RequestHead } from './parse-request.ts'
 import type { SessionEvent, SessionOptions } from './session-interface.ts'
 import { createStream, EndedStreams, type Stream, type StreamEnd, takeData } from './stream.ts'
+import { StreamTable } from './stream-table.ts'
 
 export class Session {
   readonly #options: SessionOptions
@@ -34,7 +35,7 @@ export class Session {
   readonly #decoder: Decoder
   readonly #encoder = new Encoder()
   readonly #floodBudget: TokenBucket
-  readonly #streams = new Map<number, Stream>()
+  readonly #streams = new StreamTable<Stream>()
   readonly #endedStreams = new EndedStreams()
   #out: Uint8Array[]
   #untakenBytes = 0
@@ -299,7 +300,7 @@ export class Session {
   #begin(id: number, head: RequestHead | undefined, ends: boolean): void {
     const windows = { send: this.#streamWindow, receive: this.#options.streamWindowBytes }
     const stream = createStream(id, windows, head?.sizeBytes)
-    this.#streams.set(id, stream)
+    this.#streams.add(id, stream)
     this.#requestsInProgress++
     this.#events.push({ kind: 'request', stream: id, head, ends })
     stream.remoteEnded = ends
@@ -400,7 +401,6 @@ export class Session {
     const code = error instanceof ConnectionError ? error.code : codes.compressionError
     this.error = error.message
     this.#out.push(frame(frameTypes.goaway, 0, 0, integers(this.#lastStream, code)))
-    for (const id of this.#streams.keys()) this.#events.push({ kind: 'reset', stream: id })
-    this.#streams.clear()
+    for (const { id } of this.#streams.values()) this.#forget(id, 'dropped')
   }
 }

@@ -9,6 +9,7 @@ import type { FileRun } from '../../base/file-part.ts'
 import { codes } from '../http2/frames.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
+import { StreamTable } from '../http2/stream-table.ts'
 import { isGrpc } from '../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
@@ -51,7 +52,7 @@ export class Http2Connection implements HttpConnection {
   readonly #client: Client
   readonly #session: Session
   readonly #timeouts: ConnectionTimeouts
-  readonly #requests = new Map<number, Request>()
+  readonly #requests = new StreamTable<Request>()
   #requestCount = 0
   #bodyBytes = 0
   readonly #endsAt: number
@@ -71,7 +72,10 @@ export class Http2Connection implements HttpConnection {
     this.#timeouts = new ConnectionTimeouts(limits, now)
     socket.on('data', (bytes: Buffer) => this.#receive(bytes))
     socket.on('drain', () => this.#wakeAll())
-    socket.on('end', () => socket.end())
+    socket.on('end', () => {
+      this.#write()
+      socket.end()
+    })
     socket.once('close', () => this.#onClose())
     this.#flush()
   }
@@ -88,7 +92,7 @@ export class Http2Connection implements HttpConnection {
 
   checkTimeouts(now: number): void {
     if (now >= this.#endsAt) this.drain()
-    const requests = [...this.#requests.values()]
+    const requests = this.#requests.values()
     for (const { exchange } of requests) exchange.checkTimeouts(now)
     this.#session.endUploads(now, this.#context.limits.lingerMs)
     this.#flush()
@@ -110,7 +114,8 @@ export class Http2Connection implements HttpConnection {
 
   #receive(bytes: Buffer): void {
     for (const event of this.#session.receive(bytes, this.#context.clock.now())) this.#handle(event)
-    this.#write()
+    // TLS reports each record by itself, and responses that waited for the window continue after this call.
+    this.#flush()
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.pause()
   }
 
@@ -166,7 +171,7 @@ export class Http2Connection implements HttpConnection {
     }
     const mayPause = body !== undefined && isGrpc(fields)
     const request: Request = { exchange, body, mayPause, isHeadSent: false, wake: undefined }
-    this.#requests.set(stream, request)
+    this.#requests.add(stream, request)
     void this.#answer(stream, method, request)
   }
 
@@ -269,9 +274,10 @@ export class Http2Connection implements HttpConnection {
 
   async #sendFiles(stream: number, run: FileRun, request: Request): Promise<boolean> {
     for await (const bytes of readFiles(run)) {
-      if (!(await this.#sendData(stream, bytes, false, request))) return false
+      const isNeeded = await this.#sendData(stream, bytes, false, request)
       // The buffer will be used again, and writing copies its frames.
       this.#write()
+      if (!isNeeded) return false
     }
     return true
   }
@@ -291,8 +297,9 @@ export class Http2Connection implements HttpConnection {
       const part = bytes.subarray(at, at + (this.#requests.size > 1 ? sharedPartBytes : partBytes))
       const sent = this.#session.send(stream, part, isEnd && at + part.length === bytes.length)
       at += sent
-      // Small responses of one turn of the event loop share a write.
-      if (at === bytes.length && this.#session.untakenBytes <= partBytes) this.#flush()
+      // Responses that end or use up their window in one turn of the event loop share a write.
+      if ((at === bytes.length || sent < part.length) && this.#session.untakenBytes <= partBytes)
+        this.#flush()
       else this.#write()
       const hasSpace = at < bytes.length && sent === part.length && !this.#socket.writableNeedDrain
       if (hasSpace && !this.#socket.destroyed) {
@@ -331,7 +338,7 @@ export class Http2Connection implements HttpConnection {
 
   #wakeAll(): void {
     if (this.#socket.isPaused()) this.#socket.resume()
-    for (const { wake } of [...this.#requests.values()]) wake?.()
+    for (const { wake } of this.#requests.values()) wake?.()
   }
 
   /** Writes all frames at the end of this turn of the event loop, in which more origins and files may answer. */
@@ -362,7 +369,7 @@ export class Http2Connection implements HttpConnection {
   }
 
   #onClose(): void {
-    for (const { exchange, body, wake } of [...this.#requests.values()]) {
+    for (const { exchange, body, wake } of this.#requests.values()) {
       exchange.abandon()
       body?.fail(clientLeft())
       wake?.()
