@@ -17,6 +17,7 @@ import { fileBytesMin } from './body-on-disk.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
+import { PrivatePaths } from './private-paths.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
 import { isSameOrSlice, matches, type Stored, variantNames } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
@@ -98,6 +99,7 @@ export class RequestCoalescer {
     bytesMax: unsharedBytesMax,
     bytesOf: ({ flightKey }) => 2 * flightKey.length,
   })
+  readonly #privatePaths = new PrivatePaths()
   readonly #invalidations = { count: 0 }
   #completing = 0
 
@@ -181,6 +183,11 @@ export class RequestCoalescer {
   /** Whether recent responses for such requests could not be shared. */
   isUnshared(key: string, request: readonly Field[]): boolean {
     return this.#isUnshared(this.#options.store.flightKey(key, request))
+  }
+
+  /** Whether the origin has forbidden to store all responses for similar paths. */
+  isPrivate({ target }: IngressRequest): boolean {
+    return this.#privatePaths.has(target)
   }
 
   /** Removes the resource; responses in progress are not stored either. */
@@ -316,10 +323,14 @@ export class RequestCoalescer {
     // This is an error page of the edge.
     if (response.body instanceof Uint8Array && response.source === undefined)
       return { kind: 'passed', response, isTemporary: true }
-    if (forbidsStoring(controlOf(fields))) return { kind: 'passed', response, isTemporary: false }
+    if (forbidsStoring(controlOf(fields))) {
+      if (status < 400) this.#privatePaths.noteForbidden(request.target)
+      return { kind: 'passed', response, isTemporary: false }
+    }
     const freshness = freshnessOf({ status, fields }, times, heuristic)
     if (!storable({ request, response, freshness, sharesCookies }))
       return { kind: 'passed', response, isTemporary: false }
+    this.#privatePaths.noteStorable(request.target)
     const names = variantNames(fields, request.fields)
     const variant = variantOf(names, request.fields)
     const publicTarget = request.proxied && detachedString(request.proxied.publicTarget)

@@ -116,8 +116,10 @@ class CacheRequest {
   /** `isStale` says that a stored response needs validation. */
   #fetchWhole(isStale: boolean): Answer {
     const { store, coalescer, meter } = this.#cache
-    const isAlone = !isStale && coalescer.isUnshared(this.#key, this.#request.fields)
-    if (isAlone && isConditional(this.#request)) return this.#bypass('bypass')
+    const hasCondition = isConditional(this.#request)
+    const isPrivate = !hasCondition && coalescer.isPrivate(this.#request)
+    const isAlone = !isStale && (isPrivate || coalescer.isUnshared(this.#key, this.#request.fields))
+    if (isAlone && hasCondition) return this.#bypass('bypass')
     meter.count('cache.misses')
     const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
     if (!isAlone)

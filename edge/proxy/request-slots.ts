@@ -12,6 +12,7 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'
+import { firstSegment } from '../semantics/request-target.ts'
 import {
   isGrpc,
   type Origin,
@@ -82,12 +83,6 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
         : send(request, key, slot, isStream)
     },
   }
-}
-
-function firstSegment(path: string): string {
-  let end = 1
-  while (end < path.length && path[end] !== '/' && path[end] !== '?') end++
-  return path.slice(0, end)
 }
 
 /** A request that has its slot. */

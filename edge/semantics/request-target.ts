@@ -86,6 +86,13 @@ export function formatPath(segments: readonly string[], directory: boolean): str
   return `/${segments.map(encodeURIComponent).join('/')}${directory ? '/' : ''}`
 }
 
+/** "/api" for "/api/items?page=2". */
+export function firstSegment(path: string): string {
+  let end = 1
+  while (end < path.length && path[end] !== '/' && path[end] !== '?') end++
+  return path.slice(0, end)
+}
+
 function parsePath(form: Target['form'], authority: Authority | undefined, text: string): Target {
   const mark = text.indexOf('?')
   const end = mark === -1 ? text.length : mark
