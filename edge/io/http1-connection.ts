@@ -56,7 +56,7 @@ export class Http1Connection implements Receiver {
     this.#socket = socket
     this.#client = client
     this.#parser = new Http1Parser(context.limits)
-    this.#buffer = new WriteBuffer(socket.stream)
+    this.#buffer = new WriteBuffer(socket)
     this.#writer = new ResponseWriter(context, socket, this.#client, this.#buffer)
     const now = context.clock.now()
     this.#timeouts = new ConnectionTimeouts(context.limits, now)
@@ -186,8 +186,16 @@ export class Http1Connection implements Receiver {
     this.#timeouts.enter('response', exchange.begunAt)
     const { response } = exchange
     // The rest of a body may have arrived already, so it is parsed before the response is sent.
-    if (response instanceof Promise || body !== undefined || !this.#sendNow(current, response))
-      void this.#answer(current)
+    if (body !== undefined) void this.#answer(current)
+    else if (response instanceof Promise) void response.then(later => this.#sendLater(current, later))
+    else if (!this.#sendNow(current, response)) void this.#answer(current)
+  }
+
+  #sendLater(request: Request, response: IngressResponse): void {
+    if (this.#sendNow(request, response)) {
+      this.#nextRequests()
+      this.#buffer.flush()
+    } else void this.#answer(request)
   }
 
   #createBody(expectsContinue: boolean): BodyQueue {

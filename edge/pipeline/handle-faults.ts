@@ -5,7 +5,6 @@
 // keep a short file with status 200. Errors that are no Faults are bugs; they pass through and are logged by the
 // server.
 
-import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type Fault, type FaultCode, isFault } from '../../base/fault.ts'
 import { errorPage } from '../error-page.ts'
 import type { IngressStep } from '../request-context.ts'
@@ -25,18 +24,22 @@ export function handleFaults(): IngressStep {
     }
     try {
       const answer = next(context)
-      const checked = andThen(answer, response => awaitFirstChunk(request, response))
-      return checked instanceof Promise ? checked.catch(failed) : checked
+      if (!(answer instanceof Promise)) return awaitFirstChunk(request, answer, failed)
+      return answer.then(response => awaitFirstChunk(request, response, failed), failed)
     } catch (error) {
       return failed(error)
     }
   }
 }
 
-function awaitFirstChunk({ method }: IngressRequest, response: IngressResponse): Answer {
+function awaitFirstChunk(
+  { method }: IngressRequest,
+  response: IngressResponse,
+  failed: (error: unknown) => IngressResponse,
+): Answer {
   const { body, isRelayed } = response
   if (isRelayed || body === undefined || body instanceof Uint8Array || method === 'HEAD') return response
-  return withFirstChunk(body, response.sizeBytes).then(whole => ({ ...response, body: whole }))
+  return withFirstChunk(body, response.sizeBytes).then(whole => ({ ...response, body: whole }), failed)
 }
 
 /** An aborted operation may throw any error; the reason of the signal is the real one. */

@@ -40,8 +40,8 @@ export class ClientSocket implements HttpConnection {
   readonly stream: Socket
   receiver = idleReceiver
   #hasEnded = false
-  /** The kernel has sent these from files, so the stream has not counted them. */
-  #fileBytes = 0
+  /** Bytes that went to the kernel past the stream, from files or by a direct write. */
+  #directBytes = 0
 
   constructor(stream: Socket) {
     this.stream = stream
@@ -79,7 +79,7 @@ export class ClientSocket implements HttpConnection {
   }
 
   get sentBytes(): number {
-    return this.#fileBytes + this.stream.bytesWritten - this.stream.writableLength
+    return this.#directBytes + this.stream.bytesWritten - this.stream.writableLength
   }
 
   get isSecure(): boolean {
@@ -103,8 +103,8 @@ export class ClientSocket implements HttpConnection {
     this.receiver.checkTimeouts(now)
   }
 
-  countSent(fileBytes: number): void {
-    this.#fileBytes += fileBytes
+  countSent(directBytes: number): void {
+    this.#directBytes += directBytes
   }
 
   /** Resolves when the kernel has all that was written, or the socket is closed. */

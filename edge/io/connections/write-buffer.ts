@@ -6,6 +6,8 @@
 
 import type { Socket } from 'node:net'
 import { pooledBytesMin, releaseBuffer, takeBuffer } from './buffer-pool.ts'
+import type { ClientSocket } from './client-socket.ts'
+import { writeDirectly } from './direct-writing.ts'
 
 /** Text is written as Latin-1. */
 export type Part = string | Uint8Array
@@ -16,7 +18,11 @@ export const partBytes = 256 * 1024
 /** Two parts of a body, with their header fields and frames. */
 export const joinedBytesMax = 2 * partBytes + 16 * 1024
 
+/** A longer body costs more to copy than the stream does. */
+const directBytesMax = 16 * 1024
+
 let shared: Buffer | undefined
+const sharedBuffer = (): Buffer => (shared ??= Buffer.allocUnsafeSlow(joinedBytesMax))
 
 /** The socket may refer to a single part, and to a body after its text, until it has sent them. Others are copied. */
 export function writeParts(socket: Socket, parts: readonly Part[]): void {
@@ -34,7 +40,7 @@ export function writeParts(socket: Socket, parts: readonly Part[]): void {
   for (const part of parts) size += part.length
   // TLS has encrypted or copied the bytes when `write` returns, unless it is still busy with earlier ones.
   const isFreeAfter = 'encrypted' in socket && socket.writableLength === 0 && size <= joinedBytesMax
-  if (isFreeAfter) socket.write(joinInto((shared ??= Buffer.allocUnsafeSlow(joinedBytesMax)), parts))
+  if (isFreeAfter) socket.write(joinInto(sharedBuffer(), parts))
   else if (size < pooledBytesMin || size > joinedBytesMax)
     socket.write(joinInto(Buffer.allocUnsafe(size), parts))
   else {
@@ -59,11 +65,11 @@ function joinInto(buffer: Buffer, parts: readonly Part[]): Buffer {
 const pendingBytesMax = 64 * 1024
 
 export class WriteBuffer {
-  readonly #socket: Socket
+  readonly #socket: ClientSocket
   #parts: Part[] = []
   #bytes = 0
 
-  constructor(socket: Socket) {
+  constructor(socket: ClientSocket) {
     this.#socket = socket
   }
 
@@ -78,8 +84,12 @@ export class WriteBuffer {
   flush(): void {
     const parts = this.#parts
     if (parts.length === 0) return
+    const socket = this.#socket
+    const isDirect = this.#bytes <= directBytesMax && !socket.isSecure
     this.#parts = []
     this.#bytes = 0
-    if (!this.#socket.destroyed) writeParts(this.#socket, parts)
+    if (socket.isClosed) return
+    if (isDirect) socket.countSent(writeDirectly(socket.stream, joinInto(sharedBuffer(), parts)))
+    else writeParts(socket.stream, parts)
   }
 }

@@ -3,11 +3,8 @@
 // A response that is complete when its head is read becomes plain bytes. Any other gets a body that is read on demand,
 // and the origin waits while much of it is unread.
 
-import { writeSync } from 'node:fs'
-import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
-import { descriptorOf } from '../../../base/io/socket-handle.ts'
 import type { ResponseHead } from '../../http1/parse-response-head.ts'
 import type { RequestHead } from '../../http1/request-head.ts'
 import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
@@ -16,6 +13,7 @@ import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
 import { type Field, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
+import { writeDirectly } from '../connections/direct-writing.ts'
 import { failureOf } from './origin-connector.ts'
 import { drained, tunnelOver } from './websocket-tunnel.ts'
 
@@ -97,7 +95,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
       return
     }
     this.#expectMore()
-    writeText(socket, this.head.text)
+    writeDirectly(socket, this.head.text)
   }
 
   received(bytes: Buffer): void {
@@ -289,17 +287,6 @@ function isOffered(chosen: string | undefined, offered: string | undefined): boo
   const namesIn = (list: string) => list.split(',').map(one => one.split('/')[0]!.trim().toLowerCase())
   const names = namesIn(offered)
   return namesIn(chosen).every(name => names.includes(name))
-}
-
-/** The system call alone is cheaper than a write to the stream. The stream sends what is left, and reports errors. */
-function writeText(socket: Duplex, text: string): void {
-  const isDirect = Object.getPrototypeOf(socket) === Socket.prototype && socket.writableLength === 0
-  const descriptor = isDirect ? descriptorOf(socket as Socket) : undefined
-  let sentBytes = 0
-  try {
-    if (descriptor !== undefined) sentBytes = writeSync(descriptor, text, null, 'latin1')
-  } catch {}
-  if (sentBytes < text.length) socket.write(text.slice(sentBytes), 'latin1')
 }
 
 class WholeBody implements AsyncIterable<Uint8Array> {
