@@ -11,12 +11,12 @@ import type { Body, IngressResponse, Representation, Source } from '../semantics
 import type { ByteRange } from '../semantics/parse-range.ts'
 
 /**
- * Returns one range of the request's file; nothing is fetched before the first read. `acceptsFiles` is that of the
- * request by default.
+ * Returns the request's file, or one range of it; nothing is fetched before the first read. `acceptsFiles` is that of
+ * the request by default.
  */
 export type ReadPart = (
   context: RequestContext,
-  part: ByteRange,
+  part?: ByteRange,
   acceptsFiles?: boolean,
 ) => { readonly body: Body; readonly source: () => Source | undefined }
 
@@ -26,21 +26,25 @@ export const smallFileBytesMax = 256 * 1024
 export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory' | 'fromDisk'>): ReadPart {
   return (context, part, acceptsFiles = context.request.acceptsFiles) => {
     const { cid, sizeBytes, site } = required(context, 'file')
-    const { start, end } = part
+    const wholeBytes = required(context, 'representation').sizeBytes
     const cached = context.variant?.bytes ?? content.inMemory?.(cid)
     const bytes =
       cached ?? (context.request.method === 'HEAD' ? undefined : content.fromDisk?.(site.root, cid))
-    if (bytes?.length === required(context, 'representation').sizeBytes) {
-      const body = end - start === bytes.length ? bytes : bytes.subarray(start, end)
+    if (bytes?.length === wholeBytes) {
+      const body = part === undefined ? bytes : bytes.subarray(part.start, part.end)
       return { body, source: cached === undefined ? fromDisk : fromMemory }
     }
+    const range = part ?? { start: 0, end: wholeBytes }
     const read = (acceptsFiles && sizeBytes > smallFileBytesMax && content.readParts) || content.read
     let source: Source | undefined
     const onSource = (found: Source): void => {
       source ??= found
     }
     async function* stream(): AsyncGenerator<BodyPart> {
-      yield* exactly<BodyPart>(read(site.root, cid, part, context.request.signal, onSource), end - start)
+      yield* exactly<BodyPart>(
+        read(site.root, cid, range, context.request.signal, onSource),
+        range.end - range.start,
+      )
     }
     return { body: stream(), source: () => source }
   }
@@ -56,10 +60,7 @@ export function sendFile(read: ReadPart): (context: RequestContext) => IngressRe
   return context => {
     const representation = required(context, 'representation')
     const { sizeBytes } = representation
-    return fileResponse(
-      representation,
-      sizeBytes === 0 ? noBytes : read(context, { start: 0, end: sizeBytes }),
-    )
+    return fileResponse(representation, sizeBytes === 0 ? noBytes : read(context))
   }
 }
 

@@ -3,6 +3,8 @@
 // A site is one label under a suffix (`welcome.inxt`) or a domain bound to such a label. Other hosts get 421 (RFC 9110
 // §15.5.20), which also prevents DNS rebinding.
 
+import { memoized } from '../semantics/memoized.ts'
+
 export type HostTarget =
   | { readonly kind: 'site'; readonly label: string }
   | { readonly kind: 'unknown' }
@@ -10,6 +12,11 @@ export type HostTarget =
 
 /** One label: letters, digits, hyphens, 1 to 63 characters (RFC 1034 §3.5). */
 const label = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/
+
+/** Each request gets the same string for its label, which the tables of later steps find without comparing text. */
+const targetOf = memoized(
+  (name): HostTarget => (label.test(name) ? { kind: 'site', label: name } : { kind: 'unknown' }),
+)
 
 /** `host` and `suffixes` are lower case without final dot; a suffix may have several labels. */
 export function resolveHost(
@@ -20,8 +27,7 @@ export function resolveHost(
   for (const suffix of suffixes) {
     if (host === suffix) return { kind: 'unknown' }
     if (!host.endsWith(suffix) || host[host.length - suffix.length - 1] !== '.') continue
-    const name = host.slice(0, -suffix.length - 1)
-    return label.test(name) ? { kind: 'site', label: name } : { kind: 'unknown' }
+    return targetOf(host.slice(0, -suffix.length - 1))
   }
   const boundLabel = bound(host)
   return boundLabel === undefined ? { kind: 'foreign' } : { kind: 'site', label: boundLabel }

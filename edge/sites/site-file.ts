@@ -9,6 +9,7 @@ import type { Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { tagOf } from '../semantics/entity-tag.ts'
 import { areValid } from '../semantics/header-validation.ts'
+import { memoized } from '../semantics/memoized.ts'
 import { type Field, nothingDerived, type Representation } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { type Coding, isCompressible } from './accept-encoding.ts'
@@ -51,12 +52,13 @@ export class SiteFile {
       isLasting ? lastingField : revalidateField,
       ['X-Ipfs-Path', detachedString(`/ipfs/${root}${formatPath(found.segments, false)}`)],
       ['X-Ipfs-Roots', root === cid ? root : `${root},${cid}`],
-      ['X-Inxt-Site', `${label};sequence=${sequence}`],
+      siteField(`${label};sequence=${sequence}`),
       ...(status === 200 ? [['ETag', tag] as const, rangesField] : []),
-      ['Content-Type', mediaType],
+      typeField(mediaType),
     ]
     const isKept = ([name]: Field): boolean => changes?.without.has(name.toLowerCase()) !== true
-    const fields = [...own.filter(isKept), ...(changes?.set ?? []), ...securityFields.filter(isKept)]
+    // `concat` reserves no spare places.
+    const fields = own.filter(isKept).concat(changes?.set ?? [], securityFields.filter(isKept))
     assert(areValid(fields), 'the rules of a site allow valid header fields only')
     this.site = site
     this.segments = found.segments.map(detachedString)
@@ -94,6 +96,8 @@ export class SiteFile {
   }
 }
 
+const siteField = memoized((value): Field => ['X-Inxt-Site', value])
+const typeField = memoized((value): Field => ['Content-Type', value])
 const lastingField: Field = ['Cache-Control', immutable]
 const revalidateField: Field = ['Cache-Control', revalidate]
 const rangesField: Field = ['Accept-Ranges', 'bytes']
