@@ -3,6 +3,7 @@
 // Age and Cache-Status (RFC 9211) are added. A single range can be read while the body still arrives, if its length is
 // known; several ranges only from a complete body.
 
+import { memoized } from '../semantics/memoized.ts'
 import {
   emptyResponse,
   type Field,
@@ -36,9 +37,12 @@ export function cacheStatus(name: string, how: CacheOutcome, ttlMs?: number): st
   return `${name}; fwd=${how.fwd}${status}${flags}${ttl}`
 }
 
+/** A field that is the same object as in the last response is not validated and encoded again. */
+const statusField = memoized((value): Field => ['Cache-Status', value])
+
 /** RFC 9211 §2: the cache nearest to the origin comes first. */
 export function withCacheStatus(fields: readonly Field[], value: string): Field[] {
-  return [...fields, ['Cache-Status', value]]
+  return [...fields, statusField(value)]
 }
 
 /** A response needs this much of a stored one. The body may consist of several stored slices. */

@@ -3,7 +3,8 @@
 // A wrong idea of where a response ends would give its rest to the next visitor. So folded lines, single line feeds, a
 // space before a colon and a second length are errors, as in requests (parse-head.ts).
 
-import { kindOfName } from '../semantics/header-validation.ts'
+import { detachedString } from '../semantics/detached-string.ts'
+import { isValidValue, kindOfName } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field } from '../semantics/message.ts'
 
@@ -21,17 +22,34 @@ export interface ResponseHead {
 /** The message continues "the origin server failed:". */
 export class InvalidResponse extends Error {}
 
-const statusLine = /^HTTP\/(?:1\.[01]|2\.0) [1-9]\d\d(?: [^\r\n]*)?(?:\r\n|$)/
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern finds them
-const control = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]|\r(?!\n)|(?<!\r)\n/
+const statusLine = /^HTTP\/(?:1\.[01]|2\.0) [1-9]\d\d(?: [\t\x20-\x7e\x80-\xff]*)?(?:\r\n|$)/
 
-/** `key` is empty for what is no name. `name` is one string for all responses, which later look-ups compare faster. */
-const nameOf = memoized(name => ({ name, key: kindOfName(name) === 'malformed' ? '' : name.toLowerCase() }))
+const framingNames = ['content-length', 'transfer-encoding', 'connection', 'keep-alive'] as const
+
+interface KnownName {
+  readonly name: string
+  readonly key: (typeof framingNames)[number] | undefined
+  last: Field | undefined
+}
+
+const nameOf = memoized((name): KnownName => {
+  if (kindOfName(name) === 'malformed') throw invalidField()
+  return { name, key: framingNames.find(one => one === name.toLowerCase()), last: undefined }
+})
+
+const repeatedCharactersMax = 256
+
+/** Most fields equal those of the last response. Later steps know the same object, and do not encode it again. */
+function fieldOf(known: KnownName, value: string): Field {
+  if (known.last?.[1] === value) return known.last
+  if (!isValidValue(value)) throw invalidField()
+  if (value.length > repeatedCharactersMax) return [known.name, value]
+  return (known.last = [known.name, detachedString(value)])
+}
 
 /** `text` is latin1, without the empty line at its end. Throws InvalidResponse. */
 export function parseResponseHead(text: string): ResponseHead {
   if (!statusLine.test(text)) throw new InvalidResponse('its response is not HTTP')
-  if (control.test(text)) throw invalidField()
   const fields: Field[] = []
   let length: string | undefined
   let codings: string | undefined
@@ -42,16 +60,17 @@ export function parseResponseHead(text: string): ResponseHead {
     const colon = text.indexOf(':', start)
     end = endOfLine(text, start)
     if (colon === -1 || colon > end) throw invalidField()
-    const { name, key } = nameOf(text.slice(start, colon))
-    const value = trimmed(text, colon + 1, end)
-    if (key === '') throw invalidField()
+    const known = nameOf(text.slice(start, colon))
+    const field = fieldOf(known, trimmed(text, colon + 1, end))
+    const { key } = known
+    const value = field[1]
     if (key === 'content-length') {
       if (length !== undefined) throw twoLengths()
       length = value
     } else if (key === 'transfer-encoding') codings = codings === undefined ? value : `${codings},${value}`
     else if (key === 'connection') options = options === '' ? value : `${options},${value}`
     else if (key === 'keep-alive') keepAlive = value
-    fields.push([name, value])
+    fields.push(field)
   }
   const { closes, keepsAlive } = optionsOf(options)
   // RFC 9112 §6.1: HTTP/1.0 has no transfer codings, so its connection ends after a response with one.
@@ -88,6 +107,7 @@ const listOf = (text: string): string[] =>
 
 function endOfLine(text: string, start: number): number {
   const end = text.indexOf('\r', start)
+  if (end !== -1 && text[end + 1] !== '\n') throw invalidField()
   return end === -1 ? text.length : end
 }
 

@@ -3,8 +3,10 @@
 // Framing and the fields about the connection are written here, whatever the given fields say.
 
 import type { OriginRequest } from '../proxy/origin-messages.ts'
-import { areValid, kindOfName } from '../semantics/header-validation.ts'
+import { isValidValue, kindOfName } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
+import type { Field } from '../semantics/message.ts'
+import { RecentFields } from '../semantics/recent-fields.ts'
 
 export interface RequestHead {
   /** It is latin1, and ends with the empty line. */
@@ -20,11 +22,17 @@ const expectsContent = new Set(['POST', 'PUT', 'PATCH', 'QUERY', 'PROPFIND', 'PR
 
 const roleOf = memoized(name => {
   const key = name.toLowerCase()
+  if (kindOfName(name) === 'malformed') return 'malformed'
   if (key === 'host' || key === 'content-length') return key
   return kindOfName(name) === 'of the connection' || key === 'upgrade' || key === 'expect'
     ? 'dropped'
     : 'sent'
 })
+
+const recentLines = new RecentFields<string>()
+
+/** `join` makes a flat string, which is copied at once when the head is written. */
+const lineOf = (field: Field): string => [field[0], ': ', field[1], '\r\n'].join('')
 
 /** Returns undefined for a request that the server could read in another way than it is meant. */
 export function requestHead(
@@ -38,14 +46,21 @@ export function requestHead(
   defaultHost: string,
 ): RequestHead | undefined {
   if (kindOfName(method) === 'malformed' || method === 'CONNECT') return undefined
-  if (!/^[\x21-\x7e\x80-\xff]+$/.test(path) || !areValid(fields)) return undefined
-  if (upgrade !== undefined && !areValid([['Upgrade', upgrade]])) return undefined
+  if (!/^[\x21-\x7e\x80-\xff]+$/.test(path)) return undefined
+  if (upgrade !== undefined && !isValidValue(upgrade)) return undefined
   let host: string | undefined
   let length: string | undefined
   let lines = ''
-  for (const field of fields) {
+  for (let i = 0; i < fields.length; i++) {
+    const known = recentLines.get(fields, i)
+    if (known !== undefined) {
+      lines += known
+      continue
+    }
+    const field = fields[i]!
     const role = roleOf(field[0])
-    if (role === 'sent') lines += `${field[0]}: ${field[1]}\r\n`
+    if (role === 'malformed' || !isValidValue(field[1])) return undefined
+    if (role === 'sent') lines += recentLines.set(fields, i, lineOf(field))
     else if (role === 'host') {
       if (host !== undefined) return undefined
       host = field[1]

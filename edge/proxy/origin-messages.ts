@@ -150,25 +150,44 @@ const isReplaced = memoized(name => replacedFields.test(name.replaceAll('_', '-'
  * visitor's Host instead of its own name.
  */
 export function requestFields(
-  { fields, client, secure, version }: IngressRequest,
+  request: IngressRequest,
   authority: Authority,
   { name, passesHost = false }: { readonly name: string; readonly passesHost?: boolean },
 ): Field[] {
+  const { fields } = request
+  const sent = endToEnd(fields, isReplaced)
+  if (passesHost) sent.push(['Host', formatAuthority(authority)])
+  if (fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))) sent.push(['TE', 'trailers'])
+  for (const field of forwardingFields(request, authority, name)) sent.push(field)
+  return sent
+}
+
+interface Forwarding extends Pick<IngressRequest, 'client' | 'secure' | 'version'> {
+  readonly authority: Authority
+  readonly name: string
+  readonly fields: readonly Field[]
+}
+
+/** A visitor's requests arrive together, and fields that are the same objects are encoded once. */
+let last: Forwarding | undefined
+
+function forwardingFields(request: IngressRequest, authority: Authority, name: string): readonly Field[] {
+  const { client, secure, version } = request
+  const isSameVisitor = last?.client === client && last.secure === secure && last.version === version
+  if (isSameVisitor && last?.authority === authority && last.name === name) return last.fields
   const scheme = secure ? 'https' : 'http'
   const host = formatAuthority(authority)
   const node = client.includes(':') ? `"[${client}]"` : client
-  const sent = endToEnd(fields, isReplaced)
-  if (passesHost) sent.push(['Host', host])
-  if (fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))) sent.push(['TE', 'trailers'])
-  sent.push(
+  const fields: Field[] = [
     ['Forwarded', `for=${node};host="${host}";proto=${scheme}`],
     ['X-Forwarded-For', client],
     ['X-Forwarded-Host', host],
     ['X-Forwarded-Proto', scheme],
     ['Via', `${version} ${name}`],
     ['CDN-Loop', name],
-  )
-  return sent
+  ]
+  last = { client, secure, version, authority, name, fields }
+  return fields
 }
 
 /** Whether the head announces a body (RFC 9112 §6.3); undefined if only the end of the stream tells (RFC 9113 §8.1). */

@@ -17,6 +17,8 @@ export const kindOfName = memoized((name): FieldNameKind => {
   return ofConnections.has(name.toLowerCase()) ? 'of the connection' : 'plain'
 })
 
+export const isValidValue = (value: string): boolean => !badValue.test(value)
+
 const valid = new RecentFields<true>()
 
 /** The first `skipped` fields are known to be valid. */

@@ -1,12 +1,12 @@
-// Remembers a result for the last header fields of the previous response.
+// Remembers a result for the last header fields of the previous message.
 //
 // Most responses end with the same objects, such as Date and Via. Comparing their identity costs far less than
 // validating or encoding them again.
 
 import type { Field } from './message.ts'
 
-/** The pipeline appends up to six fields, and the server one more. */
-const placesMax = 8
+/** The edge appends up to seven fields to those of an origin. */
+const placesMax = 20
 
 export class RecentFields<Result> {
   readonly #fields = new Array<Field | undefined>(placesMax).fill(undefined)
