@@ -39,7 +39,7 @@ export async function machines(options: MachinesOptions): Promise<void> {
   const terminal = createTerminal()
   if (found.length === 0) {
     terminal.line('\n  No machine of this network runs applications of others.')
-    terminal.line('  Operators can offer theirs: docs/publishing/hosting.md\n')
+    terminal.line('  Operators can offer theirs: docs/operating/hosting.md\n')
     return
   }
   terminal.line()

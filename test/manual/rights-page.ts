@@ -38,7 +38,7 @@ It is generated from \`test/rights/table.ts\`, and \`npm run rights\` tries each
 ${table(verdicts)}
 
 - A member or key with named sites has its rights only for those sites and their domains.
-- A key has at most the present rights of its maker. Only its maker and administrators can revoke it.
+- A key has at most the present rights of its maker. Its maker, administrators and the key itself can revoke it.
 - A key that has expired, was revoked or whose maker was removed has no right. Nor has a removed member.
 - Root on any edge is an administrator.
 - Whoever can publish a function can read the site's secrets and stored values with it.
