@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { Fault } from '../base/fault.ts'
-import { createTerminal, durationText, faultLines, printFault, printJson, tableLines } from './terminal.ts'
+import { durationText } from '../client/duration-text.ts'
+import { createTerminal, faultLines, printFault, printJson, tableLines } from './terminal.ts'
 
 test('table columns line up with and without colours', () => {
   assert.deepEqual(

@@ -6,6 +6,7 @@
 import { stripVTControlCharacters, styleText } from 'node:util'
 import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
+import { durationText } from '../client/duration-text.ts'
 import { createSteps, type OnProgress, type Steps } from '../client/progress.ts'
 
 type Style = Parameters<typeof styleText>[0]
@@ -103,15 +104,6 @@ export const quiet: Terminal = {
 
 export function printJson(value: object, stream: NodeJS.WriteStream = process.stdout): void {
   stream.write(`${printableJson(JSON.stringify(value, null, 2))}\n`)
-}
-
-export function durationText(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)} ms`
-  if (ms < 100_000) return `${(ms / 1000).toFixed(1)} s`
-  const minutes = Math.round(ms / 60_000)
-  if (minutes < 100) return `${minutes} min`
-  const hours = Math.round(minutes / 60)
-  return hours < 100 ? `${hours} h` : `${Math.round(hours / 24)} days`
 }
 
 function width(text: string): number {

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { sizeText } from '../base/bytes.ts'
 import { Fault, isFault } from '../base/fault.ts'
+import { durationText } from '../client/duration-text.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import type { SelectionOptions } from '../content/io/excluded-files.ts'
 import { type FolderScan, scanFolder } from '../content/io/scan-folder.ts'
@@ -16,7 +17,7 @@ import { openSandboxIfPossible } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
 import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
 import type { SiteFiles } from '../services/site-files.ts'
-import { durationText, printNote, type Terminal } from './terminal.ts'
+import { printNote, type Terminal } from './terminal.ts'
 
 const mib = 1024 * 1024
 

@@ -77,12 +77,18 @@ export const promote = lazy(versions, 'promote')
 export const rollback = lazy(versions, 'rollback')
 export const listPreviewLinks = lazy(previewLinks, 'listPreviewLinks')
 export const revokePreviewLinks = lazy(previewLinks, 'revokePreviewLinks')
+export const proveName = lazy(() => import('./names/prove-name.ts'), 'proveName')
+export const registerName = lazy(() => import('./names/register-name.ts'), 'registerName')
+export const setName = lazy(() => import('./names/set-name.ts'), 'setName')
 export const unpublish = lazy(names, 'unpublish')
 export const renewName = lazy(names, 'renewName')
 export const handOver = lazy(() => import('./names/hand-over.ts'), 'handOver')
 export const transferName = lazy(names, 'transferName')
 export type { ChangedName, RenewRequest, TransferRequest } from './names/change-name.ts'
 export type { HandOver } from './names/hand-over.ts'
+export type { ProvenName } from './names/prove-name.ts'
+export type { RegisterRequest } from './names/register-name.ts'
+export type { SetNameRequest } from './names/set-name.ts'
 export type { FileChange } from './publish/compare-versions.ts'
 export type { SwitchedVersion } from './publish/promote-or-rollback.ts'
 export type { SiteHistory, VersionRequest } from './publish/site-versions.ts'
@@ -118,6 +124,7 @@ export const inviteMember = lazy(team, 'inviteMember')
 export const revokeInvitation = lazy(team, 'revokeInvitation')
 export const setRole = lazy(team, 'setRole')
 export const assignSite = lazy(() => import('./team/assign-site.ts'), 'assignSite')
+export const convertNetwork = lazy(() => import('./team/convert.ts'), 'convertNetwork')
 export const listChanges = lazy(team, 'listChanges')
 const removal = () => import('./team/removal-requests.ts')
 export const previewRemoval = lazy(removal, 'previewRemoval')
@@ -136,6 +143,7 @@ export type { KeyFilter, KeyList } from './keys/list-keys.ts'
 export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
 export type { AssignedSite, AssignRequest } from './team/assign-site.ts'
+export type { ConvertedNetwork, ConvertRequest } from './team/convert.ts'
 export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
 export type {
@@ -200,6 +208,7 @@ export type { ListedSecret, SecretRequest, SetSecretsRequest } from './site-secr
 // ## Applications
 
 const volumes = () => import('./applications/volume-archives.ts')
+export const listMachines = lazy(() => import('./applications/machines.ts'), 'listMachines')
 export const readProject = lazy(() => import('./applications/project.ts'), 'readProject')
 export const deployApplication = lazy(
   () => import('./applications/deploy-application.ts'),
@@ -215,6 +224,7 @@ export type { ApplicationResponse } from '../base/api/hosting.ts'
 export type { RunningApplication } from './applications/await-application.ts'
 export type { DeployedApplication, DeployRequest } from './applications/deploy-application.ts'
 export type { MachineRequest } from './applications/machine-access.ts'
+export type { MachinesRequest, OfferedMachine } from './applications/machines.ts'
 export type { ControlRequest, OrderResult } from './applications/order-services.ts'
 export type { Project } from './applications/project.ts'
 export type { CommandRequest, CommandResult } from './applications/run-command.ts'
@@ -264,7 +274,12 @@ export const addSecondary = lazy(transfers, 'addSecondary')
 export const removeSecondary = lazy(transfers, 'removeSecondary')
 export const setPrimary = lazy(transfers, 'setPrimary')
 export const removePrimary = lazy(transfers, 'removePrimary')
-export type { DnsKey, DnsKeyRequest, NewDnsKey, NewDnsKeyRequest } from './domains/dns-key-requests.ts'
+export type {
+  DescribedDnsKey,
+  DnsKeyRequest,
+  NewDnsKey,
+  NewDnsKeyRequest,
+} from './domains/dns-key-requests.ts'
 export type { SigningRecords } from './domains/prepare-signing.ts'
 export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
 export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'
@@ -294,6 +309,19 @@ export const stopFollowing = lazy(following, 'stopFollowing')
 export const makePinningKey = lazy(following, 'makePinningKey')
 export type { NewPinningKey, SourceRequest, SourceState } from './publish/follow-requests.ts'
 export type { EdgeState, Followed } from './publish/follow-source.ts'
+
+// ## Teams on open networks
+
+const openTeams = () => import('./team/open-team-requests.ts')
+export const createTeam = lazy(openTeams, 'createTeam')
+export const makeJoinCode = lazy(openTeams, 'makeJoinCode')
+export const listTeamMembers = lazy(openTeams, 'listTeamMembers')
+export const addToTeam = lazy(openTeams, 'addToTeam')
+export const setTeamRole = lazy(openTeams, 'setTeamRole')
+export const removeFromTeam = lazy(openTeams, 'removeFromTeam')
+export const moveToTeam = lazy(() => import('./team/move-to-team.ts'), 'moveToTeam')
+export type { MovedSite, MoveRequest } from './team/move-to-team.ts'
+export type { ChangedTeam, GrantRequest, OpenTeamMember, TeamRequest } from './team/open-team-requests.ts'
 
 // ## Payments on open networks
 

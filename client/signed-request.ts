@@ -2,6 +2,7 @@
 
 import { Fault } from '../base/fault.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
+import { readWalletAddress } from '../registry-contract/io/wallet/wallet-file.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
 import type { Ask, ConsentQuestion } from './question.ts'
@@ -37,6 +38,12 @@ export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposa
   const { PrivateEdges } = await import('./io/private-edges.ts')
   const channel = stack.use(await PrivateEdges.open(chain))
   return { wallet, ...(await channel.wayTo(network.edges, onWarning)) }
+}
+
+/** Needs no passphrase if the wallet file states its address. Faults: wallet/*. */
+export async function signerAddress({ openWallet }: SignedRequest, chain: OpenChain): Promise<string> {
+  const stated = openWallet ? undefined : await readWalletAddress(chain.walletFile)
+  return stated ?? (await chain.openWallet()).address
 }
 
 /** Fault input/declined. */

@@ -1,20 +1,8 @@
-// The last step of commands that take rights away.
+// The warning of commands that take rights away, if an edge has not confirmed that.
 
 import { listed } from '../../base/text/counted.ts'
-import { type AppliedChange, confirmAtEdges } from '../../client/await-access-change.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
-import { createTerminal, quiet } from '../terminal.ts'
-
-/** Returns the addresses of the edges that did not confirm, and warns of them on standard error. */
-export async function confirmAccessChange(
-  chain: OpenChain,
-  block: number,
-  { json }: { readonly json: boolean },
-): Promise<string[]> {
-  const applied = await confirmAtEdges(chain, block, json ? quiet : createTerminal())
-  warnOfLateEdges(applied)
-  return [...applied.unconfirmedEdges]
-}
+import type { AppliedChange } from '../../client/await-access-change.ts'
+import { createTerminal } from '../terminal.ts'
 
 export function warnOfLateEdges({ block, unconfirmedEdges: late = [] }: Partial<AppliedChange>): void {
   if (late.length > 0)

@@ -2,10 +2,11 @@
 
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { sizeText } from '../../base/bytes.ts'
-import { readMachines } from '../../client/applications/machines.ts'
-import { mbitOf, misfit, monthlyPrice } from '../../services/hosting/placement.ts'
+import { listMachines } from '../../client/applications/machines.ts'
+import { durationText } from '../../client/duration-text.ts'
+import { mbitOf } from '../../services/hosting/placement.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
-import { createTerminal, durationText, printJson } from '../terminal.ts'
+import { createTerminal, printJson } from '../terminal.ts'
 
 interface MachinesOptions extends NetworkOptions {
   cpu: number
@@ -28,13 +29,7 @@ export async function machines(options: MachinesOptions): Promise<void> {
     bytesPerS: options.bandwidth && 125_000 * options.bandwidth,
     architecture: options.arch,
   }
-  const isAsked = needs.processors > 0 || needs.memoryBytes > 0
-  const found = (await readMachines(network, needs, options.near, true)).map(machine => {
-    const { cpu, memoryBytes } = machine
-    const priceInxt = monthlyPrice(machine, isAsked ? needs : { processors: cpu, memoryBytes })
-    const why = misfit(machine, needs)
-    return { ...machine, priceInxt, fits: why === undefined, ...(why !== undefined && { why }) }
-  })
+  const found = await listMachines({ network, ...needs, near: options.near })
   if (options.json) return printJson(found)
   const terminal = createTerminal()
   if (found.length === 0) {

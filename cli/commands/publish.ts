@@ -8,6 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import { durationText } from '../../client/duration-text.ts'
 import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../client/project/project.ts'
@@ -26,14 +27,7 @@ import { skipText } from '../../content/io/scan-folder.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
 import { markFailed } from '../standard-streams.ts'
-import {
-  durationText,
-  noticeTerminal,
-  printJson,
-  printNote,
-  resultTerminal,
-  type Terminal,
-} from '../terminal.ts'
+import { noticeTerminal, printJson, printNote, resultTerminal, type Terminal } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import { printChanges } from './print-file-changes.ts'
 import {

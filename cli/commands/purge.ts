@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
+import { durationText } from '../../client/duration-text.ts'
 import {
   makePurgeKey,
   purgeKeyDaysMax,
@@ -14,7 +15,7 @@ import { type AccountOptions, findNetwork } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { markFailed } from '../standard-streams.ts'
-import { createTerminal, durationText, printJson, printWarning } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 interface PurgeOptions extends AccountOptions {
   readonly json: boolean

@@ -1,11 +1,12 @@
 // `inxt why`: which edges DNS names for a client, and why not others.
 
 import type { WhyResponse } from '../../base/api/edge.ts'
+import { durationText } from '../../client/duration-text.ts'
 import { explainAnswer } from '../../client/explain-answer.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
-import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
+import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 
 interface WhyOptions extends NetworkOptions {
   json: boolean

@@ -3,7 +3,13 @@
 import { hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { byDistance, type Machine, type Needs } from '../../services/hosting/placement.ts'
+import {
+  byDistance,
+  type Machine,
+  misfit,
+  monthlyPrice,
+  type Needs,
+} from '../../services/hosting/placement.ts'
 import type { Network } from '../network-profile.ts'
 
 const timeoutMs = 10_000
@@ -33,4 +39,30 @@ export async function readMachines(
     throw errors[0] ?? new Fault('net/unreachable', 'the network has no edges')
   })
   return [...machines].sort(byDistance)
+}
+
+export interface MachinesRequest extends Partial<Needs> {
+  readonly network: Network
+  /** Sorts by the distance to the edges that store this site. */
+  readonly near?: string | undefined
+}
+
+export interface OfferedMachine extends Machine {
+  /** The monthly price of what is asked for, or else of the whole offer. */
+  readonly priceInxt: number
+  readonly fits: boolean
+  /** The reason for which it does not fit. */
+  readonly why?: string
+}
+
+/** Lists the machines that run applications, and says which of them fit. Fault net/unreachable. */
+export async function listMachines(request: MachinesRequest): Promise<OfferedMachine[]> {
+  const { network, near, ...needs } = { processors: 0, memoryBytes: 0, ...request }
+  const isAsked = needs.processors > 0 || needs.memoryBytes > 0
+  return (await readMachines(network, needs, near, true)).map(machine => {
+    const { cpu, memoryBytes } = machine
+    const priceInxt = monthlyPrice(machine, isAsked ? needs : { processors: cpu, memoryBytes })
+    const why = misfit(machine, needs)
+    return { ...machine, priceInxt, fits: why === undefined, ...(why !== undefined && { why }) }
+  })
 }

@@ -1,12 +1,12 @@
 // The requests of the commands for services to edges.
 
-import { isEdgeFailure } from '../../base/api/response.ts'
 import type { QueryOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { discoveryApi, type ServicesResponse } from '../../services/discovery/api.ts'
 import { recordText } from '../../services/discovery/record-text.ts'
+import { askInTurn } from '../ask-in-turn.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/upload-missing-blocks.ts'
 
@@ -51,15 +51,8 @@ export async function sendRecord(
   isNewName = false,
 ): Promise<number> {
   const body = { records: [recordText(record)] }
-  let failure: unknown = new Fault('net/unreachable', 'the network has no edges')
-  for (const edge of edges) {
-    try {
-      const send = () => callEdge(edge, discoveryApi.register, { body })
-      return (await (isNewName ? whenRegistered(send) : send())).storedBy ?? 0
-    } catch (error) {
-      if (!isEdgeFailure(error)) throw error
-      failure = error
-    }
-  }
-  throw failure
+  return await askInTurn(edges, async edge => {
+    const send = () => callEdge(edge, discoveryApi.register, { body })
+    return (await (isNewName ? whenRegistered(send) : send())).storedBy ?? 0
+  })
 }

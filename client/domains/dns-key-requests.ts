@@ -36,7 +36,7 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly file?: string | undefined
 }
 
-export interface DnsKey {
+export interface DescribedDnsKey {
   readonly name: string
   /** `*` stands for all names, and likewise for all types. */
   readonly names: readonly string[]
@@ -49,7 +49,7 @@ export interface DnsKey {
 }
 
 export interface NewDnsKey extends RecordChange {
-  readonly key: DnsKey
+  readonly key: DescribedDnsKey
   readonly file: string
   readonly tsig: { readonly name: string; readonly algorithm: string }
 }
@@ -113,12 +113,14 @@ function scopeOf(
     : { names: listed(names, text => typedName(text, apex)), types: listed(types, typedType) }
 }
 
-function describe({ name, names, types, boxes }: Grant): DnsKey {
+function describe({ name, names, types, boxes }: Grant): DescribedDnsKey {
   return { name, names, types, isKnownToEdges: boxes.length > 0 }
 }
 
 /** Lists the keys of a domain, without their secrets. Faults: input/invalid, net/unreachable. */
-export async function listDnsKeys(request: DomainRequest): Promise<{ domain: string; keys: DnsKey[] }> {
+export async function listDnsKeys(
+  request: DomainRequest,
+): Promise<{ domain: string; keys: DescribedDnsKey[] }> {
   await using session = await openDomain(request)
   // A request with a key file also works without the chain.
   const makers = await makersOf(session).catch(withoutFault)

@@ -2,6 +2,7 @@
 // there is one, and otherwise by asking for common names.
 
 import { randomBytes } from 'node:crypto'
+import { inTurn } from '../../base/concurrency/in-turn.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
@@ -56,31 +57,26 @@ export async function askServers(
   name: Name,
   type: number,
 ): Promise<Answer> {
-  let failure = new Fault('net/unreachable', 'no name server has an address')
-  for (const { address, port } of servers) {
-    try {
-      const message = await queryDns({ server: address, port, name: nameText(name), type, timeoutMs: 4000 })
-      const rcode = rcodeOf(message)
-      const isOwn = (one: ResourceRecord) =>
-        foldCase(one.name) === name && [type, types.CNAME].includes(one.type)
-      const records = message.answers.filter(isOwn)
-      if ((message.flags & flagBits.AA) !== 0 && (rcode === rcodes.NOERROR || rcode === rcodes.NXDOMAIN))
-        return { records, isAbsent: rcode === rcodes.NXDOMAIN && records.length === 0, referral: [] }
-      const cut = message.authorities.filter(
-        one => one.type === types.NS && isWithin(name, foldCase(one.name)),
-      )
-      const glue = message.additionals.filter(({ data }) => data.kind === 'address')
-      if (rcode === rcodes.NOERROR && cut[0]?.name)
-        return { records: [...cut, ...glue].filter(isOwn), isAbsent: false, referral: [...cut, ...glue] }
-      failure = new Fault('net/unreachable', `${address} answers ${rcodeText(rcode)} for ${nameText(name)}`, {
-        meaning: 'The server does not serve this zone.',
-      })
-    } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
-      failure = error
-    }
-  }
-  throw failure
+  return await inTurn(servers, server => askServer(server, name, type), {
+    isPassedOver: error => isFault(error, 'net/unreachable'),
+    nobody: new Fault('net/unreachable', 'no name server has an address'),
+  })
+}
+
+async function askServer({ address, port }: ListenAddress, name: Name, type: number): Promise<Answer> {
+  const message = await queryDns({ server: address, port, name: nameText(name), type, timeoutMs: 4000 })
+  const rcode = rcodeOf(message)
+  const isOwn = (one: ResourceRecord) => foldCase(one.name) === name && [type, types.CNAME].includes(one.type)
+  const records = message.answers.filter(isOwn)
+  if ((message.flags & flagBits.AA) !== 0 && (rcode === rcodes.NOERROR || rcode === rcodes.NXDOMAIN))
+    return { records, isAbsent: rcode === rcodes.NXDOMAIN && records.length === 0, referral: [] }
+  const cut = message.authorities.filter(one => one.type === types.NS && isWithin(name, foldCase(one.name)))
+  const glue = message.additionals.filter(({ data }) => data.kind === 'address')
+  if (rcode === rcodes.NOERROR && cut[0]?.name)
+    return { records: [...cut, ...glue].filter(isOwn), isAbsent: false, referral: [...cut, ...glue] }
+  throw new Fault('net/unreachable', `${address} answers ${rcodeText(rcode)} for ${nameText(name)}`, {
+    meaning: 'The server does not serve this zone.',
+  })
 }
 
 /** Runs `action` for all items, a few at a time. */

@@ -1,10 +1,9 @@
 // The deposit from which the owner of sites pays the edges of an open network, and the terms on which they may bill it.
 
 import { Fault } from '../../base/fault.ts'
-import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
+import { labelOf, type SignedRequest, signerAddress, withWallet } from '../signed-request.ts'
 import { payingTeam } from '../team/change-open-team.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type AccountState, overviewOf } from './account-overview.ts'
@@ -42,11 +41,9 @@ export async function readAccount(
   request: SignedRequest & { readonly address?: string | undefined },
 ): Promise<AccountState> {
   await using chain = await openChainOf(request, request.network.edges)
-  // The address in a wallet file needs no passphrase.
-  const inFile = async () => (request.openWallet ? undefined : readWalletAddress(chain.walletFile))
   const payer =
     request.address === undefined
-      ? ((await inFile()) ?? (await chain.openWallet()).address)
+      ? await signerAddress(request, chain)
       : requireAddress(request.address, 'an address')
   return await overviewOf(await OwnerAccount.read(chain, payer.toLowerCase()))
 }

@@ -3,8 +3,10 @@
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
+import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { createSteps } from '../progress.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
 import {
   findMember,
   type ListedMember,
@@ -42,16 +44,29 @@ export async function planConversion(
   return { change, members: converted }
 }
 
-/** Returns the block, or undefined if nothing had to be changed. Faults as above. */
-export async function convertNetwork(
-  chain: TeamChain,
-  wallet: Wallet,
-  { change }: Conversion,
-): Promise<number | undefined> {
-  if (change === undefined) return undefined
-  // An edge may have joined while the operator read the plan.
-  await requireNewEdges(chain)
-  return (await wallet.send(teamCall(change))).blockNumber
+export interface ConvertRequest extends SignedRequest {
+  /** The names or accounts of the members who become administrators. */
+  readonly administrators: readonly string[]
+  /** Receives the members with their future rights. The conversion cannot be undone. */
+  readonly approve: (members: readonly ListedMember[]) => Promise<boolean>
+}
+
+export interface ConvertedNetwork extends Pick<Conversion, 'members'> {
+  /** It is undefined if the network was a team already. */
+  readonly applied: AppliedChange | undefined
+}
+
+/** Makes a team of a network of release 0.3.0. The sequencer signs. Faults: access/denied, edge/failed, input/*. */
+export function convertNetwork(request: ConvertRequest): Promise<ConvertedNetwork> {
+  return withWallet(request, async (chain, wallet) => {
+    const { change, members } = await planConversion(chain, wallet.address, request.administrators)
+    if (change === undefined) return { members, applied: undefined }
+    if (!(await request.approve(members))) throw new Fault('input/declined', 'Nothing was changed.')
+    // An edge may have joined while the operator read the plan.
+    await requireNewEdges(chain)
+    const { blockNumber } = await wallet.send(teamCall(change))
+    return { members, applied: await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress)) }
+  })
 }
 
 async function requireNewEdges(chain: TeamChain): Promise<void> {

@@ -86,6 +86,21 @@ describe('the library', () => {
     assert.equal((await inxt.readFollowing({ network, site })).source, null)
   })
 
+  test('a second name points to the content of the site', async () => {
+    const { record, proof } = await inxt.proveName({ network, site })
+    assert.equal(proof, 'verified')
+    const request = { network, site: 'mirror' }
+    assert.equal((await inxt.registerName(request)).contenthash, '0x')
+    assert.equal(
+      (await inxt.setName({ ...request, content: record.contenthash })).contenthash,
+      record.contenthash,
+    )
+  })
+
+  test('a network without hosting offers no machine', async () => {
+    assert.deepEqual(await inxt.listMachines({ network }), [])
+  })
+
   test('a domain is signed and unsigned', async () => {
     const request = { network, domain, roots: team.rootAddress }
     await inxt.claimDomain({ ...request, site })

@@ -4,9 +4,10 @@ import type { ApplicationResponse } from '../../../base/api/hosting.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
+import { durationText } from '../../../client/duration-text.ts'
 import { tooFew } from '../../../services/hosting/hosted-application.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
-import { createTerminal, durationText, printJson, type Terminal } from '../../terminal.ts'
+import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
 const exitsMax = 10
 

@@ -3,7 +3,7 @@
 import {
   adoptDnsKey,
   createDnsKey,
-  type DnsKey,
+  type DescribedDnsKey,
   listDnsKeys,
   revokeDnsKey,
 } from '../../../client/domains/dns-key-requests.ts'
@@ -42,7 +42,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
     terminal.line('  The admitted edges know its secret, so they can make these changes too.')
 }
 
-function scopeText({ names, types }: DnsKey): string {
+function scopeText({ names, types }: DescribedDnsKey): string {
   if (names.length === 0) return 'nothing'
   const kinds = types.includes('*') ? 'all records' : `${types.join(', ')} records`
   return `${kinds} of ${names.includes('*') ? 'all names' : names.join(', ')}`

@@ -1,37 +1,20 @@
 // `inxt name show`: shows the record of a name on chain, its history, and the result of its storage proof.
-//
-// The record and the proof are read at the same block, whose hash a majority of the endpoints confirms. `failed`
-// means that an endpoint's answer differs from its own proof.
 
-import { Fault, isFault } from '../../../base/fault.ts'
+import { type Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { dayText } from '../../../client/names/change-name.ts'
+import { type ProvenName, prove } from '../../../client/names/prove-name.ts'
 import { cidOf, followsText } from '../../../client/publish/point-name.ts'
 import { changeBlocksOf } from '../../../client/registry-from-edges.ts'
 import { readRights, type SiteRights } from '../../../client/rights.ts'
-import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { type NameChange, nameHistory } from '../../../registry-contract/io/name-history.ts'
-import { readName } from '../../../registry-contract/io/read-name.ts'
-import { proveByAny } from '../../../registry-contract/io/request-proof.ts'
 import { zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { childNode } from '../../../registry-contract/names/label.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
-import type { NameRecord } from '../../../registry-contract/proofs/storage-layout.ts'
-import { createQuorumHeaders } from '../../../registry-contract/sync/header-sources.ts'
 import { reservedLabels } from '../../../resolver/zone/suffix-zone.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
-
-type Proof = 'verified' | 'failed' | 'unavailable'
-
-interface Proven {
-  readonly record: NameRecord
-  readonly proof: Proof
-  /** It says why the proof failed or is not available. */
-  readonly why: string
-  readonly block: number | undefined
-}
 
 /** Maximum number of printed changes. */
 const changesShown = 20
@@ -73,39 +56,10 @@ export async function nameShow(typed: string, options: AccountOptions & { json: 
   if (unread !== undefined) terminal.line(`  The earlier changes are not shown: ${unread.message}\n`)
 }
 
-/** The record at the block that the endpoints agree on, and the result of its proof. */
-async function prove(chain: OpenChain, label: string): Promise<Proven> {
-  const { reader, addresses, endpoints } = chain
-  const { address: registry, codeHash } = addresses.contracts.NameRegistry
-  const target = { registry, codeHash, node: childNode(addresses.suffixNode, label) }
-  // People want the present state, so this is the newest block that most endpoints have, not a final one.
-  const headers = createQuorumHeaders({ endpoints, depth: 0 })
-  let block: number | undefined
-  try {
-    const header = await headers.newest(realClock.now())
-    block = header.number
-    const record = await readName(reader, addresses, label, block)
-    const proven = await proveByAny(endpoints, header.bytes, target)
-    const differing = differences(record, proven.record)
-    if (differing.length === 0) return { record, proof: 'verified', why: '', block }
-    const why = `the endpoint's answer and its proof differ in ${differing.join(', ')}`
-    return { record: proven.record, proof: 'failed', why, block }
-  } catch (error) {
-    if (!(error instanceof Fault)) throw error
-    const record = await readName(reader, addresses, label)
-    const proof = isFault(error, 'proof/invalid') ? 'failed' : 'unavailable'
-    return { record, proof, why: error.message, block }
-  }
-}
-
-function differences(reported: NameRecord, proven: NameRecord): string[] {
-  return (Object.keys(reported) as (keyof NameRecord)[]).filter(field => reported[field] !== proven[field])
-}
-
 function print(
   terminal: Terminal,
   name: NormalizedLabel,
-  shown: Proven,
+  shown: ProvenName,
   changes: readonly NameChange[],
   now: number,
   { roster, nameOf }: SiteRights,

@@ -1,7 +1,7 @@
 // Chooses who signs a change of the members: the edge of this server, or the member whose machine this is.
 
 import { accessSync, constants } from 'node:fs'
-import { type SignedRequest, withWallet } from '../../../client/signed-request.ts'
+import type { SignedRequest } from '../../../client/signed-request.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
@@ -27,15 +27,6 @@ export async function administrator(
   const edge = isOwnEdgeMeant(options) ? await ownSettings(options) : undefined
   const account = edge ? { ...edgeAccount(edge.data, edge.settings), json: options.json } : options
   return { request: await chainRequestFor(account), settings: edge?.settings }
-}
-
-/** Faults: those of `administrator`, chain/*, wallet/*. */
-export async function administer<T>(
-  options: AdministrationOptions,
-  action: (administration: Administration) => Promise<T>,
-): Promise<T> {
-  const { request, settings } = await administrator(options)
-  return withWallet(request, (chain, wallet) => action({ chain, wallet, settings }))
 }
 
 function isOwnEdgeMeant({ network, wallet, data, config }: AdministrationOptions): boolean {

@@ -1,10 +1,10 @@
 // `inxt network convert`: makes a team of a private network that release 0.3.0 has founded.
 
-import { convertNetwork, planConversion } from '../../../client/team/convert.ts'
+import { convertNetwork } from '../../../client/team/convert.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { confirmAccessChange } from '../confirm-access-change.ts'
-import { administer } from './administration.ts'
+import { warnOfLateEdges } from '../confirm-access-change.ts'
+import { administrator } from './administration.ts'
 import type { OwnEdgeOptions } from './own-edge.ts'
 import { sitesText } from './role-text.ts'
 
@@ -17,10 +17,11 @@ const widening = [
 export async function networkConvert(
   options: OwnEdgeOptions & { administrator: string[]; yes: boolean },
 ): Promise<void> {
-  await administer(options, async ({ chain, wallet }) => {
-    const plan = await planConversion(chain, wallet.address, options.administrator)
-    const { members } = plan
-    if (plan.change !== undefined) {
+  const { request } = await administrator(options)
+  const { members, applied } = await convertNetwork({
+    ...request,
+    administrators: options.administrator,
+    async approve(members) {
       // Standard error has the question, so that it also appears with --json.
       const { line, table } = createTerminal(process.stderr)
       line('\n  Sites, domains and their data will belong to the team. Its members will have these rights:\n')
@@ -33,12 +34,13 @@ export async function networkConvert(
       line('  Commands of release 0.3.0 can no longer read versions with access rules.')
       line('  This cannot be undone, and no edge can return to release 0.3.0 or join with it.\n')
       await requireConsent(options.yes)
-    }
-    const block = await convertNetwork(chain, wallet, plan)
-    const isChanged = block !== undefined
-    const unconfirmedEdges = isChanged ? await confirmAccessChange(chain, block, options) : []
-    if (options.json) return printJson({ isChanged, members, unconfirmedEdges })
-    const outcome = isChanged ? 'is a team now.' : 'is a team already. Nothing was changed.'
-    createTerminal().line(`\n  ${chain.addresses.suffix} ${outcome}\n  ${widening}\n`)
+      return true
+    },
   })
+  warnOfLateEdges(applied ?? {})
+  const isChanged = applied !== undefined
+  const unconfirmedEdges = applied?.unconfirmedEdges ?? []
+  if (options.json) return printJson({ isChanged, members, unconfirmedEdges })
+  const outcome = isChanged ? 'is a team now.' : 'is a team already. Nothing was changed.'
+  createTerminal().line(`\n  ${request.network.suffix} ${outcome}\n  ${widening}\n`)
 }

@@ -5,11 +5,12 @@ import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { type ResolverStatus, resolverApi } from '../../../base/resolver-api.ts'
+import { durationText } from '../../../client/duration-text.ts'
 import { parseType } from '../../../resolver/wire/codes.ts'
 import { choosePassphrase } from '../../passphrase-prompt.ts'
 import { printChecks } from '../../print-checks.ts'
 import { markFailed } from '../../standard-streams.ts'
-import { createTerminal, durationText, printJson } from '../../terminal.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
 import { listText } from './list-text.ts'
 
 export interface ControlOptions {

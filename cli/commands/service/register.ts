@@ -28,6 +28,7 @@ import {
   readerQuery,
   type ServiceKind,
 } from '../../../client/discovery/registrar.ts'
+import { durationText } from '../../../client/duration-text.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { encodeText, registrationKey } from '../../../overlay/records/dns-sd-registration.ts'
@@ -37,14 +38,7 @@ import { domainBelow } from '../../../services/discovery/instance.ts'
 import { probe } from '../../../services/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
-import {
-  createTerminal,
-  durationText,
-  printJson,
-  printWarning,
-  quiet,
-  type Terminal,
-} from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
 import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
 

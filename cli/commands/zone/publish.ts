@@ -5,6 +5,7 @@ import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { timeText } from '../../../client/domains/zone-keys.ts'
+import { durationText } from '../../../client/duration-text.ts'
 import { type SiteRequest, siteOf } from '../../../client/site-request.ts'
 import {
   keepZoneFile,
@@ -15,14 +16,7 @@ import {
 import type { SignedZone } from '../../../client/zone-files/sign-zone-file.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
-import {
-  createTerminal,
-  durationText,
-  printFault,
-  printJson,
-  resultTerminal,
-  type Terminal,
-} from '../../terminal.ts'
+import { createTerminal, printFault, printJson, resultTerminal, type Terminal } from '../../terminal.ts'
 import { printDifference } from '../dns/session.ts'
 import { keyPassphrasesOf, printParentRecords } from './key-output.ts'
 import type { SignOptions } from './zone.ts'

@@ -1,8 +1,8 @@
-// Converts between the content identifiers of the command line and the contenthash of the chain (EIP-1577).
+// Converts a typed content identifier to the contenthash of the chain (EIP-1577).
 
-import { toHex } from '../../../base/bytes.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
-import { encodeContenthash, parseCid } from '../../../content/dag/cid.ts'
+import { toHex } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { encodeContenthash, parseCid } from '../../content/dag/cid.ts'
 
 /** `none`, a CID, `/ipfs/…`, `ipfs://…`, or EIP-1577 as 0x and hexadecimal. Faults input/invalid, content/*. */
 export function hashOf(text: string, flag: string): string {
