@@ -36,7 +36,7 @@ if (!existsSync(join(terraformFolder, 'plugins'))) {
   ])
 }
 
-/** Describes 200 records, whose data depend on `version`. The provider keeps its default timeouts. */
+/** Describes 200 records, whose data depend on `version`. */
 function terraformConfig(nameServer: string, secret: string, version: number): string {
   const key = { key_name: 'terraform.example.com.', key_algorithm: 'hmac-sha256', key_secret: secret }
   const fifty = (prefix: string, data: object) => ({
