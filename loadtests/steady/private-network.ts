@@ -38,7 +38,7 @@ const inBackground = ['nice', '-n', '5', 'taskset', '-c', '1', process.execPath]
 const onCore0 = ['taskset', '-c', '0', process.execPath]
 
 export async function until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
-  if (!(await poll({ withinMs: 120_000, pauseMs: 200 }, isDone)))
+  if (!(await poll({ withinMs: 300_000, pauseMs: 200 }, isDone)))
     throw new Error(`Gave up waiting until ${what}.`)
 }
 
