@@ -313,13 +313,13 @@ test('an upload keeps few blocks waiting for a slow disk, and reports a write th
   let [writing, most] = [0, 0]
   const slow = t.mock.method(edge.store, 'put', async (block: Block) => {
     most = Math.max(most, ++writing)
-    for (let turn = 0; turn < 1000; turn++) await new Promise(setImmediate)
+    for (let turn = 0; turn < 500; turn++) await new Promise(setImmediate)
     writing--
     return put(block)
   })
   const upload = (): Promise<unknown> => edge.post(publisherApi.blocks, 'shop', blocks[0]!.cid, car)
   assert.deepEqual(await upload(), { stored: 300 })
-  assert.deepEqual([writing, most], [0, 64])
+  assert.deepEqual([writing, most], [0, 256])
   slow.mock.mockImplementationOnce(() => Promise.reject(new Fault('store/full', 'no space')))
   await assert.rejects(upload(), { code: 'store/full' })
 })

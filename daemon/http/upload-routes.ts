@@ -41,8 +41,8 @@ export interface UploadsOptions extends GrantCheckOptions {
 /** Roots of one name that are fetched at once: a site and its zone. */
 const fetchesMax = 2
 
-/** An upload writes this much at a time. Blocks that wait longer outlive the young generation, and lengthen its pauses. */
-const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 64]
+/** An upload writes two messages of the block writer at a time. More would lengthen the collections of garbage. */
+const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 256]
 
 function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): GrantCheck {
   return {
