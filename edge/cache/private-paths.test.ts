@@ -28,6 +28,7 @@ test('requests below a private path wait for nobody, until a response there can 
   assert.equal(await burst('/media/public'), 1)
   assert.equal(await burst('/api/public/1'), 5)
   assert.equal(await burst('/api/public/1'), 0)
+  for (let i = 0; i < 300; i++) await burst(`/invented-${i}`)
   await visitPrivately()
   assert.equal(await burst('/api/public/2'), 1)
 })

@@ -29,7 +29,8 @@ export class PrivatePaths {
 
   #set(segment: string, count: number | 'mixed'): void {
     if (segment.length > charactersMax) return
-    if (this.#counts.size >= segmentsMax && !this.#counts.has(segment)) this.#counts.clear()
+    // A full table learns no further segment, whose requests are then coalesced as usual.
+    if (this.#counts.size >= segmentsMax && !this.#counts.has(segment)) return
     this.#counts.set(detachedString(segment), count)
   }
 }

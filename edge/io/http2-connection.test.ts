@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { afterEach, describe, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
+import { createMeter } from '../../base/meter.ts'
 import { frame, frameTypes, integers, preface, settings, settingsFrame } from '../http2/frames.ts'
 import { Encoder } from '../http2/hpack.ts'
 import { createTestIngress } from '../transcripts/testing-sites.ts'
+import { clientOf, createServerContext } from './client-limits.ts'
+import { defaultLimits } from './http-limits.ts'
+import { Http2Connection } from './http2-connection.ts'
 import { bigContent, dial, ingressOf, start, stopAll } from './testing-server.ts'
 
 afterEach(stopAll)
@@ -35,6 +42,38 @@ describe('HTTP/2 connections', () => {
     await state.closed
     assert.ok(state.sent < big, `${state.sent} bytes were pulled`)
     assert.ok((counts()['http.slow'] ?? 0) >= 1)
+  })
+
+  test('requests that arrive within one turn get no more unsent responses than the limit', async () => {
+    const response = {
+      status: 304,
+      fields: [['ETag', 'x'.repeat(2000)] as const],
+      body: undefined,
+      sizeBytes: 0,
+    }
+    const context = createServerContext({
+      ingress: () => response,
+      log: console as never,
+      meter: createMeter(),
+      limits: defaultLimits,
+      clock: realClock,
+    })
+    const unread = new Duplex({ read() {}, write() {} })
+    const socket = Object.assign(unread, { destroySoon() {} }) as Socket
+    new Http2Connection(
+      context,
+      socket,
+      clientOf(context, { address: '127.0.0.1', isForwarder: false }, true),
+    )
+    socket.emit('data', Buffer.concat([preface, settingsFrame({})]))
+    for (let id = 1; id < 4000 && !socket.isPaused(); id += 2)
+      socket.emit('data', frame(frameTypes.headers, 5, id, fields))
+    await setImmediate()
+    assert.ok(
+      socket.writableLength > 2000 && socket.writableLength < 1024 * 1024,
+      `${socket.writableLength} bytes`,
+    )
+    socket.destroy()
   })
 
   test('a body in memory becomes frames only as fast as the socket accepts them', async () => {

@@ -34,6 +34,8 @@ const sharedPartBytes = 64 * 1024
 const togetherBytesMax = joinedBytesMax - 16 * 1024
 /** With this many unsent bytes, the client does not read. Then the server does not read either. */
 const unsentBytesMax = 1024 * 1024
+/** Only a write shows whether the client reads, so there is one after this many received bytes. */
+const unansweredBytesMax = 4096
 
 interface Request {
   readonly exchange: Exchange
@@ -55,6 +57,7 @@ export class Http2Connection implements HttpConnection {
   readonly #requests = new StreamTable<Request>()
   #requestCount = 0
   #bodyBytes = 0
+  #unansweredBytes = 0
   readonly #endsAt: number
   #isFlushing = false
   #isDraining = false
@@ -115,7 +118,8 @@ export class Http2Connection implements HttpConnection {
   #receive(bytes: Buffer): void {
     for (const event of this.#session.receive(bytes, this.#context.clock.now())) this.#handle(event)
     // TLS reports each record by itself, and responses that waited for the window continue after this call.
-    this.#flush()
+    if ((this.#unansweredBytes += bytes.length) > unansweredBytesMax) this.#write()
+    else this.#flush()
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.pause()
   }
 
@@ -353,6 +357,7 @@ export class Http2Connection implements HttpConnection {
 
   #write(): void {
     const frames = this.#session.takeFrames()
+    this.#unansweredBytes = 0
     if (this.#socket.destroyed) return
     if (frames.length > 0) writeParts(this.#socket, frames)
     if (this.#session.error !== undefined) {

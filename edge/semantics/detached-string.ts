@@ -1,6 +1,6 @@
 // Copies a string so that it does not retain its parent.
 //
-// V8 slices strings without copying. A 12-character name cut from a request head would keep the whole head (up to 16
+// V8 slices strings without copying. A 16-character name cut from a request head would keep the whole head (up to 16
 // KiB) in memory, a thousand times its size. Everything that outlives the request is therefore copied.
 
 /** V8 copies shorter slices by itself. */
