@@ -292,7 +292,7 @@ export const keepZoneFile = lazy(zoneFiles, 'keepZoneFile')
 export const signZoneFile = lazy(() => import('./zone-files/sign-zone-file.ts'), 'signZoneFile')
 export const checkZoneFile = lazy(() => import('./zone-files/check-zone-file.ts'), 'checkZoneFile')
 const keysOfZones = () => import('./zone-files/key-requests.ts')
-export const zoneKeys = lazy(keysOfZones, 'zoneKeys')
+export const prepareZoneKeys = lazy(keysOfZones, 'prepareZoneKeys')
 export const rollZoneKey = lazy(keysOfZones, 'rollZoneKey')
 export type { CheckedZone } from './zone-files/check-zone-file.ts'
 export type { ZoneKeyRequest } from './zone-files/key-folder.ts'
@@ -315,9 +315,9 @@ export type { EdgeState, Followed } from './publish/follow-source.ts'
 const openTeams = () => import('./team/open-team-requests.ts')
 export const createTeam = lazy(openTeams, 'createTeam')
 export const makeJoinCode = lazy(openTeams, 'makeJoinCode')
-export const listTeamMembers = lazy(openTeams, 'listTeamMembers')
+export const listOpenTeamMembers = lazy(openTeams, 'listOpenTeamMembers')
 export const addToTeam = lazy(openTeams, 'addToTeam')
-export const setTeamRole = lazy(openTeams, 'setTeamRole')
+export const setOpenTeamRole = lazy(openTeams, 'setOpenTeamRole')
 export const removeFromTeam = lazy(openTeams, 'removeFromTeam')
 export const moveToTeam = lazy(() => import('./team/move-to-team.ts'), 'moveToTeam')
 export type { MovedSite, MoveRequest } from './team/move-to-team.ts'

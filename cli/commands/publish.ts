@@ -18,6 +18,7 @@ import {
   planPrepared,
   previewPrepared,
   publishPrepared,
+  requireClearChoice,
 } from '../../client/publish/prepared-site.ts'
 import type { Publication } from '../../client/publish/publish.ts'
 import { type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
@@ -155,16 +156,10 @@ export async function publish(
 ): Promise<void> {
   const startedAt = performance.now()
   const { encrypt, notes, builtFor, ...site } = await siteOf(typedFolder, typedName, options)
-  if (encrypt && options.makePublic)
-    throw new Fault(
-      'input/invalid',
-      `--make-public contradicts ${options.encrypt ? '--encrypt' : '"encrypt" in inxt.json'}`,
-    )
+  if (encrypt && !options.encrypt && options.makePublic)
+    throw new Fault('input/invalid', '--make-public contradicts "encrypt" in inxt.json')
+  requireClearChoice({ ...options, encrypt })
   const { hidden, include, newKey, publicCode, readerPassphraseFile } = options
-  if (!encrypt && (newKey || readerPassphraseFile !== undefined)) {
-    const option = newKey ? '--new-key' : '--reader-passphrase-file'
-    throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
-  }
   const network = await findEdges(options)
   // V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files.
   setFlagsFromString('--semi-space-growth-factor=1')

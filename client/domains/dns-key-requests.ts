@@ -22,9 +22,9 @@ export interface DnsKeyRequest extends DomainRequest {
 }
 
 export interface NewDnsKeyRequest extends DnsKeyRequest {
-  /** The key changes only records with these names. The default is all. */
+  /** The key changes only records with these names. Without any, it changes all. */
   readonly names?: readonly string[]
-  /** The key changes only records of these types. The default is all. */
+  /** The key changes only records of these types. Without any, it changes all. */
   readonly types?: readonly string[]
   /** The key changes nothing, and serves for zone transfers. */
   readonly isReadOnly?: boolean

@@ -1,5 +1,6 @@
 // Publishes, previews or plans a site whose files are ready: encrypted on request, and otherwise with its migrations.
 
+import { Fault } from '../../base/fault.ts'
 import { withMigrations } from '../databases/migrate-first.ts'
 import { readerLinks } from '../encryption/site-key.ts'
 import { rememberPreview } from '../io/preview-list.ts'
@@ -61,12 +62,21 @@ export function planPrepared(site: PreparedSite, isPreview: boolean): Promise<Pu
   return withFinalFolder(site, isPreview, request => planPublication(request, !isPreview))
 }
 
+/** Throws `input/invalid` if a site would be public although an option asks for a key, or the other way round. */
+export function requireClearChoice(site: SiteChoices & Pick<PublishRequest, 'newKey' | 'makePublic'>): void {
+  if (site.encrypt && site.makePublic) throw new Fault('input/invalid', '--make-public contradicts --encrypt')
+  if (site.encrypt || !(site.newKey || site.readerPassphraseFile !== undefined)) return
+  const option = site.newKey ? '--new-key' : '--reader-passphrase-file'
+  throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
+}
+
 async function withFinalFolder<Result>(
   site: PreparedSite,
   isPreview: boolean,
   run: (request: PublishRequest) => Promise<Result>,
 ): Promise<Result> {
   const { onNote } = site
+  requireClearChoice(site)
   if (!site.encrypt)
     return site.skipsMigrations || site.imported
       ? run(site)

@@ -1,5 +1,6 @@
 // Publishes a folder as `inxt publish` does with a folder that needs no build.
 
+import { Fault } from '../../base/fault.ts'
 import { createSteps } from '../progress.ts'
 import { environmentOf, prepareFolder } from '../project/folder-request.ts'
 import { Project } from '../project/project.ts'
@@ -52,6 +53,10 @@ export async function publishFromIpfs(
   name: string,
   options: SignedRequest & ImportOptions,
 ): Promise<Publication> {
+  // Programs share their options between calls, whatever the types say.
+  const { encrypt, readerPassphraseFile } = options as SiteChoices
+  if (encrypt || readerPassphraseFile !== undefined)
+    throw new Fault('input/invalid', 'Encryption would change the CID: publish the folder.')
   const { importFromIpfs } = await import('./import-site.ts')
   await using stack = new AsyncDisposableStack()
   const imported = await importFromIpfs(

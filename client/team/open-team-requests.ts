@@ -34,7 +34,7 @@ export interface TeamRequest extends SignedRequest {
 
 export interface GrantRequest extends TeamRequest {
   readonly role: TeamRole
-  /** The default is all sites. */
+  /** Without any, the role is for all sites. */
   readonly sites?: readonly string[]
 }
 
@@ -80,7 +80,9 @@ export async function addToTeam(
 }
 
 /** Replaces the role and the sites of a member. Faults as `addToTeam`. */
-export async function setTeamRole(request: GrantRequest & { readonly member: string }): Promise<ChangedTeam> {
+export async function setOpenTeamRole(
+  request: GrantRequest & { readonly member: string },
+): Promise<ChangedTeam> {
   const { role } = request
   const grant = await grantOf(role, request.sites)
   return await change(request, access => {
@@ -124,7 +126,7 @@ export async function removeFromTeam(
 }
 
 /** Lists the members of a team, or else of all teams of the signer. Faults: input/invalid, chain/*. */
-export async function listTeamMembers(
+export async function listOpenTeamMembers(
   request: SignedRequest & { readonly team?: string | undefined },
 ): Promise<OpenTeamMember[]> {
   await using chain = await openChainOf(request, request.network.edges)

@@ -39,7 +39,7 @@ export interface ZoneKeyList extends ParentRecords {
 }
 
 /** Returns the keys of a zone, after it has made or advanced them on request. Faults: input/invalid, config/*. */
-export async function zoneKeys(request: ZoneKeysRequest): Promise<ZoneKeyList> {
+export async function prepareZoneKeys(request: ZoneKeysRequest): Promise<ZoneKeyList> {
   await using session = await openZoneKeys(request)
   return await listOf(session, await ringFor(session, request))
 }

@@ -4,11 +4,11 @@
 // has to be done.
 
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { fileLimits, readTextFile, readWholeFile } from '../../base/io/file.ts'
+import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { addressTypes } from '../../resolver/dnssec/presigned-addresses.ts'
 import { decodePresignedAddresses } from '../../resolver/dnssec/presigned-addresses-codec.ts'
@@ -100,10 +100,30 @@ export async function keepZoneFile(
   await using session = await openSession(request)
   const why = request.asIs ? undefined : await reasonToSign(session, request)
   const target = await targetOf(session, request)
-  if (target.isUnreadable) await useOwnCopy(session, request, target)
+  const { isUnreadable } = target
+  if (isUnreadable) await useOwnCopy(session, request, target)
   else if (why === undefined && (await rootOfFiles(filesOf(request))) === target.root) return undefined
   request.onReason?.(why ?? 'this version is not published')
-  return await publish(session, request, target, why !== undefined)
+  const run = () => publish(session, request, target, why !== undefined)
+  return await (isUnreadable && why !== undefined ? restoreOnFailure(filesOf(request), run) : run())
+}
+
+/** Signing replaces the copy that the next run needs for its comparison. Its date tells whether to sign again. */
+async function restoreOnFailure<Result>(
+  { zone, places }: ZoneFiles,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  const paths = [zone, places ?? []].flat().filter(existsSync)
+  const copies = await Promise.all(
+    paths.map(async path => ({ path, stats: await stat(path), bytes: await readFile(path) })),
+  )
+  return run().catch(async error => {
+    for (const { path, stats, bytes } of copies) {
+      await writeWhole(path, bytes)
+      await utimes(path, stats.atime, stats.mtime)
+    }
+    throw error
+  })
 }
 
 /**

@@ -9,6 +9,7 @@
 // A wildcard that is served is used for all names below it. Only while it cannot be had do they get their own.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import type { Meter } from '../../base/meter.ts'
@@ -399,12 +400,9 @@ export class CertificateManager implements Certificates {
 
   /** Waits for the running order, at most `waitMs`. */
   async #wait(managed: ManagedHost, waitMs: number): Promise<Certificate | undefined> {
-    const late = Promise.withResolvers<void>()
-    const cancel = this.#options.after(waitMs, late.resolve)
     this.#waiting++
-    await Promise.race([managed.running, late.promise])
+    await within(this.#options, waitMs, Promise.resolve(managed.running))
     this.#waiting--
-    cancel()
     return managed.certificate
   }
 }

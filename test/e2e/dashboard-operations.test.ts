@@ -216,6 +216,7 @@ describe('operations of the dashboard', () => {
     await assert.rejects(keepZoneFile(request), { code: 'content/missing' })
     await writeFile(other.file, withoutMail)
     await assert.rejects(keepZoneFile(other), { code: 'dns/drops-mail' })
+    await assert.rejects(keepZoneFile(other), { code: 'dns/drops-mail' }, 'a failed run keeps its copy')
     assert.equal((await keepZoneFile({ ...other, dropMx: true }))?.edges.length, 1)
   })
 

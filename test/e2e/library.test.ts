@@ -43,6 +43,15 @@ describe('the library', () => {
     assert.equal(await page(), 'second')
   })
 
+  test('a site that was meant to be encrypted is never published in clear', async () => {
+    const invalid = { code: 'input/invalid', message: /encrypt/i }
+    const withPassphrase = { network, readerPassphraseFile: at('passphrase') }
+    for (const publish of [inxt.publish, inxt.publishPreview, inxt.publishFromIpfs])
+      await assert.rejects(publish(at('site'), 'secret', withPassphrase), invalid)
+    const encrypted = { network, encrypt: true }
+    await assert.rejects(inxt.publishFromIpfs(at('site.car'), 'secret', encrypted), invalid)
+  })
+
   test('a diagnosis finds a missing site, and an edge explains its answer', async () => {
     const { verdict } = await inxt.diagnose({ network, site: 'nothing', roots: [team.rootAddress] })
     assert.deepEqual(verdict.readers, { state: 'failed', what: 'nothing is not registered' })
@@ -106,7 +115,7 @@ describe('the library', () => {
     await inxt.claimDomain({ ...request, site })
     const { records } = await inxt.signDomain({ ...request, edges: 'all' })
     assert.deepEqual((await inxt.readDomain(request)).signer!.facts.ds, records.ds)
-    assert.ok((await inxt.zoneKeys({ zone: domain })).ds.includes(`${domain}. IN DS ${records.ds[0]}`))
+    assert.ok((await inxt.prepareZoneKeys({ zone: domain })).ds.includes(`${domain}. IN DS ${records.ds[0]}`))
     await inxt.unsignDomain(request)
     assert.equal((await inxt.readDomain(request)).signer, undefined)
   })

@@ -4,10 +4,10 @@ import {
   addToTeam,
   type ChangedTeam,
   createTeam,
-  listTeamMembers,
+  listOpenTeamMembers,
   makeJoinCode,
   removeFromTeam,
-  setTeamRole,
+  setOpenTeamRole,
   sitesText,
 } from '../../../client/team/open-team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
@@ -70,7 +70,7 @@ export async function teamRole(
   options: GrantOptions,
 ): Promise<void> {
   const request = { ...(await chainRequestFor(options)), team, member: typed, role, sites: options.site }
-  printChange(await setTeamRole(request), options)
+  printChange(await setOpenTeamRole(request), options)
 }
 
 export async function teamRemove(team: string, typed: string, options: SendingOptions): Promise<void> {
@@ -81,7 +81,7 @@ export async function teamMembers(
   typed: string | undefined,
   options: AccountOptions & { readonly json: boolean },
 ): Promise<void> {
-  const members = await listTeamMembers({ ...(await chainRequestFor(options)), team: typed })
+  const members = await listOpenTeamMembers({ ...(await chainRequestFor(options)), team: typed })
   if (options.json) return printJson(members)
   const terminal = createTerminal()
   if (members.length === 0) terminal.line('\n  This wallet is in no team. `inxt team create` makes one.')

@@ -1,17 +1,17 @@
 // `inxt domain zone keys|roll`: shows the keys of a zone and replaces them.
 
 import {
+  prepareZoneKeys,
   type RollRequest,
   rollZoneKey,
   type ZoneKeyList,
   type ZoneKeysRequest,
-  zoneKeys,
 } from '../../../client/zone-files/key-requests.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type KeyOptions, keyHead, keyPassphrasesOf, keyRows, printParentRecords } from './key-output.ts'
 
 export async function showKeys(options: ZoneKeysRequest & KeyOptions): Promise<void> {
-  printKeys(await zoneKeys({ ...options, keyPassphrases: keyPassphrasesOf(options) }), options.json)
+  printKeys(await prepareZoneKeys({ ...options, keyPassphrases: keyPassphrasesOf(options) }), options.json)
 }
 
 export async function zoneRoll(options: RollRequest & KeyOptions): Promise<void> {

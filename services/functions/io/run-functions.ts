@@ -2,8 +2,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
+import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
@@ -289,8 +290,7 @@ export class FunctionRunner implements SiteFunctions {
     lease.release()
     if (outcome.failure === 'silent')
       throw new Fault('function/limited', `no response within ${settings['functions.answerMs']} ms`)
-    const unknown = delay(endedMs).then(() => new Fault('function/failed', outcome.what))
-    throw await Promise.race([lease.failure(), unknown])
+    throw (await within(realClock, endedMs, lease.failure())) ?? new Fault('function/failed', outcome.what)
   }
 
   async #cronsOf(label: string): Promise<readonly string[]> {
