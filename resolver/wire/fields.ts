@@ -27,6 +27,8 @@ export interface Field {
   parse(words: Words): Uint8Array
   /** The canonical form converts such a name to lower case (RFC 4034 §6.2, RFC 6840 §5.1). */
   readonly foldsCase?: boolean
+  /** `read` accepts some octets that the text cannot express, such as zeros at the end of a bitmap. */
+  readonly hasLossyText?: boolean
 }
 
 export const rest = (reader: Reader, end: number): Uint8Array => reader.takeTo(end)

@@ -19,7 +19,7 @@ export const optionalBase64: Field = {
 }
 
 /** Identifiers of Nimrod (EID, NIMLOC): hexadecimal that may contain spaces. */
-export const plainHex: Field = { ...hex, read: rest }
+export const plainHex: Field = { ...hex, read: rest, hasLossyText: true }
 
 /** An ISDN address may have a subaddress (RFC 1183 §3.2). */
 export const isdnAddress: Field = {
@@ -82,6 +82,7 @@ function parseBits(words: Words, what: string, parse: (raw: string) => number | 
 
 /** NXT, the predecessor of NSEC, has one bit for each type below 128 (RFC 2535 §5.2). */
 export const oldBitmap: Field = {
+  hasLossyText: true,
   read: rest,
   text: octets => setBits(octets).map(typeText).join(' '),
   parse: words =>
@@ -121,6 +122,7 @@ const services: Readonly<Record<string, number>> = {
 
 /** WKS has a protocol and ports (RFC 1035 §3.4.2). */
 export const wellKnownServices: Field = {
+  hasLossyText: true,
   read: rest,
   text: octets => [octets[0]!, ...setBits(octets.subarray(1))].join(' '),
   parse(words) {
@@ -135,6 +137,7 @@ export const wellKnownServices: Field = {
 
 /** A6 has an IPv6 suffix and the name of its prefix (RFC 2874 §3.1). */
 export const prefixedAddress: Field = {
+  hasLossyText: true,
   read(reader) {
     const length = reader.u8()
     if (length > 128) throw malformed('A6 with a prefix of more than 128 bits')
@@ -158,6 +161,7 @@ export const prefixedAddress: Field = {
 
 /** Address prefixes have the form `1:192.0.2.0/24 !2:2001:db8::/32` (RFC 3123). */
 export const addressPrefixes: Field = {
+  hasLossyText: true,
   read(reader, end) {
     const start = reader.at
     while (reader.at < end) {
@@ -250,6 +254,7 @@ export const amtRelay: Field = {
 
 /** The fields are algorithm, host identity tag, public key and rendezvous servers (RFC 8005 §5). */
 export const hostIdentity: Field = {
+  hasLossyText: true,
   read(reader, end) {
     const head = reader.take(4)
     const parts = [head, reader.take(head[0]! + ((head[2]! << 8) | head[3]!))]

@@ -309,7 +309,10 @@ test('names are relative to the origin unless they end in an unescaped dot', () 
 })
 
 test('random octets give a Fault or data whose text gives the same octets', () => {
-  const seeds = rows.map(([type, text]) => ({ type: types[type], octets: dataOctets(parse(type, text)) }))
+  const seeds = [...rows, ...rareSamples].map(([type, text]) => ({
+    type: types[type],
+    octets: dataOctets(parse(type, text)),
+  }))
   const edit = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 3 })
   let read = 0
   fc.assert(
@@ -330,9 +333,21 @@ test('random octets give a Fault or data whose text gives the same octets', () =
       assert.deepEqual(dataOctets(again), dataOctets(data), `${word} ${text}`)
       canonicalData(data, seed.type)
     }),
-    { seed: 1, numRuns: 2500 },
+    { seed: 1, numRuns: 5000 },
   )
-  assert.ok(read > 1500, `${read} could be read`)
+  assert.ok(read > 3000, `${read} could be read`)
+})
+
+test('data that the format of its type cannot express is written as in RFC 3597', () => {
+  for (const [type, text] of [
+    ['WKS', '\\# 6 c00002010600'],
+    ['APL', '\\# 5 000308010a'],
+    ['NXT', '\\# 3 004000'],
+    ['A6', '\\# 3 7fff00'],
+    ['HIP', '\\# 4 00020000'],
+    ['EID', '\\# 0'],
+  ] as const)
+    assert.equal(dataText(parse(type, text), types[type]), text)
 })
 
 test('hexadecimal of RFC 3597 may contain spaces', () => {

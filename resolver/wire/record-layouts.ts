@@ -4,7 +4,8 @@
 // accepted in all types although RFC 3597 §4 requires it for the old types only. Output is never compressed there, so
 // nothing depends on it.
 
-import { concatBytes, fromHex, toHex } from '../../base/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
 import { types } from './codes.ts'
 import {
   algorithm,
@@ -35,6 +36,7 @@ import {
   u16,
   u32,
 } from './fields.ts'
+import { parseName } from './name.ts'
 import {
   addressPrefixes,
   amtRelay,
@@ -53,7 +55,7 @@ import {
   wellKnownServices,
 } from './rare-fields.ts'
 import { Reader } from './reader.ts'
-import { shown, syntaxError, type Words } from './zone-file-words.ts'
+import { shown, syntaxError, Words } from './zone-file-words.ts'
 
 type Layout = readonly Field[]
 
@@ -181,12 +183,29 @@ function split(layout: Layout, octets: Uint8Array): Uint8Array[] {
 /** Formats the data of a record of `type` for a zone file. `octets` must be valid. */
 export function octetsText(octets: Uint8Array, type: number): string {
   const layout = layouts.get(type)
-  if (layout === undefined) return `\\# ${octets.length}${octets.length > 0 ? ` ${toHex(octets)}` : ''}`
+  if (layout === undefined) return genericText(octets)
   const fields = split(layout, octets)
-  return layout
+  const text = layout
     .map((field, i) => field.text(fields[i]!))
     .filter(text => text !== '')
     .join(' ')
+  const isExact = !layout.some(field => field.hasLossyText) || parsesTo(text, type, octets)
+  return isExact ? text : genericText(octets)
+}
+
+function genericText(octets: Uint8Array): string {
+  return `\\# ${octets.length}${octets.length > 0 ? ` ${toHex(octets)}` : ''}`
+}
+
+/** `text` must have no quoted strings. */
+function parsesTo(text: string, type: number, octets: Uint8Array): boolean {
+  const words = (text.match(/\S+/g) ?? []).map(raw => ({ raw, line: 1, column: 1 }))
+  try {
+    return equalBytes(parseOctets(new Words(words, parseName), type), octets)
+  } catch (error) {
+    if (isFault(error)) return false
+    throw error
+  }
 }
 
 /**
