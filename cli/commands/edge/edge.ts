@@ -15,8 +15,6 @@ import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { checkSuffix } from './check-suffix.ts'
 
-/** Time in which an edge joins the other edges and fetches its share of the content. */
-const settledMs = 15_000
 
 /** Time for closing files and connections after the delay and the drain that the settings state. */
 const closeMs = 10_000
@@ -51,7 +49,6 @@ export async function edge(options: EdgeOptions): Promise<void> {
     notifyParent({ ready: true })
     notifySystemd('ready')
     collectGarbage()
-    realClock.after(settledMs, collectGarbage)
     const why = await stopped
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']
