@@ -7,7 +7,6 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { poll } from '../../../base/io/poll.ts'
-import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
 import type { Call, Reader } from './contract-reader.ts'
@@ -100,12 +99,11 @@ async function awaitBlock({ rpc }: Pick<WaitOptions, 'rpc'>, block: number): Pro
  * for a transaction that failed in its block.
  */
 export async function succeededReceipt(
-  { rpc, reader }: { readonly rpc: Rpc; readonly reader: Pick<Reader, 'read' | 'chainId'> },
+  { rpc, reader }: { readonly rpc: Rpc; readonly reader: Pick<Reader, 'read'> },
   call: Call,
   { receipt, succeeded }: Result,
 ): Promise<Receipt> {
-  // A client of the built-in chain stays with the edge that gave the receipt.
-  if (!isPrivateNetwork(reader)) await awaitBlock({ rpc }, receipt.blockNumber)
+  await awaitBlock({ rpc }, receipt.blockNumber)
   if (succeeded) return receipt
   // Another transaction came first. The same call returns the reason.
   await reader.read(call, receipt.blockNumber)
