@@ -10,7 +10,7 @@ import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { cpuTimeUs } from '../server-process.ts'
 import { type PrivateNetwork, rootAddress, until } from './private-network.ts'
-import type { Target } from './probe.ts'
+import { nowUs, type Target } from './probe.ts'
 import { registerMany } from './register-many.ts'
 
 /** It may return further figures. `endUs` is the end of the work, if it has gone on to wait for more. */
@@ -153,7 +153,10 @@ async function zone(network: PrivateNetwork, records: number): Promise<Work> {
       await network.command('dns', 'add', domain, `added-${i}`, 'A', '203.0.113.1')
       await served(`added-${i}.${domain}`)
     }
-    return { importS, changeS: Math.round((100 * secondsSince(changedAt)) / changes) / 100 }
+    const [changeS, endUs] = [Math.round((100 * secondsSince(changedAt)) / changes) / 100, nowUs()]
+    // The probe accepts a denial, because it also asks before the import.
+    for (let i = 0; i < records; i += 97) await served(`host-${i}.${domain}`)
+    return { importS, changeS, endUs }
   }
 }
 
@@ -177,7 +180,9 @@ async function compression(network: PrivateNetwork): Promise<Work> {
       await once(response.resume(), 'end')
     }
     // The best compression has begun meanwhile. It goes on with long pauses, until the row `scrub` restarts the edge.
-    return undefined
+    const endUs = nowUs()
+    await delay(4000)
+    return { endUs }
   }
 }
 
