@@ -139,7 +139,7 @@ export const faultCodes = {
     'Look at the last transactions of the account. If this one is still missing, run the same command again.',
   ],
   'input/invalid': ['The command line contains an error.', 'Add --help to the command to see its options.'],
-  'input/declined': ['The question was answered with no.', 'Answer y, or run the command with --yes.'],
+  'input/declined': ['The action was not confirmed.', 'Answer y, or run the command with --yes.'],
   'access/denied': [
     'The edge did not accept the permission for this request.',
     'Read the reason above. Use the wallet of an owner or a member, or a key that may do this.',

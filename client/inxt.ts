@@ -1,6 +1,7 @@
 // The entry of the package. Nothing here prints or prompts; progress, passphrases and consent are callbacks
 // (docs/publishing/library.md). docs/reference/library.md is generated from this file, in its order.
 
+import { explainOldNode } from './io/old-node.ts'
 import type { Network } from './network-profile.ts'
 import type { EdgeReport } from './status.ts'
 
@@ -8,7 +9,7 @@ import type { EdgeReport } from './status.ts'
 function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
   const call = async (...given: unknown[]) =>
     ((await load())[name] as (...all: unknown[]) => unknown)(...given)
-  return call as Module[Name]
+  return ((...given: unknown[]) => call(...given).catch(explainOldNode)) as Module[Name]
 }
 
 // ## Networks and signers
@@ -18,8 +19,11 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
   const [list, registry] = await Promise.all([
     import('./io/network-list.ts'),
     import('./registry-from-edges.ts'),
-  ])
-  return registry.withRegisteredEdges(await list.openNetwork(nameOrPath))
+  ]).catch(explainOldNode)
+  return list
+    .openNetwork(nameOrPath)
+    .then(network => registry.withRegisteredEdges(network))
+    .catch(explainOldNode)
 }
 export const openKey = lazy(() => import('./keys/open-key.ts'), 'openKey')
 export const joinNetwork = lazy(() => import('./team/join.ts'), 'joinNetwork')

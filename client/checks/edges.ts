@@ -90,7 +90,10 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
     const isAlive = status.members.some(({ host, standing }) => host === sequencer && standing === 'alive')
     const own = live.find(({ address }) => address === sequencer)
     if (own === undefined && !isAlive)
-      return { what: `the sequencer ${sequencer} does not answer`, hint: startHint(sequencer, false) }
+      return {
+        what: `the sequencer ${sequencer} does not answer`,
+        hint: `${startHint(sequencer, false)} If it is lost, see \`inxt network take-over --help\`.`,
+      }
     return own && (own.chain.sequencer === undefined ? problemOf(own, 'changes') : own.chain.obstacle)
   }
   // The sequencer knows best.

@@ -80,6 +80,8 @@ export class SiteDatabase {
     const names = (await this.#access.list()).map(({ name }) => name)
     if (names.includes(this.name)) return
     const others = names.length === 0 ? '' : `; there is ${names.join(', ')}`
-    throw new Fault('input/invalid', `there is no database ${this.name}${others}`)
+    throw new Fault('input/invalid', `there is no database ${this.name}${others}`, {
+      hint: 'Check its name, and whether it belongs to the previews.',
+    })
   }
 }

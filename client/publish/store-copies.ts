@@ -61,6 +61,8 @@ export async function storeCopies(
   for (const edge of monitor.live()) {
     if (copies.failures.size === failuresMax) break
     if (monitor.hasFailed(edge.address) || copies.holders().includes(edge.address)) continue
+    if (source !== undefined)
+      await delivery.steps.note(`too few edges have copied it in time, so ${edge.address} gets it directly`)
     const startedAt = performance.now()
     try {
       const uploadedBlocks = await send(edge)

@@ -30,7 +30,7 @@ export function NetworkPage() {
   )
   return (
     <>
-      <Heading title={`Network .${suffix}`} note={note} />
+      <Heading title={`Network ${suffix.includes('.') ? '' : '.'}${suffix}`} note={note} />
       <div class="grid">
         <section class="wide" aria-label="Sums">
           <Figures

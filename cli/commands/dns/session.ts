@@ -29,7 +29,9 @@ const linesMax = 40
 export function printDifference({ line, paint }: Terminal, lines: readonly string[], isWhole = false): void {
   const shown = isWhole ? lines : lines.slice(0, linesMax)
   for (const text of shown) line(`  ${paint(text.startsWith('-') ? 'red' : 'green', text)}`)
-  if (shown.length < lines.length) line(`  … and ${lines.length - shown.length} more`)
+  const rest = lines.slice(shown.length)
+  const removed = rest.filter(text => text.startsWith('-')).length
+  if (rest.length > 0) line(`  … and ${rest.length} more: ${rest.length - removed} added, ${removed} removed`)
 }
 
 export function printOutcome({ line, paint }: Terminal, { change, confirmed }: RecordChange): void {

@@ -28,7 +28,7 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
     terminal.line(`\n  ${compared}The records are ready, but ${hostsLack} certificate.`)
     if (!isDelegated)
       terminal.line(
-        '  If you change the name servers now, HTTPS fails there until an authority has issued it.',
+        '  If you change the name servers now, HTTPS fails there as long as the certificate is missing.',
       )
   }
   if (isDelegated) return terminal.line()
