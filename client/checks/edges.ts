@@ -92,7 +92,7 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
     if (own === undefined && !isAlive)
       return {
         what: `the sequencer ${sequencer} does not answer`,
-        hint: `${startHint(sequencer, false)} If it is lost, see \`inxt network take-over --help\`.`,
+        hint: `${startHint(sequencer, false)} If it is lost, another edge has to take over.`,
       }
     return own && (own.chain.sequencer === undefined ? problemOf(own, 'changes') : own.chain.obstacle)
   }
