@@ -15,7 +15,6 @@ import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { checkSuffix } from './check-suffix.ts'
 
-
 /** Time for closing files and connections after the delay and the drain that the settings state. */
 const closeMs = 10_000
 
