@@ -32,6 +32,8 @@ interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'
 }
 
 interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obtain' | 'challenge'> {
+  /** If another edge has the first certificate of a host, the wait after a failed order ends. */
+  readonly isIssuedElsewhere?: (host: string) => Promise<boolean>
   readonly onStored?: (certificate: StoredCertificate) => void
   readonly onRemoved?: (host: string) => Promise<void>
   /** It is called at each check for renewals. */
@@ -61,7 +63,13 @@ export class AcmeAccount {
   }
 
   /** Returns the manager of the certificates, which renews them until the end. Throws Fault `config/unreadable`. */
-  async manage({ onStored, onRemoved, onCheck, ...hosts }: ManagedHosts): Promise<CertificateManager> {
+  async manage({
+    onStored,
+    onRemoved,
+    onCheck,
+    isIssuedElsewhere,
+    ...hosts
+  }: ManagedHosts): Promise<CertificateManager> {
     const { settings, meter, log, stack } = this.#context
     const manager = new CertificateManager({
       ...hosts,
@@ -70,7 +78,8 @@ export class AcmeAccount {
       now: realClock.now,
       calendarNow: Date.now,
       after: realClock.after,
-      isCauseGone: host => this.#orders!.isCauseGone(host),
+      isCauseGone: async (host, old) =>
+        (old === undefined && (await isIssuedElsewhere?.(host))) || this.#orders!.isCauseGone(host),
       waitsForDns,
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {

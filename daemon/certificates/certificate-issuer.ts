@@ -6,7 +6,7 @@
 // loads a large X.509 library, so it is imported only on demand.
 
 import { fromUtf8 } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { StoredCertificate } from '../../edge/acme/certificate-manager.ts'
@@ -40,6 +40,11 @@ export interface IssuerOptions {
   /** Returns the live edges that DNS may name for `host`. */
   readonly edgesOf: (host: string) => readonly LiveEdge[]
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
+}
+
+interface EdgeRecord {
+  readonly edge: LiveEdge
+  readonly text: string
 }
 
 export class CertificateIssuer {
@@ -93,6 +98,15 @@ export class CertificateIssuer {
     throw failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
   }
 
+  /**
+   * Both sides of a partition order, and the other one may have got the certificate. Its record alone does not count,
+   * because each failed request for the certificate would lead to a further order.
+   */
+  async isIssuedElsewhere(host: string): Promise<boolean> {
+    const records = await this.#recordsOf(host).catch(withoutFault)
+    return (await this.#fetchIssued(records ?? [], host)) !== undefined
+  }
+
   /** Answers TLS-ALPN-01, for orders of any edge. */
   async tlsChallenge(host: string): Promise<Certificate | undefined> {
     const keyAuthorization = await this.#challengeOf(host, () => true)
@@ -119,7 +133,7 @@ export class CertificateIssuer {
   }
 
   /** Returns the records of the edges that DNS may name for `host`. The records of others are ignored. */
-  async #recordsOf(host: string): Promise<readonly { edge: LiveEdge; text: string }[]> {
+  async #recordsOf(host: string): Promise<readonly EdgeRecord[]> {
     const { network, edgesOf } = this.#options
     const { overlay } = network
     const edges = new Map(edgesOf(host).map(edge => [edge.peer, edge]))
@@ -153,13 +167,8 @@ export class CertificateIssuer {
     const published = await this.#recordsOf(host)
     if (published.some(({ text }) => text !== issuedMark))
       throw new Fault('certificate/refused', `another edge is ordering ${host}`)
-    for (const { edge } of old === undefined ? published : []) {
-      try {
-        return await this.#fetchFrom(edge, host)
-      } catch (error) {
-        if (!isFault(error)) throw error
-      }
-    }
+    const issued = old === undefined ? await this.#fetchIssued(published, host) : undefined
+    if (issued !== undefined) return issued
     try {
       const certificate = await this.account.order(host, old, begin)
       await records.publish(recordKey(host), encodeCertificate(issuedMark), dayMs)
@@ -168,6 +177,14 @@ export class CertificateIssuer {
       await this.withdraw(host)
       throw error
     }
+  }
+
+  async #fetchIssued(records: readonly EdgeRecord[], host: string): Promise<StoredCertificate | undefined> {
+    for (const { edge, text } of records) {
+      const found = text === issuedMark && (await this.#fetchFrom(edge, host).catch(withoutFault))
+      if (found) return found
+    }
+    return undefined
   }
 
   async #publishChallenge({ type, host, keyAuthorization }: Challenge): Promise<() => void> {

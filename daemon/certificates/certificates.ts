@@ -175,6 +175,7 @@ async function openAuthority(
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
+    isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
     challenge: host => issuer.tlsChallenge(host),
     onRemoved: host => issuer.withdraw(host),
   })

@@ -51,7 +51,7 @@ export interface CertificateManagerOptions {
     startOrder: () => void,
   ) => Promise<StoredCertificate | undefined>
   /** Whether something has changed since the last failed order of `host`, so that the next one need not wait. */
-  readonly isCauseGone: (host: string) => Promise<boolean>
+  readonly isCauseGone: (host: string, old: StoredCertificate | undefined) => Promise<boolean>
   /** Whether an attempt ended without an order because DNS leads elsewhere. */
   readonly waitsForDns?: (reason: string) => boolean
   /** The renewal window that the authority proposes; undefined if it has none or does not answer. */
@@ -350,7 +350,7 @@ export class CertificateManager implements Certificates {
     try {
       if (managed.retryAt > now()) {
         managed.causeCheckAt = now() + causeCheckMs
-        if (!(await isCauseGone(host))) return
+        if (!(await isCauseGone(host, managed.certificate))) return
         managed.retryAt = managed.failedOrders = 0
       }
       managed.causeCheckAt = Number.POSITIVE_INFINITY

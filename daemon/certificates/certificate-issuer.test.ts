@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { challengeCertificate } from '../../edge/acme/x509.ts'
+import { encodeCertificate } from '../../overlay/records/value-formats.ts'
+import { CertificateIssuer } from './certificate-issuer.ts'
+
+test('a certificate is issued elsewhere only if an edge announces it and hands it over', async () => {
+  const host = 'shop.example.org'
+  const certificate = utf8(
+    JSON.stringify(await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now())),
+  )
+  const isIssued = (publisher: string, text: string, isReachable: boolean): Promise<boolean> =>
+    new CertificateIssuer({
+      context: { folder: 'unused', settings: { 'domains.roots': '' } },
+      network: {
+        follower: {},
+        overlay: {
+          peer: 'self',
+          records: { get: async () => [{ publisher, value: encodeCertificate(text) }] },
+        },
+      },
+      edgesOf: () => [{ peer: 'self' }, { peer: 'other' }],
+      requestFrom: async () =>
+        isReachable ? certificate : Promise.reject(new Fault('net/unreachable', 'cut off')),
+    } as never).isIssuedElsewhere(host)
+  assert.equal(await isIssued('other', '', true), true)
+  assert.equal(await isIssued('other', '', false), false)
+  assert.equal(await isIssued('other', `${'a'.repeat(43)}.${'b'.repeat(43)}`, true), false)
+  assert.equal(await isIssued('stranger', '', true), false)
+})
