@@ -10,7 +10,13 @@ test('a registration on the built-in chain asks for no price, fee or balance', a
   const registrar = new NameTransactions({ wallet, addresses })
   const query = t.mock.method(edges[0]!.ledger, 'query')
   await registrar.register('shop')
-  const transaction = ['eth_estimateGas', 'eth_getTransactionCount', 'eth_getTransactionReceipt']
+  const awaitedBlock = Array(3).fill('eth_blockNumber')
+  const transaction = [
+    'eth_estimateGas',
+    'eth_getTransactionCount',
+    'eth_getTransactionReceipt',
+    ...awaitedBlock,
+  ]
   assert.deepEqual(
     query.mock.calls.map(call => call.arguments[0]),
     ['eth_call', 'eth_call', 'eth_call', ...transaction, ...transaction],
