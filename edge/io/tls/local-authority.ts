@@ -91,7 +91,7 @@ async function readRoot({ folder, suffixes, clock }: LocalAuthorityOptions): Pro
   }
   const root = await createRoot(suffixes, clock.now())
   await writeWhole(keyFile, await keyPem(root.keys), { file: 0o600 })
-  await writeWhole(certificateFile, `${root.certificate.toString('pem')}\n`, { file: 0o644 })
+  await writeWhole(certificateFile, root.certificate.toString('pem'), { file: 0o644 })
   return root
 }
 
