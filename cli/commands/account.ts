@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import { omitEmpty } from '../../client/optional-lists.ts'
 import type { AccountState } from '../../client/payments/account-overview.ts'
 import {
   acceptSites,
@@ -165,7 +166,16 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
   const cap = amountIn(options.cap)
   const scoreMin = Number(options.scoreMin)
   await change(options, request =>
-    allowEdges({ ...request, named, cap, count, pricesMax, scoreMin, hasArrears, isKeeping }),
+    allowEdges({
+      ...request,
+      named: omitEmpty(named),
+      cap,
+      count,
+      pricesMax,
+      scoreMin,
+      hasArrears,
+      isKeeping,
+    }),
   )
 }
 

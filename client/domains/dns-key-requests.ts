@@ -9,6 +9,7 @@ import type { Grant } from '../../resolver/changes/change.ts'
 import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { typedName, typedType } from '../../resolver/changes/record-sets.ts'
+import { refuseEmpty } from '../optional-lists.ts'
 import { admissionOf, admit } from './admit-edges.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'
 import { adoptKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from './domain-keys.ts'
@@ -22,10 +23,10 @@ export interface DnsKeyRequest extends DomainRequest {
 }
 
 export interface NewDnsKeyRequest extends DnsKeyRequest {
-  /** The key changes only records with these names. Without any, it changes all. */
-  readonly names?: readonly string[]
-  /** The key changes only records of these types. Without any, it changes all. */
-  readonly types?: readonly string[]
+  /** The key changes only records with these names. If omitted, it changes all. An empty list is refused. */
+  readonly names?: readonly string[] | undefined
+  /** The key changes only records of these types. If omitted, it changes all. An empty list is refused. */
+  readonly types?: readonly string[] | undefined
   /** The key changes nothing, and serves for zone transfers. */
   readonly isReadOnly?: boolean
   /** No edge learns the secret, so RFC 2136 needs a bridge. */
@@ -59,6 +60,8 @@ const secretBytes = 32
 /** Makes a key, and writes its secret to a file. Faults: input/invalid, access/denied, net/unreachable. */
 export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey> {
   const { name, onWarning = () => {} } = request
+  if (!request.isReadOnly)
+    for (const field of ['names', 'types'] as const) refuseEmpty(field, request[field], `all ${field}`)
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name))
     throw new Fault('input/invalid', `the name of a key has a-z, 0-9 and "-", unlike ${JSON.stringify(name)}`)
   await using session = await openDomain(request)

@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
+import { refuseEmpty } from '../optional-lists.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { labelOf, type SignedRequest, signerAddress, withWallet } from '../signed-request.ts'
 import { payingTeam } from '../team/change-open-team.ts'
@@ -73,7 +74,8 @@ export function cancelWithdrawal(request: AccountRequest): Promise<ChangedAccoun
 }
 
 /** Chooses the edges that may bill the account. Faults as `deposit`. */
-export function allowEdges(request: AllowRequest): Promise<ChangedAccount> {
+export async function allowEdges(request: AllowRequest): Promise<ChangedAccount> {
+  refuseEmpty('named', request.named, 'a new choice of all edges')
   return change(request, account => account.allow(request))
 }
 

@@ -45,8 +45,8 @@ type Changes = AccountChange | AccountChange[]
 export type AccountPlan = (account: OwnerAccount) => Changes | Promise<Changes>
 
 export interface EdgeChoice extends Partial<EdgePolicy> {
-  /** These addresses or entries are added to the allowed edges. Without any, the policy chooses all edges anew. */
-  readonly named?: readonly string[]
+  /** These addresses or entries are added to the allowed edges. If omitted, the policy chooses all edges anew. */
+  readonly named?: readonly string[] | undefined
   /** The policy only fills free places. The allowed edges and the highest prices stay. */
   readonly isKeeping?: boolean
   /** Each edge may bill this many INXT wei for a period. */

@@ -1,6 +1,7 @@
 // Publishes a folder as `inxt publish` does with a folder that needs no build.
 
 import { Fault } from '../../base/fault.ts'
+import { refuseEmpty } from '../optional-lists.ts'
 import { createSteps } from '../progress.ts'
 import { environmentOf, prepareFolder } from '../project/folder-request.ts'
 import { Project } from '../project/project.ts'
@@ -57,6 +58,8 @@ export async function publishFromIpfs(
   const { encrypt, readerPassphraseFile } = options as SiteChoices
   if (encrypt || readerPassphraseFile !== undefined)
     throw new Fault('input/invalid', 'Encryption would change the CID: publish the folder.')
+  if (!options.router?.length) refuseEmpty('gateway', options.gateway, 'the public sources')
+  if (!options.gateway?.length) refuseEmpty('router', options.router, 'the public sources')
   const { importFromIpfs } = await import('./import-site.ts')
   await using stack = new AsyncDisposableStack()
   const imported = await importFromIpfs(

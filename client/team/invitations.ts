@@ -27,8 +27,8 @@ import { usualInvitation, usualUsesOf } from './usual-invitation.ts'
 
 export interface InvitationRequest {
   readonly role: MemberRole
-  /** Without any, the role is for all sites. */
-  readonly sites?: readonly string[]
+  /** If omitted, the role is for all sites. An empty list is refused. */
+  readonly sites?: readonly string[] | undefined
   /** The invitation is valid for 24 hours by default. */
   readonly hours?: number | undefined
   /** The number of guests. The default is 20, and 1 for an administrator. */

@@ -7,6 +7,7 @@ import { teamRegistryOf } from '../../registry-contract/io/wallet/team-transacti
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { refuseEmpty } from '../optional-lists.ts'
 import { createSteps } from '../progress.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type SignedRequest, signerAddress } from '../signed-request.ts'
@@ -34,8 +35,8 @@ export interface TeamRequest extends SignedRequest {
 
 export interface GrantRequest extends TeamRequest {
   readonly role: TeamRole
-  /** Without any, the role is for all sites. */
-  readonly sites?: readonly string[]
+  /** If omitted, the role is for all sites. An empty list is refused. */
+  readonly sites?: readonly string[] | undefined
 }
 
 export interface ChangedTeam extends AppliedChange {
@@ -74,6 +75,7 @@ export async function addToTeam(
   request: GrantRequest & { readonly code: string; readonly name: string },
 ): Promise<ChangedTeam> {
   const { code, name } = request
+  refuseEmpty('sites', request.sites, 'all sites')
   const grant = await grantOf(request.role, request.sites)
   const what = `add ${name} as ${grant.role} of ${sitesText(grant)}`
   return await change(request, access => ({ what, ...planAddition(access, code, name, grant) }))
@@ -84,6 +86,7 @@ export async function setOpenTeamRole(
   request: GrantRequest & { readonly member: string },
 ): Promise<ChangedTeam> {
   const { role } = request
+  refuseEmpty('sites', request.sites, 'all sites')
   const grant = await grantOf(role, request.sites)
   return await change(request, access => {
     const member = findMember(access.team, request.member)

@@ -2,6 +2,7 @@
 
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { refuseEmpty } from '../optional-lists.ts'
 import { type OwnSite, ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -18,8 +19,8 @@ export interface RoleRequest extends SignedRequest {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
-  /** Without any, the role is for all sites. */
-  readonly sites?: readonly string[]
+  /** If omitted, the role is for all sites. An empty list is refused. */
+  readonly sites?: readonly string[] | undefined
 }
 
 export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
@@ -61,6 +62,7 @@ export async function listMembers(request: SignedRequest): Promise<TeamList> {
 
 /** Makes an invitation to a private network. Faults: access/denied, input/invalid, chain/*. */
 export async function inviteMember(request: InviteRequest): Promise<invitations.MadeInvitation> {
+  refuseEmpty('sites', request.sites, 'all sites')
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
   return withWallet(request, (chain, wallet) => invitations.invite(chain, wallet, { ...request, sites }))
 }
@@ -72,6 +74,7 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
 
 /** Replaces the role and the sites of a member. Faults: access/denied, input/invalid, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
+  refuseEmpty('sites', request.sites, 'all sites')
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
   return withWallet(request, async (chain, wallet) => {
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })

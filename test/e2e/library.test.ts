@@ -137,6 +137,24 @@ describe('the library', () => {
     assert.deepEqual((await inxt.listTransfers(request)).servers, [])
   })
 
+  test('an empty list is refused where an omitted one means all', async () => {
+    const grant = { network, role: 'publisher', sites: [], member: 'ada', team: site } as const
+    const key = { network, domain, name: 'wide', file: at('wide.key') }
+    for (const call of [
+      () => inxt.inviteMember(grant),
+      () => inxt.setRole(grant),
+      () => inxt.setOpenTeamRole(grant),
+      () => inxt.addToTeam({ ...grant, code: '', name: 'bob' }),
+      () => inxt.createDnsKey({ ...key, names: [] }),
+      () => inxt.createDnsKey({ ...key, types: [] }),
+      () => inxt.allowEdges({ network, named: [] }),
+      () => inxt.publishFromIpfs(at('site.car'), site, { network, gateway: [] }),
+    ])
+      await assert.rejects(call, { code: 'input/invalid', message: /is an empty list/ })
+    assert.equal((await inxt.inviteMember({ network, role: 'viewer' })).sites, 'all')
+    assert.deepEqual((await inxt.createDnsKey(key)).key.names, ['*'])
+  })
+
   test('a webhook gets a trial message, and is removed again', async () => {
     let messages = 0
     await using server = createServer((_, response) => response.end(`${++messages}`)).listen(0, '127.0.0.1')

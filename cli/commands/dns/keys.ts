@@ -7,6 +7,7 @@ import {
   listDnsKeys,
   revokeDnsKey,
 } from '../../../client/domains/dns-key-requests.ts'
+import { omitEmpty } from '../../../client/optional-lists.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
 import { type DnsOptions, domainRequest, printResult } from './session.ts'
 
@@ -23,8 +24,8 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   const { key, file, tsig, ...result } = await createDnsKey({
     ...(await domainRequest(domain, options)),
     name,
-    names: options.name,
-    types: options.type,
+    names: omitEmpty(options.name),
+    types: omitEmpty(options.type),
     isReadOnly: options.readOnly,
     isLocal: options.local,
     edges: options.edges,

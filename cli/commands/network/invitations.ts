@@ -1,6 +1,7 @@
 // `inxt network invite` and `inxt network revoke`.
 
 import { counted } from '../../../base/text/counted.ts'
+import { omitEmpty } from '../../../client/optional-lists.ts'
 import { invitationId, type MemberRole } from '../../../client/team/members.ts'
 import { inviteMember, revokeInvitation } from '../../../client/team/team-requests.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
@@ -21,7 +22,7 @@ export async function networkInvite(
   const sites = await Promise.all(options.site.map(siteLabel))
   const { request, settings } = await administrator(options)
   const edgeDefaults = settings && edgeDefaultsOf(settings)
-  const made = await inviteMember({ ...request, role, sites, hours, uses, edgeDefaults })
+  const made = await inviteMember({ ...request, role, sites: omitEmpty(sites), hours, uses, edgeDefaults })
   if (options.json) return printJson(made)
   process.stdout.write(`${made.invitation}\n`)
   const { line } = createTerminal(process.stderr)

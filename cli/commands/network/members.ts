@@ -1,5 +1,6 @@
 // `inxt network members`, `role` and `assign`: who takes part in a private network, and what each one may do.
 
+import { omitEmpty } from '../../../client/optional-lists.ts'
 import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
@@ -52,7 +53,12 @@ export async function networkRole(
   options: AdministrationOptions & { site: string[] },
 ): Promise<void> {
   const sites = await Promise.all(options.site.map(siteLabel))
-  const change = await setRole({ ...(await administrator(options)).request, member, role, sites })
+  const change = await setRole({
+    ...(await administrator(options)).request,
+    member,
+    role,
+    sites: omitEmpty(sites),
+  })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, unconfirmedEdges = [] } = change
   if (options.json) return printJson({ ...after, isChanged, endedInvitations, unconfirmedEdges })

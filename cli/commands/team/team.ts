@@ -1,5 +1,6 @@
 // `inxt team create|join|add|role|remove|members`: the people of a team on an open network.
 
+import { omitEmpty } from '../../../client/optional-lists.ts'
 import {
   addToTeam,
   type ChangedTeam,
@@ -58,7 +59,7 @@ export async function teamAdd(
     code,
     name,
     role: options.role,
-    sites: options.site,
+    sites: omitEmpty(options.site),
   }
   printChange(await addToTeam(request), options)
 }
@@ -69,7 +70,13 @@ export async function teamRole(
   role: TeamRole,
   options: GrantOptions,
 ): Promise<void> {
-  const request = { ...(await chainRequestFor(options)), team, member: typed, role, sites: options.site }
+  const request = {
+    ...(await chainRequestFor(options)),
+    team,
+    member: typed,
+    role,
+    sites: omitEmpty(options.site),
+  }
   printChange(await setOpenTeamRole(request), options)
 }
 

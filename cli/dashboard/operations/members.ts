@@ -2,6 +2,7 @@
 // sequencer can change them, so each change also has a row in which the edge of this machine signs.
 
 import * as v from 'valibot'
+import { omitEmpty } from '../../../client/optional-lists.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
 import {
   previewRemoval,
@@ -33,7 +34,12 @@ import {
 
 const name = text(400)
 const roles = ['administrator', 'publisher', 'viewer'] as const
-const sites = v.optional(listOf(name), [])
+const sites = v.optional(
+  v.pipe(
+    listOf(name),
+    v.transform(list => omitEmpty(list)),
+  ),
+)
 const number = v.optional(whole(0, 1_000_000))
 const invitation = { role: v.picklist([...roles, 'edge']), sites, hours: number, uses: number }
 const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{8}$/))
