@@ -26,6 +26,14 @@ export const realClock: Clock = {
   },
 }
 
+/** Its timers keep the process alive, for a deadline at a start or a stop, when nothing else may do so. */
+export const keepAliveClock: Pick<Clock, 'after'> = {
+  after(delayMs, action) {
+    const timer = setTimeout(action, delayMs)
+    return () => clearTimeout(timer)
+  },
+}
+
 /**
  * Returns `now` as it was when the current turn of the event loop first asked. Reading the clock can take as long as a
  * tenth of a DNS answer, and a turn answers many.

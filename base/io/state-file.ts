@@ -3,6 +3,7 @@
 //
 // Only one write runs at a time. Changes during a write cause one more write, and a failed write is repeated.
 
+import { rename } from 'node:fs/promises'
 import { batchRuns } from '../concurrency/batched-runs.ts'
 import { Fault, isFault } from '../fault.ts'
 import { realClock } from './clock.ts'
@@ -88,5 +89,25 @@ export async function openStateFile<T>(
       await last.catch(() => {})
       cancelRetry()
     },
+  }
+}
+
+/**
+ * Reads state that an operator may want to repair. If it is no JSON, or `parse` throws a Fault, the file is renamed to
+ * `<file>.damaged`, and the result is that of `onDamaged`. A missing file gives undefined. Fault config/unreadable.
+ */
+export async function readOrSetAside<T>(
+  file: string,
+  parse: (json: unknown) => T,
+  onDamaged: (cause: Fault) => T | Promise<T>,
+): Promise<T | undefined> {
+  try {
+    const json = await readJson(file, fileLimits.large)
+    return json === undefined ? undefined : parse(json)
+  } catch (error) {
+    if (!isFault(error) || error.code === 'config/unreadable') throw error
+    // An edge must also start on a disk that accepts no change.
+    await rename(file, `${file}.damaged`).catch(() => {})
+    return onDamaged(error)
   }
 }

@@ -14,7 +14,6 @@ import { AccountSites, publicationTimes, type SitePage } from '../../client/dash
 import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
 import { hostRecords } from '../../client/domains/host-records.ts'
-import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type OwnSite, ownSites } from '../../client/own-sites.ts'
 import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
@@ -71,12 +70,7 @@ export class NetworkAnswers {
     const isTeam = await keepsPrivate(chain)
     const hasLinks = isTeam && described.previews.length > 0 && (await seesVersions(chain, name))
     const linked = hasLinks ? await linkPreviews(chain, await chain.usedWallet(), edges, name) : []
-    // Edges of release 42b76520 list no previews. A team has none of them, and other visitors made these.
-    const ofMachine = (isTeam ? [] : await listPreviews())
-      .filter(one => one.name === name && one.suffix === network.suffix)
-      .filter(({ cid }) => described.previews.every(preview => preview.cid !== cid))
-      .map(({ cid, publishedAt }) => ({ cid, at: publishedAt, url: null, branchUrl: null }))
-    const previews = [...(isTeam ? linked : described.previews), ...ofMachine]
+    const previews = (isTeam ? linked : described.previews)
       .filter(({ cid }) => versions.every(version => version.cid !== cid))
       .map(one => ({ ...one, publishedAt: one.at, url: open(one.url), branchUrl: open(one.branchUrl) }))
     const live = versions[0]?.cid

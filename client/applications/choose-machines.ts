@@ -71,7 +71,7 @@ function hasContainers({ states }: Published, machine: Machine): boolean {
   )
 }
 
-/** The first three machines must have a majority for a lease, which edges of release 42b76520 do not grant. */
+/** A lease needs a majority of the first three machines. A machine without `engine` has not answered. */
 export function withMajority(machines: readonly Machine[]): readonly Machine[] {
   const current = machines.filter(({ engine }) => engine !== undefined)
   return current.length === 1 ? current : [...new Set([...current, ...machines])]

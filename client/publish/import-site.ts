@@ -1,6 +1,6 @@
 // Reads a site from a CAR file or from IPFS, before its upload.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, upgradeFirstHint } from '../../base/fault.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
@@ -22,9 +22,6 @@ export interface ImportOptions {
   readonly include?: readonly string[]
   readonly skipUnsupported?: boolean
 }
-
-/** Edges of release 42b76520 may not state their limit. */
-const siteBytesDefault = 2 ** 30
 
 /** The blocks stay readable until `stack` is disposed. */
 export async function importFromIpfs(
@@ -72,7 +69,11 @@ async function fetchSite(
     })
   }
   const live = requireLive(await edgeReports(network))
-  const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? siteBytesDefault))
+  const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? 0))
+  if (bytesMax === 0)
+    throw new Fault('edge/failed', 'no edge states its limit for the size of a site', {
+      hint: upgradeFirstHint,
+    })
   const guard = createGuard({
     allowed: providerNetwork.flatMap(text => text.split(',')),
     isOurs: () => false,

@@ -1,12 +1,15 @@
 // The list of pinned roots: one small JSON file that is replaced as a whole.
 
-import { readFile, rename } from 'node:fs/promises'
+import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { readOrSetAside } from '../../base/io/state-file.ts'
+import { parse } from '../../base/schema.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { PinnedRootsFile } from '../replication/pinned-sites.ts'
 
 const version = 1
+const rootList = v.object({ version: v.literal(version), roots: v.array(v.string()) })
 
 /**
  * `read` returns an empty list without a file. A damaged file is renamed to `<path>.damaged`, reported, and counts as
@@ -18,22 +21,13 @@ export function createPinnedRootsFile(
 ): PinnedRootsFile {
   return {
     async read() {
-      let text: string
-      try {
-        text = await readFile(path, 'utf8')
-      } catch (cause) {
-        if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return []
-        throw new Fault('config/unreadable', `the list of pinned roots ${path}`, { cause })
-      }
-      try {
-        const { version: found, roots } = JSON.parse(text)
-        if (found !== version || !Array.isArray(roots)) throw new Error('not a list of this version')
-        return roots.map(root => formatCid(parseCid(`${root}`)))
-      } catch (cause) {
-        await rename(path, `${path}.damaged`).catch(() => {})
+      const read = (json: unknown) =>
+        parse(rootList, json, 'state/broken', path).roots.map(root => formatCid(parseCid(root)))
+      const roots = await readOrSetAside(path, read, cause => {
         onDamaged(new Fault('state/broken', `${path} is not a list of pinned roots`, { cause }))
         return []
-      }
+      })
+      return roots ?? []
     },
     write: roots => writeWhole(path, `${JSON.stringify({ version, roots }, undefined, 2)}\n`),
   }

@@ -5,13 +5,14 @@
 // publisher has a certificate: an edge that is responsible later requests that one before it orders another. This file
 // loads a large X.509 library, so it is imported only on demand.
 
-import { fromUtf8 } from '../../base/bytes.ts'
+import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { StoredCertificate } from '../../edge/acme/certificate-manager.ts'
 import type { Challenge } from '../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
+import { readJsonMessage } from '../../overlay/json-messages.ts'
 import { decodeCertificate, encodeCertificate } from '../../overlay/records/value-formats.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { Seal } from '../../services/io/encrypted-files.ts'
@@ -205,15 +206,17 @@ export class CertificateIssuer {
   }
 
   async #fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
-    const text = fromUtf8(await this.#options.requestFrom(edge, host))
+    const bytes = await this.#options.requestFrom(edge, host)
     try {
-      return currentCertificate(host, JSON.parse(text ?? ''))
+      return currentCertificate(host, readJsonMessage(sharedCertificate, bytes, 'the certificate'))
     } catch (cause) {
       const what = `edge ${edge.address} returned no valid certificate for ${host}`
       throw new Fault('certificate/refused', what, { cause })
     }
   }
 }
+
+const sharedCertificate = v.object({ chain: v.string(), key: v.string() })
 
 /** Keys cannot contain an asterisk, and hosts no underscore. */
 const recordKey = (host: string): string => `certificate/${host.replace('*', '_')}`

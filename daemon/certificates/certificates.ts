@@ -10,11 +10,11 @@
 
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
+import { jsonMessage } from '../../overlay/json-messages.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
@@ -159,7 +159,7 @@ async function openAuthority(
       const found = await manager.findExact(host, shareWaitMs)
       const reason = found ? undefined : manager.failureOf(host)
       if (reason !== undefined) throw new Fault('certificate/refused', reason)
-      return found && utf8(JSON.stringify({ chain: found.chain, key: found.key }))
+      return found && jsonMessage({ chain: found.chain, key: found.key })
     },
     get perHourMax() {
       return settings['certificates.sharesPerPeerPerHour']

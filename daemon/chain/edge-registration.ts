@@ -5,8 +5,9 @@
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
+import { delay, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -135,8 +136,7 @@ async function updateEntry(
       await delay(retryMs, stopped.signal)
     }
   })()
-  const waited = new AbortController()
-  await Promise.race([registered, delay(startMs, waited.signal)]).finally(() => waited.abort())
+  await within(keepAliveClock, startMs, registered)
   registered.catch(error => log.error({ what: String(error) }, 'registering this edge failed'))
 }
 

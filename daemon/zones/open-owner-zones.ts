@@ -7,8 +7,9 @@ import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { concatBytes, fromHex } from '../../base/bytes.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
+import { keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { decodeContenthash, formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -97,8 +98,7 @@ export async function openZones(
   events.on('chain', ({ labels }) => zones.refresh(labels, true))
   const onBug = (err: unknown): void => log.error({ err }, 'checking the zones of owners failed')
   stack.defer(startInterval(reconcileIntervalMs, async () => zones.reconcile(), onBug))
-  const loaded = new AbortController()
-  await Promise.race([zones.idle(), delay(firstLoadMs, loaded.signal)]).finally(() => loaded.abort())
+  await within(keepAliveClock, firstLoadMs, zones.idle())
   return zones
 }
 

@@ -1,10 +1,11 @@
 // Requests between edges whose both sides are JSON with a schema.
 
-import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
 import type { Log } from '../../base/io/log.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { readJsonInSteps, writeJsonInSteps } from '../../base/json-in-steps.ts'
-import { type Infer, parse, parseJson, type Schema } from '../../base/schema.ts'
+import { type Infer, parse, type Schema } from '../../base/schema.ts'
+import { jsonMessage, readJsonMessage } from '../json-messages.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { PeerChannel } from './peer-channel.ts'
 import { PeerRequests } from './peer-requests.ts'
@@ -38,7 +39,7 @@ export function openJsonRequests<Request extends Schema, Response extends Schema
 ): Ask<Request, Response> {
   const { name, bytesMax, timeoutMs, isBulk, subject = `a message of ${name}` } = service
   const read = <S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> =>
-    parseJson(schema, fromUtf8(bytes) ?? '', 'bytes/malformed', subject)
+    readJsonMessage(schema, bytes, subject)
   const readBulk = async <S extends Schema>(schema: S, bytes: Uint8Array): Promise<Infer<S>> => {
     const json = await runInSlices(readJsonInSteps(fromUtf8(bytes) ?? '', 'bytes/malformed', subject))
     return parse(schema, json, 'bytes/malformed', subject)
@@ -51,12 +52,12 @@ export function openJsonRequests<Request extends Schema, Response extends Schema
     async answer(bytes, from) {
       service.admit?.(from)
       if (isBulk) return writeBulk(await service.answer(await readBulk(service.request, bytes), from))
-      return utf8(JSON.stringify(await service.answer(read(service.request, bytes), from)))
+      return jsonMessage(await service.answer(read(service.request, bytes), from))
     },
     onBug: err => log.error({ err, service: name }, 'a request of another edge failed because of a bug'),
   })
   return async (peer, request) =>
     isBulk
       ? readBulk(service.response, await requests.ask(peer, await writeBulk(request)))
-      : read(service.response, await requests.ask(peer, utf8(JSON.stringify(request))))
+      : read(service.response, await requests.ask(peer, jsonMessage(request)))
 }

@@ -21,7 +21,7 @@ export async function describeMachine(
   return states.answerOf(noName, peer)
 }
 
-/** Returns no fields for a machine that does not answer, or that is of release 42b76520. */
+/** Returns no fields for a machine that does not answer. */
 export async function engineOf(
   states: InstanceStates,
   peer: string,
@@ -98,7 +98,7 @@ export class EngineChoice {
     const isBound = hasVolumes && this.#holder === 'kubernetes'
     if (refusal !== undefined && (isBound || !others.some(fits))) throw refusal
     const [peer] = this.#before?.machines ?? []
-    // An edge of release 42b76520 lists machines without their engine.
+    // A machine that has missed the question for its engine is listed without one. It still has the data.
     const holder = machines.find(one => one.peer === peer && one.engine !== 'podman')
     if (isBound && holder !== undefined) return [{ ...holder, engine: 'kubernetes' }]
     if (isBound && !this.#mayGiveUp)

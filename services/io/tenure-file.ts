@@ -1,11 +1,11 @@
 // `tenures.json` in the data folder: the records of services/tenures.ts.
 
-import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { isFault } from '../../base/fault.ts'
-import { readJson, writeWhole } from '../../base/io/file.ts'
+import { writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
+import { readOrSetAside } from '../../base/io/state-file.ts'
+import { parse } from '../../base/schema.ts'
 import { type TenureOptions, type TenureRecord, Tenures } from '../tenures.ts'
 
 const tenureFile = v.object({
@@ -34,21 +34,15 @@ export async function openTenures(
     )
     return written
   }
-  const json = await readJson(file).catch(error => {
-    if (!isFault(error, 'state/broken')) throw error
-    return null
-  })
-  const parsed = v.safeParse(tenureFile, json)
-  const isDamaged = json !== undefined && !parsed.success
-  if (isDamaged) {
+  const read = (json: unknown) => parse(tenureFile, json, 'state/broken', file).names
+  const restored = await readOrSetAside(file, read, async () => {
     // Guessing the owners could give a seller's data to a buyer.
-    await rename(file, `${file}.damaged`)
     await save([]).catch(() => {})
     log.error(
       { file, hint: 'Restore the file from a backup, and restart the edge.' },
       'the list of the owners of data is damaged: migrated and handed-over data at this edge is not served',
     )
-  }
-  const restored = parsed.success ? parsed.output.names : isDamaged ? [] : undefined
+    return []
+  })
   return new Tenures({ lastOwnerOf, successionOf, date: Date.now, restored, save })
 }

@@ -10,8 +10,9 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { blockBytesMax, verifiedBlock } from '../../dag/block.ts'
 import { formatCid } from '../../dag/cid.ts'
 import { askAll, failureOf, type SourceRequests } from './source-requests.ts'
@@ -82,7 +83,11 @@ export class BlockSources {
         attempts.set(source, running)
         do {
           bytes = 0
-          await Promise.race([running.then(() => (bytes = 0)), delay(stallMs, stop)])
+          await within(
+            realClock,
+            stallMs,
+            running.then(() => (bytes = 0)),
+          )
           stop.throwIfAborted()
         } while (bytes >= progressBytes)
       }
@@ -108,7 +113,7 @@ export class BlockSources {
     yield* first.filter(isTrusted)
     const lookup = this.lookups.join(root, stop => this.providersOf(root, failures, stop), signal)
     // Silent routers must not keep a gateway from being asked that failed once.
-    const early = (await Promise.race([lookup, delay(stallMs, signal)])) ?? []
+    const early = (await within(realClock, stallMs, lookup)) ?? []
     yield* early.filter(isTrusted)
     yield* first
     yield* await lookup

@@ -4,8 +4,8 @@
 import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { parseJson } from '../../../base/schema.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import { jsonMessage, readJsonMessage } from '../../../overlay/json-messages.ts'
 import { hasEnded } from '../../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../../overlay/records/record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
@@ -83,8 +83,8 @@ export async function openPrivateRegistrations(
           timeoutMs: 2000,
         }),
       async readAll({ peer }) {
-        const reply = Buffer.from(await earlierEdges.ask(peer, new Uint8Array())).toString()
-        return labelled(parseJson(releasedList, reply, 'bytes/malformed', 'a list of services').records)
+        const reply = await earlierEdges.ask(peer, new Uint8Array())
+        return labelled(readJsonMessage(releasedList, reply, 'a list of services').records)
       },
     },
   })
@@ -93,7 +93,7 @@ export async function openPrivateRegistrations(
     name: 'private-services',
     bytesMax: 64 * 1024 * 1024,
     timeoutMs: 10_000,
-    answer: () => Buffer.from(JSON.stringify({ version: 1, records: texts() })),
+    answer: () => jsonMessage({ version: 1, records: texts() }),
     onBug: err => host.log.error({ err }, 'listing private services failed because of a bug'),
   })
   const ending = new WeakSet<SignedRecord>()

@@ -4,12 +4,11 @@
 
 import type { Duplex } from 'node:stream'
 import * as v from 'valibot'
-import { utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { type Infer, parseJson, type Schema } from '../../../base/schema.ts'
 import { faultIn, readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
 import type { ChannelStream } from '../../../overlay/io/channel-stream.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import { jsonMessage, readJsonMessage } from '../../../overlay/json-messages.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { copy, copyId, type ReplicaMessage, replicaMessage, type VolumeReplica } from '../volume-replica.ts'
@@ -25,6 +24,7 @@ type Find = (tenure: string) => { readonly replica: VolumeReplica; readonly stor
 const about = { name: v.string(), owner: v.optional(v.string()) }
 const envelope = v.object({ ...about, message: replicaMessage })
 const request = v.object({ ...about, ids: v.array(copyId) })
+const subject = 'the message about volumes'
 const copyService = 'volume-copies'
 const messageBytesMax = 256 * 1024
 /** A machine that vanishes while it sends a copy does not end the connection. */
@@ -52,7 +52,7 @@ export class CopyExchange {
       timeoutMs: silentMs,
       onBug,
       answer: (bytes, from) => {
-        const { message, ...about } = decode(envelope, bytes)
+        const { message, ...about } = readJsonMessage(envelope, bytes, subject)
         this.#open(about, from).replica.receive(message, from)
         return new Uint8Array()
       },
@@ -75,7 +75,7 @@ export class CopyExchange {
   send(tenure: string, peer: string, message: ReplicaMessage): void {
     if (!this.#host.tenures.isCurrent(tenure)) return
     const sent: Promise<unknown> = this.#messages
-      .ask(peer, encode({ ...this.#about(tenure), message }))
+      .ask(peer, jsonMessage({ ...this.#about(tenure), message }))
       .catch(() => {})
       .then(() => this.#sending.delete(sent))
     this.#sending.add(sent)
@@ -99,8 +99,8 @@ export class CopyExchange {
       for (let part = await next(stream); part.length > 0; part = await next(stream)) yield part
     }
     try {
-      writeMessage(stream, 0, encode({ ...this.#about(tenure), ids }))
-      const described = decode(copy, await next(stream))
+      writeMessage(stream, 0, jsonMessage({ ...this.#about(tenure), ids }))
+      const described = readJsonMessage(copy, await next(stream), subject)
       const dispose = (): void => {
         stream.destroy()
         this.#openSpare(peer).catch(() => {})
@@ -120,14 +120,14 @@ export class CopyExchange {
   }
 
   async #serve(stream: Duplex, from: string): Promise<void> {
-    const { ids, ...about } = decode(request, await next(stream))
+    const { ids, ...about } = readJsonMessage(request, await next(stream), subject)
     const { store } = this.#open(about, from)
     const key = `${from} ${about.name}`
     this.#served.get(key)?.destroy()
     this.#served.set(key, stream)
     stream.once('close', () => this.#served.get(key) === stream && this.#served.delete(key))
     await store.read(ids, async ({ copy, parts }) => {
-      writeMessage(stream, 0, encode(copy))
+      writeMessage(stream, 0, jsonMessage(copy))
       for await (const part of parts)
         for (let at = 0; at < part.length; at += messageBytesMax) {
           writeMessage(stream, 0, part.subarray(at, at + messageBytesMax))
@@ -149,14 +149,6 @@ export class CopyExchange {
     if (found?.replica.lists(from)) return found
     throw new Fault('content/missing', 'this machine shares no such volumes with yours')
   }
-}
-
-function encode(value: unknown): Uint8Array {
-  return utf8(JSON.stringify(value))
-}
-
-function decode<S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> {
-  return parseJson(schema, Buffer.from(bytes).toString(), 'bytes/malformed', 'the message about volumes')
 }
 
 async function next(stream: Duplex): Promise<Uint8Array> {

@@ -6,6 +6,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, isIPv6, type Socket } from 'node:net'
+import { inTurn } from '../../../base/concurrency/in-turn.ts'
 import { decodeDestination, destinationBytes, dnsPort, outgoingPort } from '../outgoing-rules.ts'
 import { framed, readExactly, readMessage } from './dns-frames.ts'
 import type { Outgoing, WayOut } from './links.ts'
@@ -96,7 +97,7 @@ async function passQueries(
   for (;;) {
     const query = await readMessage(socket)
     if (!isLookUp(query)) return void socket.destroy()
-    const answer = outgoing && (await askInTurn(outgoing.nameServers(), ask, query))
+    const answer = outgoing && (await lookUp(outgoing.nameServers(), ask, query))
     if (outgoing === undefined) report(`a name was not looked up: ${closedText}`)
     else if (answer === undefined) report('a name was not looked up: no resolver of the machine answers')
     if (!socket.write(framed(answer ?? failureFor(query)))) await once(socket, 'drain')
@@ -112,13 +113,13 @@ function isLookUp(query: Buffer): boolean {
   return query[at] === 0 && at + 3 <= query.length && !transferTypes.includes(query.readUInt16BE(at + 1))
 }
 
-async function askInTurn(servers: readonly string[], ask: Ask, query: Buffer): Promise<Buffer | undefined> {
-  for (const server of servers) {
+function lookUp(servers: readonly string[], ask: Ask, query: Buffer): Promise<Buffer | undefined> {
+  const askServer = (server: string): Promise<Buffer> => {
     const [, host = server, port = dnsPort] = /^\[?([\d.]+|[^\]]+(?=\]))\]?:(\d+)$/.exec(server) ?? []
-    const answer = await ask(host, Number(port), query).catch(() => undefined)
-    if (answer !== undefined) return answer
+    return ask(host, Number(port), query)
   }
-  return undefined
+  const rules = { isPassedOver: () => true, nobody: new Error('the machine has no resolver') }
+  return inTurn(servers, askServer, rules).catch(() => undefined)
 }
 
 async function askByUdp(host: string, port: number, query: Buffer): Promise<Buffer> {

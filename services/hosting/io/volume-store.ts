@@ -86,6 +86,7 @@ export class VolumeStore implements CopyStore {
     return this.#state.isOwn
   }
 
+  /** Unlike `writeWhole`, this blocks: the election must handle no other message before its vote is on the disk. */
   saveVote({ epoch, candidate }: Vote): boolean {
     const { folder } = this.#options
     try {

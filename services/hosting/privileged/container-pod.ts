@@ -411,6 +411,7 @@ export class Pod {
     return this.#write(name, JSON.stringify(record))
   }
 
+  /** `writeWhole` would wait for a busy disk, and create the folder of a removed pod again. */
   async #write(name: string, text: string): Promise<void> {
     const path = join(this.#folder, name)
     await writeFile(`${path}.new`, text, { mode: 0o600 })

@@ -3,8 +3,9 @@
 import { execFileSync } from 'node:child_process'
 import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { within } from '../../../base/concurrency/within.ts'
 import { isFault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
+import { keepAliveClock } from '../../../base/io/clock.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
 import { createLog } from '../../../base/io/log.ts'
 import { handle, type RuntimeContext, type RuntimeParts } from './operation.ts'
@@ -74,7 +75,7 @@ export class RuntimeProcess {
     const find = async (name: string) =>
       [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
     const server = await serveOperations(socketOf(folder), find, log)
-    this.#close = () => Promise.race([server.close(), delay(finishMs)])
+    this.#close = () => within(keepAliveClock, finishMs, server.close())
   }
 
   async #clear(): Promise<void> {

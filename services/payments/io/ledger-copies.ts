@@ -6,14 +6,15 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import * as v from 'valibot'
-import { fromUtf8, toHex, utf8 } from '../../../base/bytes.ts'
+import { toHex, utf8 } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { isEnvironmental } from '../../../base/io/database.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
-import { parseJson, wholeNumber } from '../../../base/schema.ts'
+import { wholeNumber } from '../../../base/schema.ts'
 import type { PeerChannel } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import { jsonMessage, readJsonMessage } from '../../../overlay/json-messages.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { periodsMax } from '../../../registry-contract/payments/bills.ts'
 import type { Peers } from '../../host.ts'
@@ -81,12 +82,7 @@ export class LedgerCopies {
     const { peers } = this.#parts
     let restored = 0
     const restoreFrom = async (holder: PeerId): Promise<void> => {
-      const listed = parseJson(
-        starts,
-        fromUtf8(await this.#ask(holder, {})) ?? '',
-        'edge/failed',
-        'the list of copies',
-      )
+      const listed = readJsonMessage(starts, await this.#ask(holder, {}), 'the list of copies')
       for (const start of listed) {
         if (start < from || ledger.isCopied(start)) continue
         const page = peers.open(await this.#ask(holder, { start }), this.#purpose)
@@ -105,20 +101,13 @@ export class LedgerCopies {
   }
 
   #ask(holder: PeerId, fields: v.InferInput<typeof request>): Promise<Uint8Array> {
-    return this.#requests.ask(holder, utf8(JSON.stringify(fields)))
+    return this.#requests.ask(holder, jsonMessage(fields))
   }
 
   #answer(bytes: Uint8Array, from: PeerId): Uint8Array {
-    const { start, box } = parseJson(
-      request,
-      fromUtf8(bytes) ?? '',
-      'bytes/malformed',
-      'the request for a copy',
-    )
+    const { start, box } = readJsonMessage(request, bytes, 'the request for a copy')
     if (start === undefined)
-      return utf8(
-        JSON.stringify(this.#sql.all`SELECT start FROM copy2 WHERE peer = ${from}`.map(row => row['start'])),
-      )
+      return jsonMessage(this.#sql.all`SELECT start FROM copy2 WHERE peer = ${from}`.map(row => row['start']))
     if (box !== undefined) return this.#store(from, start, Buffer.from(box, 'base64'))
     const row = this.#sql.get`SELECT box FROM copy2 WHERE peer = ${from} AND start = ${start}`
     if (row === undefined) throw new Fault('content/missing', `there is no copy of the period ${start}`)
