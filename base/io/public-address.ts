@@ -16,7 +16,7 @@ export interface Guard {
   permits(address: string): boolean
 }
 
-const notPublic = 'it has no public address, or that of an edge'
+export const notPublic = 'it has no public address, or that of an edge'
 
 export class NotPublic extends Error {
   constructor() {

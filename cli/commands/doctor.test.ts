@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { checkCertificate, checkPage, visitHost } from '../../client/checks/visit-host.ts'
+import { checkCertificate, checkPages, visitHost } from '../../client/checks/visit-host.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
 
 test('a visit judges the certificate and the page that the server sends', async t => {
@@ -25,7 +25,7 @@ test('a visit judges the certificate and the page that the server sends', async 
     pid: 0,
   }
   const visit = (name = host) => visitHost(name, edge, '127.0.0.1')
-  const states = () => [false, true].map(needsPage => checkPage(seen, needsPage)[0]!.state)
+  const states = () => [false, true].map(needsPage => checkPages([seen], () => needsPage)[0]!.state)
   let seen = await visit()
   assert.match(seen.certificate!.what, /does not trust the issuer/)
   assert.deepEqual([seen.certificate!.state, ...states()], ['warning', 'ok', 'ok'])
@@ -38,6 +38,11 @@ test('a visit judges the certificate and the page that the server sends', async 
     seen = await visit()
     assert.deepEqual(states(), expected)
   }
+  const alike = [seen, { ...seen, edge: { ...edge, address: '192.0.2.2' } }]
+  assert.deepEqual(
+    checkPages(alike, () => false).map(({ what }) => what),
+    [`${host} has status 502 at 192.0.2.1, 192.0.2.2`],
+  )
   assert.match((await visit('b.cdn.example')).certificate!.what, /is for other hosts/)
 
   const leaf = new X509Certificate(chain)
@@ -49,5 +54,8 @@ test('a visit judges the certificate and the page that the server sends', async 
     ['failed', 'ok', 'warning', 'failed'],
   )
   await once(server.close(), 'close')
-  assert.match(checkPage(await visit(), false)[0]!.what, /DNS names 192.0.2.1, which does not answer/)
+  assert.match(
+    checkPages([await visit()], () => false)[0]!.what,
+    /DNS names 192.0.2.1, which does not answer/,
+  )
 })

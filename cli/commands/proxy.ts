@@ -41,7 +41,8 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   printAddresses(terminal, published.urls, network)
   terminal.line(
     options.folder === undefined
-      ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
+      ? '\n  For cache and access rules, save them, edit the file, and publish it:\n' +
+          `    inxt proxy ${name} > _proxy.json\n    inxt proxy ${name} --rules _proxy.json\n`
       : `\n  After a change of ${join(options.folder, '_proxy.json')}: inxt publish ${options.folder} ${name}\n`,
   )
 }

@@ -11,6 +11,7 @@ import {
   type SiteOverview,
 } from '../../client/dashboard/network-overview.ts'
 import { AccountSites, publicationTimes, type SitePage } from '../../client/dashboard/site-pages.ts'
+import { claimantNames } from '../../client/domains/claimant-names.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
 import { hostRecords } from '../../client/domains/host-records.ts'
@@ -139,7 +140,13 @@ export class NetworkAnswers {
     return {
       domain,
       isServed,
-      state: resultText(result),
+      state: resultText(
+        result,
+        await claimantNames(
+          chain,
+          claims.map(({ claim }) => claim),
+        ),
+      ),
       nameServers,
       records: isMissing ? hostRecords(own.claim, `${own.label}.${chain.addresses.suffix}`, nameServers) : [],
       // With several claims, the answer of an edge does not say whose it serves.

@@ -20,7 +20,7 @@ import {
 import { doctorHint } from './edges.ts'
 import { glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
-import { checkPage, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
+import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
 import {
   type NameServerAddress,
   reachedAt,
@@ -83,7 +83,7 @@ export class ReaderPath {
     const visits = this.#visits.toSorted((a, b) =>
       `${a.host} ${a.edge.address}`.localeCompare(`${b.host} ${b.edge.address}`),
     )
-    const pages = visits.flatMap(visit => checkPage(visit, needsPage && visit.host.endsWith(`.${suffix}`)))
+    const pages = checkPages(visits, host => needsPage && host.endsWith(`.${suffix}`))
     const isLocal = visits.some(hasLocalIssuer)
     const certificates = visits.flatMap(({ certificate, issuer }) => {
       if (certificate === undefined) return []

@@ -5,7 +5,7 @@ import { connect, type TLSSocket } from 'node:tls'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { requestStartPage, type StartPage } from '../publish/start-page.ts'
+import { originHint, requestStartPage, type StartPage } from '../publish/start-page.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { readersFail, unknown } from './verdict.ts'
 
@@ -138,13 +138,24 @@ export function checkCertificate(
 export const hasLocalIssuer = ({ issuer }: Pick<Visit, 'issuer'>): boolean =>
   issuer === 'INXT local authority'
 
-/** A status from 400 to 499 is the choice of the site, unless the caller `needsPage`. */
-export function checkPage({ host, edge, page }: Visit, needsPage: boolean): CheckResult[] {
+/**
+ * Edges that give the same answer for a host share one result. A status from 400 to 499 is the choice of the site,
+ * unless the caller `needsPage`.
+ */
+export function checkPages(visits: readonly Visit[], needsPage: (host: string) => boolean): CheckResult[] {
+  const groups = Map.groupBy(visits, ({ host, page }, i) =>
+    page?.status ? `${host} ${page.status} ${page.about}` : i,
+  )
+  return [...groups.values()].flatMap(alike => checkPage(alike, needsPage(alike[0]!.host)))
+}
+
+function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
+  const { host, edge, page } = alike[0]!
   if (page === undefined) return []
   const name = 'page'
   const { status, isLate } = page
   const about = printableText(page.about)
-  const { address } = edge
+  const address = alike.map(visit => visit.edge.address).join(', ')
   if (isLate) {
     const hint = 'Its application may be starting. Run this command again.'
     return [unknown('readers', name, `${host} sends no page at ${address} within ${pageMs / 1000} s`, hint)]
@@ -159,7 +170,7 @@ export function checkPage({ host, edge, page }: Visit, needsPage: boolean): Chec
     ]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
-  return [readersFail(name, what, pageHint(status, address))]
+  return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address))]
 }
 
 /** The access rules of a site send these statuses. */

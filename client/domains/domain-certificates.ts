@@ -1,5 +1,6 @@
 // The certificates that the hosts of a domain need, and what to do about those that edges lack.
 
+import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { usesLocalAuthority } from '../checks/visit-host.ts'
@@ -11,22 +12,46 @@ import {
   type EarlyCertificate,
   earlyCertificates,
   judgeCertificates,
+  localAuthorityNote,
 } from './early-certificates.ts'
 import { recordsOf } from './served-records.ts'
 
-export async function certificatesOf(session: DomainSession): Promise<EarlyCertificate[]> {
+async function certificatesOf(session: DomainSession): Promise<EarlyCertificate[]> {
   const [{ sets }, { addresses }] = await Promise.all([recordsOf(session), session.chain()])
   return earlyCertificates(session.domain, sets, addresses.suffix)
 }
 
 /** Every edge is a name server of the suffix, so the owner's choice of edges does not limit these records. */
-export async function exposureOf({ chain, zone }: DomainSession): Promise<string[]> {
+async function exposureOf({ chain, zone }: DomainSession): Promise<string[]> {
   const isLimited = Array.isArray(zone.log.settings.edges)
   if (isPrivateNetwork((await chain()).addresses) && !isLimited) return []
   return [
     'while a CNAME record for _acme-challenge exists, every edge of the network can get a certificate for its host, ' +
       'also one that you have not admitted: remove it when `inxt domain check` finds the certificate',
   ]
+}
+
+/** Returns the certificates that edges can order before the move. A local authority issues none of them. */
+export async function certificatesBeforeMove(
+  session: DomainSession,
+  warn: (text: string) => void,
+): Promise<{ certificates: EarlyCertificate[]; certificateWarnings: string[] }> {
+  const certificates = await certificatesOf(session)
+  const chain = await session.chain()
+  const isToAsk = certificates.length > 0 && isPrivateNetwork(chain.addresses)
+  const edges = (isToAsk ? await listEdges(chain) : []).filter(({ httpsPort }) => httpsPort !== 0)
+  const local = await withLocalAuthority(edges)
+  if (local.length > 0) warn(localAuthorityNote(local, chain.addresses.suffix))
+  if (local.length > 0 && local.length === edges.length) return { certificates: [], certificateWarnings: [] }
+  return { certificates, certificateWarnings: await exposureOf(session) }
+}
+
+/** Returns the addresses of those edges. */
+async function withLocalAuthority(edges: readonly RegisteredEdge[]): Promise<string[]> {
+  const asked = edges.map(async ({ addresses: [address = ''], httpsPort }) =>
+    (await usesLocalAuthority(address, httpsPort)) ? address : [],
+  )
+  return (await Promise.all(asked)).flat()
 }
 
 export interface CertificateReport {
@@ -46,11 +71,9 @@ export async function reportCertificates(
     servers.some(server => server.addresses.includes(addresses[0]!)),
   )
   const certificates = await checkCertificates(await certificatesOf(session), edges)
-  const asked = edges.map(async ({ addresses: [address = ''], httpsPort }) => {
-    const lacksOne = certificates.some(({ missingAt }) => missingAt.includes(address))
-    return lacksOne && (await usesLocalAuthority(address, httpsPort)) ? address : []
-  })
-  const local = (await Promise.all(asked)).flat()
+  const local = await withLocalAuthority(
+    edges.filter(({ addresses }) => certificates.some(({ missingAt }) => missingAt.includes(addresses[0]!))),
+  )
   const { problems, notes } = judgeCertificates(certificates, edges, { suffix, isDelegated, local })
   const hasAliases =
     certificates.length > 0 && local.length < edges.length && !isDelegated && suffix.includes('.')

@@ -31,7 +31,7 @@ export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
   type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
 
 /** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
-function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
+export function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
   const apex = parseName(domain)
   const byKey = new Map(sets.map(set => [setKey(set), set.entries]))
   const entriesOf = (name: string, type: string) => byKey.get(setKey({ name, type })) ?? []
@@ -125,10 +125,13 @@ export function judgeCertificates(
           `HTTPS is off at ${plain.join(', ')}, so browsers reach the sites of the domain there only with http://`,
         ]
       : []
-  if (local.length > 0)
-    notes.push(
-      `the local authority of ${local.join(', ')} issues only for ${suffix}, so browsers reach the sites of the ` +
-        'domain there only with http://. For HTTPS, set certificates.authority to an ACME directory',
-    )
+  if (local.length > 0) notes.push(localAuthorityNote(local, suffix))
   return isPossible ? { problems: missing, notes } : { problems: [], notes: [...notes, ...missing] }
+}
+
+export function localAuthorityNote(local: readonly string[], suffix: string): string {
+  return (
+    `the local authority of ${local.join(', ')} issues only for ${suffix}, so browsers reach the sites of the ` +
+    'domain there only with http://. For HTTPS, set certificates.authority to an ACME directory'
+  )
 }

@@ -18,7 +18,7 @@ import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
 import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
 import { requireOwnSite } from './change-records.ts'
 import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change-zone.ts'
-import { certificatesOf, exposureOf } from './domain-certificates.ts'
+import { certificatesBeforeMove } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
@@ -159,8 +159,9 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
     isDelegated: parent.isDelegated,
     confirmation: { host: confirmationHost(domain), text: claim.token },
     isServed: parent.isServed,
-    certificates: parent.isDelegated ? [] : await certificatesOf(session),
-    certificateWarnings: await exposureOf(session),
+    ...(parent.isDelegated
+      ? { certificates: [], certificateWarnings: [] }
+      : await certificatesBeforeMove(session, warn)),
     signing: signing ? signingRecords(session, parent, signing) : undefined,
   }
   return { ...shown, warnings: [...warnings, ...stored.warnings], stored }

@@ -91,3 +91,10 @@ test('the review names backups without a check, services at a site, and too many
   assert.match(await warnings(`${hosts}@ A 198.51.100.1`), /need 61 certificates/)
   assert.equal(await warnings(`${hosts}@ A 198.51.100.1\n; inxt: * 60 SITE home`), '')
 })
+
+test('www gets no note if it is an alias of a host that shows the site', async () => {
+  const notes = async (www: string) =>
+    (await plan(`@ A 198.51.100.1\nwww ${www}`, {}, { sites: ['@'] })).changed.join()
+  assert.doesNotMatch(await notes('CNAME @'), /www/)
+  assert.match(await notes('A 198.51.100.1'), /records of www still lead elsewhere/)
+})

@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
-import { isChallengeAlias } from './early-certificates.ts'
+import { isChallengeAlias, siteHosts } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
 import { type OriginSite, planOriginSites } from './origin-sites.ts'
@@ -59,7 +59,15 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
   ])
   const serverless = namesWithoutServer(domain, sets)
   const direct = proxied.filter(name => !sites.has(name) && !serverless.has(name))
-  const kept = ['@', 'www'].filter(name => !sites.has(name) && targetsOf(sets, name) !== '')
+  const siteSets = [...sites].map(([name, data]) => ({
+    name,
+    type: 'SITE',
+    entries: [{ ttlS: siteTtlS, data }],
+  }))
+  const withSite = siteHosts(domain, [...sets.filter(({ name }) => !sites.has(name)), ...siteSets])
+  const kept = ['@', 'www'].filter(
+    name => !withSite.has(hostOf(name, domain)) && targetsOf(sets, name) !== '',
+  )
   const changed = [
     ...imported.changed,
     ...imported.sets
@@ -75,7 +83,9 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
   ]
   if (kept.length > 0 && label !== undefined) {
     const command = `inxt domain dns set ${domain} ${kept[0]} SITE ${label}`
-    changed.push(`nothing at ${kept.join(' and ')}: to show the site, run \`${command}\``)
+    changed.push(
+      `the records of ${kept.join(' and ')} still lead elsewhere: to show the site there, run \`${command}\``,
+    )
   }
   const edit = (draft: Draft): void => {
     draft.replaceAll([...sets, { name: '@', type: 'SOA', entries: draft.entriesOf('@', 'SOA') }])

@@ -8,6 +8,7 @@ import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { SignedRequest } from '../signed-request.ts'
+import { claimantNames } from './claimant-names.ts'
 import { type Signer, signerOf } from './describe-signer.ts'
 import { answersFor, delegationOf, domainState, requireRoots, securityAt } from './domain-lookup.ts'
 import { teamOf } from './open-zone.ts'
@@ -15,6 +16,8 @@ import { teamOf } from './open-zone.ts'
 export interface DomainReport {
   readonly claims: readonly {
     readonly owner: string
+    /** On a private network, this is "the team" or the name of a member. */
+    readonly ownerName: string
     readonly isOfTeam: boolean
     readonly site: string | null
     readonly token: string
@@ -46,9 +49,11 @@ export async function readDomain(
   await using chain = await openChainOf(request, network.edges)
   const { claims: found, edges, finding, result: evaluated } = await domainState(chain, domain, roots)
   const claims = found.map(({ claim }) => claim)
+  const names = await claimantNames(chain, claims)
   const rows = await Promise.all(
     found.map(async ({ claim, label = null }) => ({
       owner: holderOf(claim),
+      ownerName: names(claim.owner),
       isOfTeam: (await teamOf(chain, claim.owner)).rosterOf(claim.owner) !== undefined,
       site: label,
       token: claim.token,
@@ -68,7 +73,7 @@ export async function readDomain(
   return {
     claims: rows,
     verdict: evaluated.kind,
-    says: resultText(evaluated),
+    says: resultText(evaluated, names),
     isConfirmedByText,
     security,
     signer,

@@ -11,6 +11,7 @@ import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { isSamePlace, type Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { TeamMember } from '../../registry-contract/names/roster.ts'
@@ -122,6 +123,12 @@ export class InvitingNetwork implements AsyncDisposable {
       endedKeys: isRemoved ? keys : [],
     }
     return { ...membership, ghost }
+  }
+
+  /** Also counts members whose edge has not started yet. Fault chain/unreachable. */
+  async countServers(): Promise<number> {
+    const reader = createReader({ rpc: this.#rpc, chainId: this.addresses.chainId })
+    return (await new Members(reader, this.addresses).list()).filter(({ role }) => role === 'edge').length
   }
 
   async #keyAt(place: Place): Promise<string | undefined> {

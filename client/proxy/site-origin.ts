@@ -9,7 +9,7 @@ import { planPublication } from '../publish/dry-run.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
-import { requestStartPage } from '../publish/start-page.ts'
+import { originHint, requestStartPage } from '../publish/start-page.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'
 import { liveEdges } from '../status.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
@@ -74,8 +74,11 @@ async function warnOfFailure(
   const edge = edges.find(({ address }) => address === holders[0])
   if (edge === undefined || url === undefined) return
   const { status, about } = await requestStartPage(edge, new URL(url).hostname)
+  const hint = originHint({ status, about })
   if (status === null || status >= 500)
-    onWarning?.(printableLines(`The start page answers ${status ?? 'nothing:'} ${about}`))
+    onWarning?.(
+      printableLines(`The start page answers ${status ?? 'nothing:'} ${about}${hint ? ` ${hint}` : ''}`),
+    )
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */

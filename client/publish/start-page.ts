@@ -1,6 +1,7 @@
 // Requests a page of a site from one edge, as a visitor would.
 
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
+import { notPublic } from '../../base/io/public-address.ts'
 import { edgeOrigin } from '../edge-origin.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
@@ -46,4 +47,14 @@ export async function requestStartPage(
   } finally {
     client.close()
   }
+}
+
+/** Returns the remedy if the page says that the edge has refused the address or the port of an origin. */
+export function originHint({ status, about }: StartPage): string | undefined {
+  if (status !== 502) return undefined
+  if (about.includes(notPublic))
+    return 'For a private address, the operator adds its network to origin.privateNetworks on each edge.'
+  if (about.includes('its port is not allowed'))
+    return 'The operator can add the port to origin.ports on each edge.'
+  return undefined
 }

@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { CheckResult } from '../../client/check-result.ts'
+import { readableLine } from '../record-text.ts'
 import { Message } from './states.tsx'
 
 interface Share {
@@ -49,7 +50,7 @@ export function Difference({ lines }: { readonly lines: readonly string[] }) {
     <ul class="difference" aria-label="Difference">
       {lines.map((line, i) => (
         <li key={i} class={changeClasses[line[0]!]}>
-          {line}
+          {readableLine(line)}
         </li>
       ))}
     </ul>

@@ -9,6 +9,7 @@ import { OnChange } from '../controls/on-change.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Problem, Warnings } from '../controls/states.tsx'
 import { agoText, timeText } from '../format-text.ts'
+import { readableData } from '../record-text.ts'
 import { useAction } from '../wallet/action.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import type { SiteProps } from './site-state.tsx'
@@ -125,7 +126,7 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
 function RecordTable({ domain, records }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
   const [search, setSearch] = useState('')
   const found = records.filter(({ name, type, data }) =>
-    `${name} ${type} ${data}`.toLowerCase().includes(search),
+    `${name} ${type} ${readableData(type, data)}`.toLowerCase().includes(search),
   )
   return (
     <>
@@ -152,7 +153,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                 <Badge tone="info">{type}</Badge>
               </td>
               <td class="hash">
-                {data} <small>{choices.filter(Boolean).join(', ')}</small>
+                {readableData(type, data)} <small>{choices.filter(Boolean).join(', ')}</small>
               </td>
               <td class="number soft">{ttlS} s</td>
               <td class="actions">
@@ -251,7 +252,13 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
           placeholder="300"
         />
       </div>
-      <Field label="Data" name="data" value={record?.data} placeholder={examples[type] ?? ''} required />
+      <Field
+        label="Data"
+        name="data"
+        value={record && readableData(record.type, record.data)}
+        placeholder={examples[type] ?? ''}
+        required
+      />
       {['A', 'AAAA', 'ALIAS'].includes(type) && (
         <details open={hasChoice === true}>
           <summary>Choose among several servers</summary>

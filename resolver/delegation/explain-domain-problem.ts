@@ -41,14 +41,19 @@ export function delegationFault(
   return security === 'bogus' ? securityText(security) : unreachableHost(domain, status, live)
 }
 
-export function resultText(result: ClaimResult | undefined): string {
+export function resultText(
+  result: ClaimResult | undefined,
+  nameOf = (owner: string): string => owner,
+): string {
   switch (result?.kind) {
     case undefined:
       return 'has not been looked up yet'
     case 'served':
-      return `is delegated to the name servers of ${result.claim.owner}`
-    case 'contested':
-      return `has name servers of ${result.claims.map(({ owner }) => owner).join(' and ')}: keep those of one owner`
+      return `is delegated to the name servers of ${nameOf(result.claim.owner)}`
+    case 'contested': {
+      const owners = result.claims.map(({ owner }) => nameOf(owner))
+      return `has name servers of ${owners.join(' and ')}: keep those of one owner`
+    }
     case 'elsewhere': {
       const hosts = result.delegation.hosts.slice(0, 4).map(({ name }) => nameText(name))
       return `is not delegated to a claimant (${hosts.join(', ')})`

@@ -110,7 +110,12 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       ...(security && { security }),
       ...(signer && { signing: signer.facts }),
     }
-    return printJson({ domain, claims: rows, ...result, ...parent })
+    return printJson({
+      domain,
+      claims: rows.map(({ ownerName: _, ...claim }) => claim),
+      ...result,
+      ...parent,
+    })
   }
   const { builtIn } = await addressesOf(network)
   const terminal = createTerminal()
@@ -123,8 +128,8 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     )
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
-    const table = rows.map(({ owner, isOfTeam, site, token }) => [
-      isOfTeam ? `the team${builtIn ? '' : ` ${owner}`}` : owner,
+    const table = rows.map(({ owner, ownerName, isOfTeam, site, token }) => [
+      builtIn ? ownerName : `${isOfTeam ? 'the team ' : ''}${owner}`,
       site ?? '(an unregistered name)',
       token,
     ])

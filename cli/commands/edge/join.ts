@@ -2,7 +2,7 @@
 // server that has joined up to date.
 
 import { hostname } from 'node:os'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
@@ -52,17 +52,18 @@ export async function edgeJoin(
   const prepared = await server.prepare(derived, edges)
   const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
   if (place !== undefined) await confirmReplacing(place, options.yes === true)
-  if (
-    joined === undefined &&
-    network?.edges.length === 1 &&
-    network.edges[0]!.address !== prepared.settings['edge.address']
-  )
-    server.terminal.line(secondServerNote)
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
       network.join(server.keyFile, 'edge', options.as ?? hostname().slice(0, 64), place),
     ))
+  // Another server may join at the same time, so the count is taken afterwards.
+  if (
+    member?.isNew &&
+    member.ghost === undefined &&
+    (await network!.countServers().catch(withoutFault)) === 2
+  )
+    server.terminal.line(secondServerNote)
   if (member?.ghost !== undefined) printWarning(ghostText(member.ghost))
   await server.finish(addresses, prepared, member?.isNew ?? false, { fields: { ghost: member?.ghost } })
 }
