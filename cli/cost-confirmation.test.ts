@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../base/fault.ts'
+import { consentToCost } from '../client/wallet/cost-consent.ts'
 import type { CostSummary } from '../client/wallet/gas-cost.ts'
-import { confirmSpending } from './cost-confirmation.ts'
+import { confirmCost } from './cost-confirmation.ts'
 import { quiet, type Terminal, tableLines } from './terminal.ts'
 
 const one = 10n ** 18n
@@ -73,3 +74,12 @@ test('a guess and the fee for layer 1 are shown, and the balance must cover that
     /costs 0\.003 ETH/,
   )
 })
+
+function confirmSpending(
+  wallet: Parameters<typeof consentToCost>[1],
+  cost: Parameters<typeof confirmCost>[0],
+  terminal: typeof quiet,
+  yes: boolean,
+): Promise<void> {
+  return consentToCost({ confirm: shown => confirmCost(shown, terminal, yes) }, wallet, cost)
+}

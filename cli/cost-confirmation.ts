@@ -7,7 +7,6 @@ import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
 import type { CostQuestion } from '../client/question.ts'
 import {
-  consentToCost,
   consentToExpenses,
   costQuestion,
   requireBalance,
@@ -16,6 +15,7 @@ import {
 import type { CostSummary, Expense } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
+import type { AccountOptions } from './open-chain.ts'
 import { canAsk } from './standard-streams.ts'
 import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
@@ -48,6 +48,8 @@ export interface SpendingOptions {
   readonly json: boolean
 }
 
+export interface SendingOptions extends AccountOptions, SpendingOptions {}
+
 /** Sends one call after consent to its cost. `what` is its title in the table and in the progress. Faults as above. */
 export async function sendConfirmed(
   wallet: Wallet,
@@ -66,16 +68,6 @@ export async function confirmExpenses(
   inxt?: bigint,
 ): Promise<void> {
   await consentToExpenses(payerOf(options), wallet, expenses, inxt)
-}
-
-/** The wallet then spends no more on gas than the payer was shown. Faults as above. */
-export async function confirmSpending(
-  wallet: Pick<Wallet, 'limitGasCost' | 'print'>,
-  cost: CostSummary,
-  terminal: Terminal,
-  yes: boolean,
-): Promise<void> {
-  await consentToCost({ confirm: shown => confirmCost(shown, terminal, yes) }, wallet, cost)
 }
 
 export function payerOf(options: SpendingOptions) {

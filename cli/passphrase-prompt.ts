@@ -6,7 +6,7 @@ import { Writable } from 'node:stream'
 import { Fault } from '../base/fault.ts'
 import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
-import { passphraseLengthMin as lengthMin } from '../registry-contract/io/wallet/keystore.ts'
+import { requireLongPassphrase } from '../registry-contract/io/wallet/keystore.ts'
 
 const otherSources = `Name a file with --passphrase-file, or set ${passphraseVariable}.`
 
@@ -19,11 +19,7 @@ export async function readPassphrase(source: PassphraseSource, file: string): Pr
 export async function choosePassphrase(source: PassphraseSource): Promise<string> {
   const given = await configuredPassphrase(source)
   const chosen = given ?? (await prompt('New passphrase: '))
-  if (chosen.length < lengthMin) {
-    throw new Fault('input/invalid', `The passphrase has ${chosen.length} characters.`, {
-      hint: `Choose at least ${lengthMin} characters; several words are best.`,
-    })
-  }
+  requireLongPassphrase(chosen)
   if (given === undefined && (await prompt('Repeat the passphrase: ')) !== chosen) {
     throw new Fault('input/invalid', 'The two passphrases differ.', { hint: 'Type the same one twice.' })
   }

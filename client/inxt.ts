@@ -235,6 +235,18 @@ export type { CommandRequest, CommandResult } from './applications/run-command.t
 export type { ScaleRequest } from './applications/scale-application.ts'
 export type { VolumeRequest } from './applications/volume-archives.ts'
 
+// ## Services
+
+export const registerService = lazy(() => import('./discovery/register-service.ts'), 'registerService')
+export const forwardService = lazy(() => import('./discovery/forward-service.ts'), 'forwardService')
+export const listServices = lazy(() => import('./discovery/registered-services.ts'), 'listServices')
+export const setServiceState = lazy(() => import('./discovery/registered-services.ts'), 'setServiceState')
+export const removeService = lazy(() => import('./discovery/registered-services.ts'), 'removeService')
+export type { ForwardedService, ForwardRequest } from './discovery/forward-service.ts'
+export type { RegisteredService, RegistrationRequest } from './discovery/register-service.ts'
+export type { ServiceRequest, ServicesRequest } from './discovery/registered-services.ts'
+export type { OfferRequest } from './discovery/registration-steps.ts'
+
 // ## Domains and their records
 
 const claims = () => import('./domains/claim-domain.ts')
@@ -348,3 +360,38 @@ export type {
 } from './payments/account-requests.ts'
 export type { Review } from './payments/review-edges.ts'
 export type { AccountRequest } from './payments/send-changes.ts'
+
+// ## Wallets
+
+export const createWalletFile = lazy(() => import('./wallet/create-wallet-file.ts'), 'createWalletFile')
+export const readBalance = lazy(() => import('./wallet/read-balance.ts'), 'readBalance')
+export const sendFunds = lazy(() => import('./wallet/send-funds.ts'), 'sendFunds')
+export const fundWallet = lazy(() => import('./wallet/ask-faucet.ts'), 'fundWallet')
+export const claimPurchase = lazy(() => import('./wallet/claim-purchase.ts'), 'claimPurchase')
+export type { ClaimedPurchase } from './wallet/claim-purchase.ts'
+export type { WalletFileRequest } from './wallet/create-wallet-file.ts'
+export type { AddressRequest, Balance } from './wallet/read-balance.ts'
+export type { FundsRequest } from './wallet/send-funds.ts'
+
+// ## Earnings, bills and receipts
+
+export const readEarnings = lazy(() => import('./payments/earnings.ts'), 'readEarnings')
+export const claimEarnings = lazy(() => import('./payments/earnings.ts'), 'claimEarnings')
+export const checkBills = lazy(() => import('./payments/verify-bills.ts'), 'checkBills')
+export const readReceipts = lazy(() => import('./publish/receipts.ts'), 'readReceipts')
+export const verifyReceipts = lazy(() => import('./publish/receipts.ts'), 'verifyReceipts')
+export type { CollectedEarnings, Earnings, EarningsRequest } from './payments/earnings.ts'
+export type { BillsRequest, VerifiedBill } from './payments/verify-bills.ts'
+export type { CheckedReceipt } from './publish/receipts.ts'
+
+// ## Contracts of an open network
+
+export const deployContracts = lazy(() => import('./contracts/deploy-contracts.ts'), 'deployContracts')
+export const addTeamContract = lazy(() => import('./contracts/add-contract.ts'), 'addTeamContract')
+export const replacePaymentContract = lazy(
+  () => import('./contracts/add-contract.ts'),
+  'replacePaymentContract',
+)
+export type { ChangedDeployment } from './contracts/add-contract.ts'
+export type { ContractsPlan, Deployment, DeploymentRequest } from './contracts/deploy-contracts.ts'
+export type { DeploymentTarget } from './contracts/deployment-target.ts'

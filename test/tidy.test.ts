@@ -53,6 +53,9 @@ const mayImport: Record<string, readonly string[]> = {
     'services/discovery',
     'services/hosting',
     'services/key-value',
+    'services/payments',
+    'services/io',
+    'services/health-reports.ts',
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client'],
   dashboard: ['base', 'client'],
@@ -84,7 +87,7 @@ describe('rules of the source', () => {
       const code = folder === 'dashboard' ? text.replace(operationTypes, '') : text
       for (const [, target] of code.matchAll(relativeImports)) {
         const other = normalize(join(dirname(path), target!))
-        const isAllowed = [folder, ...allowed].some(start => other.startsWith(`${start}/`))
+        const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))
         if (!isAllowed && other !== 'package.json') findings.push(`${path} imports ${other}`)
       }
     }

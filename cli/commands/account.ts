@@ -21,11 +21,11 @@ import type { Review } from '../../client/payments/review-edges.ts'
 import type { AccountRequest } from '../../client/payments/send-changes.ts'
 import { fundedUntil } from '../../registry-contract/payments/funds.ts'
 import { parsePrices, pricesText, pricesToJson } from '../../registry-contract/payments/prices.ts'
+import type { SendingOptions } from '../cost-confirmation.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, resultTerminal } from '../terminal.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
 
 interface RuleOptions {
   dailyMax?: string

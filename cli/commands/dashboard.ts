@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto'
 import { withoutFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { requireRoots } from '../../client/domains/domain-lookup.ts'
+import { endpointsForOthers } from '../../client/endpoints-for-others.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../dashboard/start.ts'
-import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { edgeSettings } from '../read-edge-settings.ts'
-import { createTerminal } from '../terminal.ts'
+import { createTerminal, printWarning } from '../terminal.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DashboardCommandOptions extends NetworkOptions {
@@ -25,7 +25,7 @@ export async function dashboard(options: DashboardCommandOptions): Promise<void>
   const network = await findEdges(options)
   if (options.export !== undefined) {
     const { exportDashboard } = await import('../dashboard/export-as-site.ts')
-    const rpc = endpointsForOthers(network.rpc, options.publicRpc)
+    const rpc = endpointsForOthers(network.rpc, options.publicRpc, printWarning)
     await exportDashboard(options.export, { ...network, rpc, addresses: await addressesOf(network) })
     return createTerminal().line(`\n  publish it with: inxt publish ${options.export} dashboard\n`)
   }

@@ -6,12 +6,12 @@ import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../client/k
 import { addressesOf } from '../../client/network-profile.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { allScopes, type Scope, scopeTexts } from '../../registry-contract/signed/access-rules.ts'
+import type { SendingOptions } from '../cost-confirmation.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { warnOfLateEdges } from './confirm-access-change.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
 
 interface NewOptions extends SendingOptions {
   out?: string

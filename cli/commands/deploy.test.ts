@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { isFault } from '../../base/fault.ts'
+import { parametersOf } from '../../client/contracts/deployment-terms.ts'
+import * as library from '../../client/inxt.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
-import { parametersOf } from './deploy.ts'
 
 const address = `0x${'5e'.repeat(20)}`
 
@@ -58,4 +59,27 @@ test('the JSON of the devnet preset has every contract of the first release', as
   await assert.rejects(inxt(`${words} --add-teams`), (error: { stdout: string; stderr: string }) =>
     /has teams already/.test(error.stdout + error.stderr),
   )
+})
+
+test('a program deploys the contracts and pays a new wallet, only with consent to the cost', async t => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-deploy-'))
+  const anvil = await startAnvil({ port: 0 })
+  t.after(() => anvil.stop())
+  const walletFile = join(folder.path, 'wallet.json')
+  await writeFile(walletFile, JSON.stringify({ mnemonic: devnetMnemonic, account: 0 }))
+  const request = { rpc: anvil.url, out: folder.path, suffix: 'inxt', walletFile }
+  const confirm = async () => {}
+  await assert.rejects(library.deployContracts(request), { code: 'wallet/refused' })
+  const { profile } = await library.deployContracts({ ...request, confirm })
+  const network = { ...(await library.openNetwork(profile)), walletFile }
+  const made = await library.createWalletFile({
+    file: join(folder.path, 'new.json'),
+    passphrase: async () => 'a long passphrase',
+  })
+  const payment = { network, to: made.address, currency: 'inxt', amountWei: 7n } as const
+  await assert.rejects(library.sendFunds(payment), { code: 'wallet/refused' })
+  await assert.rejects(library.sendFunds({ ...payment, confirm, amountWei: -1n }), { code: 'input/invalid' })
+  await library.sendFunds({ ...payment, confirm })
+  const balance = await library.readBalance({ network: { ...network, walletFile: made.file } })
+  assert.deepEqual(balance, { address: made.address, ethWei: 0n, inxtWei: 7n })
 })

@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { openMachineKey } from '../../client/discovery/machine-key.ts'
 import { admitKey } from '../../client/discovery/owner-permission.ts'
+import { networkOf } from '../../client/discovery/registration-steps.ts'
 import { serviceFolder } from '../../client/discovery/settings-folder.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { liveEdges } from '../../client/status.ts'
@@ -20,7 +21,6 @@ import {
 import { findEdges } from '../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'
-import { networkOf } from './service/register.ts'
 
 interface DiscoveryOptions extends PublishingOptions {
   /** This is the data folder of an edge on this machine. */

@@ -17,13 +17,13 @@ import type { NewKey } from '../../client/keys/new-key.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyScopeTexts } from '../../registry-contract/names/team-change.ts'
+import type { SendingOptions } from '../cost-confirmation.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { warnOfLateEdges } from './confirm-access-change.ts'
 import { timeText } from './publication-options.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
 
 interface NewOptions extends SendingOptions {
   readonly site: readonly string[]

@@ -5,13 +5,13 @@ import { realClock } from '../../base/io/clock.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
+import { requireReceiver } from '../../client/wallet/send-funds.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../../registry-contract/io/wallet/powers.ts'
-import { sendConfirmed } from '../cost-confirmation.ts'
+import { type SendingOptions, sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
-import { requireAmount, requireReceiver } from './wallet/send.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
+import { requireAmount } from './wallet/send.ts'
 
 const dayText = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 

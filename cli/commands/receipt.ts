@@ -1,12 +1,11 @@
 // Receipts of a publication: where `inxt publish` keeps them, and `inxt receipt verify`.
 
 import { join } from 'node:path'
-import { Fault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
-import { readJson, writeWhole } from '../../base/io/file.ts'
+import { writeWhole } from '../../base/io/file.ts'
 import { counted, listed } from '../../base/text/counted.ts'
-import { checkReceipts, parseReceipts, type Receipts } from '../../client/publish/receipts.ts'
-import { type NetworkOptions, openChainFor } from '../open-chain.ts'
+import { type Receipts, readReceipts, verifyReceipts } from '../../client/publish/receipts.ts'
+import { findNetwork, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { timeText } from './publication-options.ts'
 
@@ -45,11 +44,8 @@ export async function receiptVerify(
   file: string,
   options: NetworkOptions & { json: boolean },
 ): Promise<void> {
-  const json = await readJson(file)
-  if (json === undefined) throw new Fault('config/unreadable', `${file}: there is no such file`)
-  const receipts = parseReceipts(json, file)
-  await using chain = await openChainFor(options)
-  const checked = await checkReceipts(chain, receipts)
+  const receipts = await readReceipts(file)
+  const checked = await verifyReceipts({ network: await findNetwork(options), receipts })
   const invalid = checked.filter(({ problem }) => problem !== undefined)
   if (invalid.length > 0) process.exitCode = 1
   if (options.json)

@@ -52,10 +52,7 @@ export function addServices(program: Command): void {
       'port of a TCP service at the edges (default: derived from its name)',
       wholeNumber,
     )
-    .action(async (name, options) => {
-      if (!options.throughEdge) return (await load()).serviceRegister(name, options)
-      return (await import('../commands/service/register-through-edge.ts')).registerThroughEdge(name, options)
-    })
+    .action(async (name, options) => (await load()).serviceRegister(name, options))
 
   example(withJson(onNetwork(service.command('list'))), 'inxt service list lab.mysite')
     .description('list the services below a site with their states, nearest first')

@@ -1,7 +1,7 @@
 // Recomputes the bills on the chain from the statements of edges, or vouchers from their reports. Amounts are in INXT
 // wei. The functions throw the Faults of the chain.
 
-import { withoutFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   billableSpan,
@@ -11,8 +11,10 @@ import {
   withoutBonus,
 } from '../../registry-contract/payments/bills.ts'
 import { billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
-import type { PaymentContracts, SentBill } from '../../registry-contract/payments/io/read-payments.ts'
+import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
 import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { newestTime } from './owner-account.ts'
 import { inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
@@ -24,6 +26,25 @@ export interface VerifiedBill extends SentBill {
   /** A bill has either this amount or the reason why it is missing. */
   readonly recomputed?: bigint
   readonly unchecked?: 'private' | 'the edge has left' | 'no statement' | 'no reports'
+}
+
+export interface BillsRequest extends SignedRequest {
+  /** If the wallet cannot be opened, the bills are listed but not recomputed. */
+  readonly isWalletOptional?: boolean
+}
+
+/** Recomputes the recent bills on the chain from the statements of the edges. Faults: wallet/*, chain/*. */
+export async function checkBills(request: BillsRequest): Promise<VerifiedBill[]> {
+  await using chain = await openChainOf(request, request.network.edges)
+  const contracts = new PaymentContracts(chain)
+  if (await contracts.takesVouchers()) return await verifyVouchers(chain, contracts)
+  const wallet = await chain.openWallet().catch(error => {
+    if (!isFault(error) || !request.isWalletOptional) throw error
+    request.onWarning?.(
+      `No bill is recomputed: the use behind it is private, and no wallet is open (${error.message}).`,
+    )
+  })
+  return await (wallet ? verifyBills(chain, wallet) : listBills(chain, contracts))
 }
 
 /** An edge may have left the bonuses out. */

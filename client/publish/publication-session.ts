@@ -175,6 +175,6 @@ export class Session implements Delivery, AsyncDisposable {
   }
 }
 
-async function noPassphrase(walletFile: string): Promise<string> {
+export async function noPassphrase(walletFile: string): Promise<string> {
   throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no passphrase for it`)
 }

@@ -8,11 +8,12 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { readJson } from '../../base/io/file.ts'
 import { receiptText } from '../../base/publication-receipt.ts'
 import { blockHash } from '../../registry-contract/io/name-history.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { Network, NetworkEdge } from '../network-profile.ts'
+import { openToRead } from '../open-to-read.ts'
 import { listEdges } from '../registry-from-edges.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
 import type { SiteVersion } from './version-history.ts'
 import { siteHistory } from './version-history.ts'
 
@@ -68,11 +69,15 @@ export interface CheckedReceipt {
 
 const versionsMax = 10_000
 
-/** Compares receipts with the chain: registered edges, blocks, and the version of the name at that block. */
-export async function checkReceipts(
-  chain: OpenChain,
-  receipts: readonly Receipt[],
-): Promise<CheckedReceipt[]> {
+/** Compares the receipts of a publication with the edges, blocks and versions on the chain. Faults: chain/*. */
+export async function verifyReceipts({
+  network,
+  receipts,
+}: {
+  readonly network: Network
+  readonly receipts: readonly Receipt[]
+}): Promise<CheckedReceipt[]> {
+  await using chain = await openToRead(network)
   const { rpc, addresses } = chain
   const keys = new Set((await listEdges(chain)).map(({ peerKey }) => peerKey))
   const histories = new Map<string, Promise<SiteVersion[]>>()
@@ -88,7 +93,7 @@ export async function checkReceipts(
     const version = (await histories.get(label)!).find(version => version.block <= block.number)
     return version?.cid === root ? undefined : 'the name pointed to another version at that block'
   }
-  return Promise.all(receipts.map(async receipt => ({ receipt, problem: await problemOf(receipt) })))
+  return await Promise.all(receipts.map(async receipt => ({ receipt, problem: await problemOf(receipt) })))
 }
 
 const receiptFile = v.object({
@@ -96,8 +101,10 @@ const receiptFile = v.object({
   receipts: v.pipe(v.array(edgeApi.receipt.response), v.minLength(1)),
 })
 
-/** The receipts of a file that `inxt publish` wrote. Fault state/broken. */
-export function parseReceipts(json: unknown, file: string): readonly Receipt[] {
+/** Reads a file of receipts that `inxt publish` wrote. Faults: config/unreadable, state/broken. */
+export async function readReceipts(file: string): Promise<readonly Receipt[]> {
+  const json = await readJson(file)
+  if (json === undefined) throw new Fault('config/unreadable', `${file}: there is no such file`)
   if (v.is(receiptFile, json)) return json.receipts
   throw new Fault('state/broken', `${file} contains no receipts`, {
     hint: 'Name a file that `inxt publish` wrote.',

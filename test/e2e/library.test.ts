@@ -117,7 +117,9 @@ describe('the library', () => {
     assert.deepEqual((await inxt.readDomain(request)).signer!.facts.ds, records.ds)
     assert.ok((await inxt.prepareZoneKeys({ zone: domain })).ds.includes(`${domain}. IN DS ${records.ds[0]}`))
     await inxt.unsignDomain(request)
-    assert.equal((await inxt.readDomain(request)).signer, undefined)
+    const { signer, claims, says } = await inxt.readDomain(request)
+    assert.deepEqual([signer, claims[0]!.ownerName], [undefined, 'the team'])
+    assert.doesNotMatch(says, /0x/)
   })
 
   test('a revoked key names the secondary that has used it', async () => {
@@ -147,12 +149,40 @@ describe('the library', () => {
       () => inxt.addToTeam({ ...grant, code: '', name: 'bob' }),
       () => inxt.createDnsKey({ ...key, names: [] }),
       () => inxt.createDnsKey({ ...key, types: [] }),
+      () => inxt.registerService({ network, under: site, name: 'db', type: 'http', port: 80, allow: [] }),
       () => inxt.allowEdges({ network, named: [] }),
       () => inxt.publishFromIpfs(at('site.car'), site, { network, gateway: [] }),
     ])
       await assert.rejects(call, { code: 'input/invalid', message: /is an empty list/ })
     assert.equal((await inxt.inviteMember({ network, role: 'viewer' })).sites, 'all')
     assert.deepEqual((await inxt.createDnsKey(key)).key.names, ['*'])
+  })
+
+  test('a service is listed while it is kept, and is withdrawn afterwards', async () => {
+    const request = { network, under: site, name: 'wiki', type: 'http', port: 8080, check: 'none' }
+    const service = await inxt.registerService({ ...request, hosts: ['127.0.0.1'], keep: true })
+    assert.deepEqual([service.address, service.confirmedBy], [`http://wiki.shop.${team.suffix}:8080/`, 1])
+    assert.equal((await inxt.listServices(request))[0]!.name, 'wiki')
+    await service.keepUntil!(AbortSignal.abort())
+    assert.deepEqual(await inxt.listServices(request), [])
+  })
+
+  test('a refused origin names the setting, and its publication has a valid receipt', async () => {
+    const warnings: string[] = []
+    const request = { network, site: 'front', onWarning: (text: string) => warnings.push(text) }
+    const { receipts } = await inxt.proxySite({
+      ...request,
+      settings: { origin: `http://${team.rootAddress}` },
+    })
+    assert.match(warnings.join(), /502 .*origin\.privateNetworks/)
+    const checked = await inxt.verifyReceipts({
+      network,
+      receipts: [...receipts, { ...receipts[0]!, signedAt: 1 }],
+    })
+    assert.deepEqual(
+      checked.map(({ problem }) => problem),
+      [undefined, 'the signature is not that of the edge'],
+    )
   })
 
   test('a webhook gets a trial message, and is removed again', async () => {

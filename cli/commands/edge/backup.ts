@@ -6,6 +6,7 @@ import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { identityIn } from '../../../client/io/edge-identity.ts'
 import {
   type AddedBackup,
   addBackup,
@@ -17,7 +18,6 @@ import { type BackupSource, writeBackup } from '../../../daemon/backup/write-bac
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
-import { identityIn } from './leave.ts'
 import { service, withUsualPaths } from './settings-file.ts'
 
 interface BackupOptions extends EdgeOptions {

@@ -5,14 +5,14 @@
 // `--undo` restores the entry. The command reads the settings of the running edge, so it uses the same chain,
 // contracts and wallet.
 
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { identityIn } from '../../../client/io/edge-identity.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import { type Identity, readIdentity } from '../../../overlay/io/identity.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -114,15 +114,6 @@ function print(before: EdgeState, after: EdgeState, owner: string, transaction: 
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)
   line()
-}
-
-/** The identity of the edge in this folder. Fault config/unreadable without one. */
-export async function identityIn(folder: string): Promise<Identity> {
-  const identity = await readIdentity(join(folder, 'identity.pem'))
-  if (identity !== undefined) return identity
-  throw new Fault('config/unreadable', `${join(folder, 'identity.pem')}: there is no edge in this folder`, {
-    hint: 'Name the folder with which the edge runs with --data.',
-  })
 }
 
 /** The contract would reject the call, too, but its reason is less clear. */

@@ -13,6 +13,7 @@ import { Fault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
@@ -32,7 +33,6 @@ import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.t
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
-import { identityIn } from './leave.ts'
 
 const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))

@@ -18,6 +18,7 @@ import {
 } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
@@ -41,7 +42,6 @@ import {
   usesPodman,
 } from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
-import { identityIn } from './leave.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, service, writeSettings } from './settings-file.ts'
 import { prepareService, type ServicePaths, startService } from './systemd-service.ts'

@@ -14,12 +14,12 @@ import type { SiteRequest } from '../../../client/site-request.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
+import type { SendingOptions } from '../../cost-confirmation.ts'
 import { findNetwork, openChainFor } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
-import type { SendingOptions } from '../wallet/send-steps.ts'
 
 export type NameOptions = SendingOptions
 

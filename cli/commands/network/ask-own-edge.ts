@@ -3,10 +3,10 @@
 import type { Envelope } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { identityIn } from '../../../client/io/edge-identity.ts'
 import { overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { sealEnvelope } from '../../../registry-contract/built-in/signatures.ts'
-import { identityIn } from '../edge/leave.ts'
 import { movedHint, ownAddresses } from '../edge/own-addresses.ts'
 import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
 

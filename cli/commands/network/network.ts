@@ -3,6 +3,7 @@
 import { isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf } from '../../../client/checks/delegation.ts'
+import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
 import {
   addNetwork,
   currentNetwork,
@@ -14,9 +15,8 @@ import {
 import { addressesOf, profileOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
-import { endpointsForOthers } from '../../endpoints-for-others.ts'
 import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 
 export async function networkAdd(
   source: string,
@@ -80,7 +80,7 @@ export async function networkShow(options: NetworkOptions & { publicRpc?: string
     return findNetwork(options)
   })
   const edges = network.edges.slice(0, shownMax)
-  const rpc = endpointsForOthers(network.rpc, options.publicRpc)
+  const rpc = endpointsForOthers(network.rpc, options.publicRpc, printWarning)
   printJson(profileOf({ ...network, rpc, edges, addresses: await addressesOf(network) }))
 }
 

@@ -1,10 +1,10 @@
 // `inxt team move`: hands the data of a site over to a team, and transfers its name.
 
 import { moveToTeam } from '../../../client/team/move-to-team.ts'
+import type { SendingOptions } from '../../cost-confirmation.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
-import type { SendingOptions } from '../wallet/send-steps.ts'
 
 export async function teamMove(team: string, site: string, options: SendingOptions): Promise<void> {
   // Standard error, so that the notice also appears with --json.

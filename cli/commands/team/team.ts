@@ -12,11 +12,11 @@ import {
   sitesText,
 } from '../../../client/team/open-team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
+import type { SendingOptions } from '../../cost-confirmation.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
-import type { SendingOptions } from '../wallet/send-steps.ts'
 
 export async function teamCreate(name: string, options: SendingOptions): Promise<void> {
   const { team, transaction } = await createTeam({ ...(await chainRequestFor(options)), name })

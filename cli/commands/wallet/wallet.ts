@@ -2,16 +2,15 @@
 //
 // A private key is never an argument: it comes from a file, a pipe or a prompt. Only the address is printed.
 
-import { dirname } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { makeFolder } from '../../../base/io/file.ts'
 import { readSecretFile } from '../../../base/io/passphrase.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
-import { requireAddress } from '../../../client/wallet/parse-address.ts'
-import { createKeystore, readSecret } from '../../../registry-contract/io/wallet/keystore.ts'
-import { defaultWalletFile, readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
-import { type AccountOptions, openChainFor, openChainIfAny, walletFileOf } from '../../open-chain.ts'
+import { createWalletFile } from '../../../client/wallet/create-wallet-file.ts'
+import { readBalance } from '../../../client/wallet/read-balance.ts'
+import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
+import { type AccountOptions, openChainIfAny, walletFileOf } from '../../open-chain.ts'
 import { choosePassphrase, promptSecret } from '../../passphrase-prompt.ts'
+import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 
 interface NewOptions {
@@ -30,14 +29,12 @@ export async function walletImport(from: string | undefined, options: NewOptions
     from === undefined
       ? await promptSecret('Private key, or its 12 to 24 words: ')
       : await readSecretFile(from)
-  await createWallet(options, await readSecret(text))
+  await createWallet(options, text)
 }
 
-async function createWallet(options: NewOptions, privateKey: string | undefined): Promise<void> {
-  const file = options.wallet ?? defaultWalletFile()
-  const passphrase = await choosePassphrase({ file: options.passphraseFile })
-  if (options.wallet === undefined) await makeFolder(dirname(file), 0o700)
-  const address = await createKeystore({ file, passphrase, ...(privateKey && { privateKey }) })
+async function createWallet(options: NewOptions, secret: string | undefined): Promise<void> {
+  const passphrase = () => choosePassphrase({ file: options.passphraseFile })
+  const { address, file } = await createWalletFile({ file: options.wallet, secret, passphrase })
   if (options.json) {
     printJson({ address, file })
     return
@@ -83,11 +80,8 @@ export async function walletShow(options: ShowOptions): Promise<void> {
 
 /** The balances of `account`, or of the wallet without one. */
 export async function walletBalance(account: string | undefined, options: ShowOptions): Promise<void> {
-  const typed = account === undefined ? undefined : requireAddress(account, 'an address')
-  await using chain = await openChainFor(options)
-  const { walletFile } = chain
-  const address = typed ?? (await readWalletAddress(walletFile)) ?? (await chain.openWallet()).address
-  const { eth, inxt } = await chain.balancesOf(address)
+  const request = { ...(await chainRequestFor(options)), address: account }
+  const { address, ethWei: eth, inxtWei: inxt } = await readBalance(request)
   if (options.json) return printJson({ address, ethWei: `${eth}`, inxtWei: `${inxt}` })
   createTerminal().line(`${amountText(inxt, 'down')} INXT, ${amountText(eth, 'down')} ETH`)
 }

@@ -184,3 +184,12 @@ async function writeOnce(file: string, text: string): Promise<void> {
     throw new Fault('state/unwritten', `${file} exists already.`, { hint, cause })
   }
 }
+
+/** Fault input/invalid. */
+export function requireLongPassphrase(chosen: string): void {
+  if (chosen.length < passphraseLengthMin) {
+    throw new Fault('input/invalid', `The passphrase has ${chosen.length} characters.`, {
+      hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
+    })
+  }
+}

@@ -3,14 +3,14 @@
 
 import { connect, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { targetOf } from '../../../base/api/route.ts'
-import { delay } from '../../../base/io/clock.ts'
-import type { Identity } from '../../../overlay/io/identity.ts'
-import { sealBox } from '../../../overlay/io/sealed-box.ts'
-import { publicKeyOf } from '../../../overlay/peer-id.ts'
-import { discoveryApi } from '../../../services/discovery/api.ts'
-import { requestChannel } from '../../../services/io/secure-channel.ts'
-import { connectChannel } from '../../../services/io/secure-socket.ts'
+import { targetOf } from '../../base/api/route.ts'
+import { delay } from '../../base/io/clock.ts'
+import type { Identity } from '../../overlay/io/identity.ts'
+import { sealBox } from '../../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { discoveryApi } from '../../services/discovery/api.ts'
+import { requestChannel } from '../../services/io/secure-channel.ts'
+import { connectChannel } from '../../services/io/secure-socket.ts'
 
 export interface CarriedOptions {
   readonly identity: Identity

@@ -1,13 +1,13 @@
-// Keeps a service registered while a command runs, and checks it from this machine.
+// Keeps a service registered, and checks it from this machine.
 
 import { spawn } from 'node:child_process'
-import { withoutFault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
-import type { Offer, Registrar, ServiceKind } from '../../../client/discovery/registrar.ts'
-import type { SignedRecord } from '../../../overlay/records/record.ts'
-import { CheckResults } from '../../../services/health-reports.ts'
-import { probe } from '../../../services/io/health-check.ts'
-import { printWarning } from '../../terminal.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
+import { CheckResults } from '../../services/health-reports.ts'
+import { probe } from '../../services/io/health-check.ts'
+import type { ServiceRequest } from './registered-services.ts'
+import type { Offer, Registrar, ServiceKind } from './registrar.ts'
 
 export interface Keeping {
   readonly leaseMs: number
@@ -42,13 +42,16 @@ export function localCheck(check: string, host: string, port: number): Keeping['
   }
 }
 
-/** A tunnel has two registrations, and prints each change once. */
-export function warnOfHealth(name: string): Keeping['onFailing'] {
+/** A tunnel has two registrations, and reports each change once. */
+export function warnOfHealth({
+  name,
+  onWarning,
+}: Pick<ServiceRequest, 'name' | 'onWarning'>): Keeping['onFailing'] {
   let wasFailing: boolean | undefined
   return isFailing => {
     if (isFailing === wasFailing) return
     wasFailing = isFailing
-    printWarning(`${name} ${isFailing ? 'fails its check, and is out of answers' : 'passes its check now'}`)
+    onWarning?.(`${name} ${isFailing ? 'fails its check, and is out of answers' : 'passes its check now'}`)
   }
 }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isFault } from '../../../base/fault.ts'
-import { type Addresses, contractNames } from '../../../registry-contract/deployment/contract-addresses.ts'
-import { requireReceiver } from './send.ts'
+import { isFault } from '../../base/fault.ts'
+import { type Addresses, contractNames } from '../../registry-contract/deployment/contract-addresses.ts'
+import { requireReceiver } from './send-funds.ts'
 
 test('nothing is sent to a contract that cannot return it', () => {
   const addressOf = (i: number): string => `0x${String(i + 10).repeat(20)}`

@@ -1,31 +1,48 @@
-// `inxt service register --through-edge`: a server behind a router, whose clients two edges carry.
+// Registers a server behind a router, whose clients two edges carry.
 
 import { createHash } from 'node:crypto'
-import { targetOf } from '../../../base/api/route.ts'
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
-import { type NearestEdge, nearestEdge } from '../../../client/discovery/edge-requests.ts'
-import { openMachineKey } from '../../../client/discovery/machine-key.ts'
-import { typeOf } from '../../../client/discovery/registered-services.ts'
-import type { Offer, ServiceKind } from '../../../client/discovery/registrar.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { hostLabelOf } from '../../../resolver/zone/dns-sd-records.ts'
-import { discoveryApi, tcpTunnelName } from '../../../services/discovery/api.ts'
-import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
-import { findEdges } from '../../open-chain.ts'
-import { printJson, printWarning } from '../../terminal.ts'
+import { targetOf } from '../../base/api/route.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
+import { discoveryApi, tcpTunnelName } from '../../services/discovery/api.ts'
+import { heartbeatMs } from '../../services/discovery/choose-instances.ts'
+import type { Network, NetworkEdge } from '../network-profile.ts'
+import { withRegisteredEdges } from '../registry-from-edges.ts'
+import { type NearestEdge, nearestEdge } from './edge-requests.ts'
 import { carryRequests } from './edge-tunnel.ts'
 import { type Keeping, keepRegistered, localCheck, warnOfHealth } from './keep-registered.ts'
+import { openMachineKey } from './machine-key.ts'
+import { typeOf } from './registered-services.ts'
+import type { Offer, ServiceKind } from './registrar.ts'
 import {
   addressOf,
   awaitEdges,
   checkOf,
   describedBy,
+  type OfferRequest,
   type Opened,
   openFor,
-  type RegisterOptions,
-  untilShutdown,
-} from './register.ts'
+} from './registration-steps.ts'
+
+export interface ForwardRequest extends OfferRequest {
+  /** The service listens here. The default is `localhost`. */
+  readonly host?: string | undefined
+  /** The port at the edges, for a service that is no web server. The default follows from the name. */
+  readonly edgePort?: number | undefined
+  readonly signal: AbortSignal
+  /** Receives the address of each edge that begins to forward. */
+  readonly onEdge?: (address: string) => void
+  /** Is called once, when the first edge forwards. */
+  readonly onOpen?: (service: ForwardedService) => void
+}
+
+export interface ForwardedService extends ServiceKind {
+  readonly name: string
+  readonly url: string
+  readonly secureUrl: string | undefined
+  readonly edge: string
+}
 
 const webType = '_http._tcp'
 const edgesWanted = 2
@@ -37,45 +54,49 @@ const avoidMs = 60_000
 /** Edges open these ports by default (`discovery.tcpPorts`). */
 const ports = { first: 21_000, count: 1000 }
 
-/** Runs until Ctrl-C. An edge that is lost is replaced by the nearest of the others. */
-export async function registerThroughEdge(name: string, options: RegisterOptions): Promise<void> {
+/** Lets two edges forward clients until `signal` aborts, and replaces a lost edge. Faults as `registerService`. */
+export async function forwardService(request: ForwardRequest): Promise<void> {
+  const { name } = request
   const label = hostLabelOf(name)
   if (label === undefined)
     throw new Fault('input/invalid', `${JSON.stringify(name)} cannot be part of a host name`)
-  if (!typeOf(options.type).endsWith('._tcp'))
-    throw new Fault('input/invalid', `--through-edge carries TCP, and not ${options.type}`)
-  const opened = await openFor(options.under, options)
-  await new Tunnel(name, `${label}.${opened.domain}`, options, opened).run()
+  if (!typeOf(request.type).endsWith('._tcp'))
+    throw new Fault('input/invalid', `--through-edge carries TCP, and not ${request.type}`)
+  const opened = await openFor(request)
+  await new Tunnel(name, `${label}.${opened.domain}`, request, opened).run()
 }
 
 class Tunnel {
   readonly #name: string
   readonly #host: string
-  readonly #options: RegisterOptions
+  readonly #request: ForwardRequest
   readonly #opened: Opened
   readonly #kind: ServiceKind
   /** It is undefined for a web server, which shares the ports of the edges. */
   readonly #tcpPort: number | undefined
-  readonly #ended = untilShutdown()
+  readonly #ended: AbortSignal
   /** Each promise resolves when its edge is lost. */
   readonly #carrying = new Map<string, Promise<void>>()
   readonly #lostAt = new Map<string, number>()
   readonly #onFailing: Keeping['onFailing']
+  #network: Network
   #isInMaintenance: boolean
   #hasRegistered = false
   #isShown = false
   #failure: string | undefined
 
-  constructor(name: string, host: string, options: RegisterOptions, opened: Opened) {
+  constructor(name: string, host: string, request: ForwardRequest, opened: Opened) {
     this.#name = name
     this.#host = host
-    this.#options = options
+    this.#request = request
     this.#opened = opened
-    this.#isInMaintenance = options.maintenance
-    this.#onFailing = warnOfHealth(name)
-    this.#kind = { domain: opened.domain, type: typeOf(options.type) }
+    this.#network = opened.network
+    this.#isInMaintenance = request.maintenance ?? false
+    this.#ended = request.signal
+    this.#onFailing = warnOfHealth(request)
+    this.#kind = { domain: opened.domain, type: typeOf(request.type) }
     const usual = ports.first + (createHash('sha256').update(host).digest().readUInt32BE() % ports.count)
-    this.#tcpPort = this.#kind.type === webType ? undefined : (options.edgePort ?? usual)
+    this.#tcpPort = this.#kind.type === webType ? undefined : (request.edgePort ?? usual)
   }
 
   async run(): Promise<void> {
@@ -99,7 +120,8 @@ class Tunnel {
   }
 
   async #nextEdge(): Promise<NearestEdge | undefined> {
-    const { edges } = (await findEdges(this.#options).catch(withoutFault)) ?? this.#opened
+    this.#network = (await withRegisteredEdges(this.#network).catch(withoutFault)) ?? this.#network
+    const { edges } = this.#network
     const free = edges.filter(({ address }) => !this.#carrying.has(address))
     const fresh = free.filter(
       ({ address }) => performance.now() > (this.#lostAt.get(address) ?? -avoidMs) + avoidMs,
@@ -111,19 +133,19 @@ class Tunnel {
   /** Registers the service at the address of an edge, and starts its tunnel. */
   async #add({ edge, answer }: NearestEdge): Promise<void> {
     const { registrar } = this.#opened
-    const options = this.#options
-    const { lease: leaseMs = heartbeatMs } = options
+    const request = this.#request
+    const { leaseMs = heartbeatMs } = request
     const isTcp = this.#tcpPort !== undefined
     const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : this.#host
-    const target = { host: options.host[0] ?? 'localhost', port: options.port }
-    const check = localCheck(checkOf(options.check ?? 'tcp'), target.host, target.port)
+    const target = { host: request.host ?? 'localhost', port: request.port }
+    const check = localCheck(checkOf(request.check ?? 'tcp'), target.host, target.port)
     const works = (await check?.()) ?? true
     // The registration at another edge has another key, and must not end a maintenance.
-    if (this.#hasRegistered || !options.maintenance)
+    if (this.#hasRegistered || !request.maintenance)
       this.#isInMaintenance =
         (await registrar.isInMaintenance(this.#kind, this.#name)) ?? this.#isInMaintenance
     const offer: Offer = {
-      ...describedBy(this.#name, options),
+      ...describedBy(request),
       hosts: [edge.address],
       port: this.#tcpPort ?? edge.httpPort,
       check: `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
@@ -160,7 +182,8 @@ class Tunnel {
       })
       lost.abort()
       this.#lostAt.set(edge.address, performance.now())
-      if (!this.#ended.aborted) printWarning(`the edge ${edge.address} ${loss}: ${this.#failure}`)
+      if (!this.#ended.aborted)
+        this.#request.onWarning?.(`the edge ${edge.address} ${loss}: ${this.#failure}`)
       // The lease ends soon if no edge can be reached.
       await keeping.catch(withoutFault)
       this.#carrying.delete(edge.address)
@@ -169,18 +192,18 @@ class Tunnel {
   }
 
   async #report(edge: NetworkEdge, works: boolean): Promise<void> {
-    const { edges, network, terminal } = this.#opened
+    const { edges, network } = this.#opened
     const [name, isFirst] = [this.#name, !this.#isShown]
     this.#isShown = true
     const [seen] = isFirst ? await awaitEdges(edges, this.#kind, name, false, this.#opened.query) : []
-    terminal.line(`  The edge ${edge.address} forwards the requests for ${name} until Ctrl-C`)
+    this.#request.onEdge?.(edge.address)
     if (!isFirst) return
     const host = `${this.#host}.${network.suffix}`
     const url = seen === undefined ? host : addressOf(seen.entry, network)
     const isSecure = this.#tcpPort === undefined && edge.httpsPort > 0
     const secureUrl = isSecure ? new URL(`https://${host}:${edge.httpsPort}/`).href : undefined
-    if (this.#options.json) return printJson({ ...this.#kind, name, url, secureUrl, edge: edge.address })
-    for (const address of [secureUrl, url]) if (address) terminal.line(`  ${terminal.paint('cyan', address)}`)
-    if (!works) printWarning(`port ${this.#options.port} fails its check, so the name is not in DNS yet`)
+    this.#request.onOpen?.({ ...this.#kind, name, url, secureUrl, edge: edge.address })
+    if (!works)
+      this.#request.onWarning?.(`port ${this.#request.port} fails its check, so the name is not in DNS yet`)
   }
 }

@@ -1,0 +1,48 @@
+// Opens the chain, the files and the wallet of a deployment. No profile of the network exists yet.
+
+import { join } from 'node:path'
+import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
+import {
+  type DeployOptions,
+  finishedDeployment,
+} from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { defaultWalletFile, readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { noPassphrase } from '../publish/publication-session.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import { openEndpoints } from '../wallet/chain-access.ts'
+
+export interface DeploymentTarget
+  extends Pick<SignedRequest, 'passphrase' | 'confirm' | 'onProgress' | 'onWarning'> {
+  /** Ethereum endpoints, separated by commas. */
+  readonly rpc: string
+  /** This folder has the addresses of the contracts and the profile, for each chain. */
+  readonly out: string
+  /** The profile names this endpoint. The default is those of `rpc` without a provider's key. */
+  readonly publicRpc?: string | undefined
+  /** The default is the wallet that commands use. */
+  readonly walletFile?: string | undefined
+}
+
+/** A minute or two of a busy chain for each contract. */
+const receiptPatienceMs = 300_000
+
+export async function openTarget(
+  request: DeploymentTarget & { readonly replace?: boolean },
+  stack: AsyncDisposableStack,
+) {
+  const rpc = stack.adopt(openEndpoints(request.rpc)[0]!, one => one.close())
+  const chainId = await createChain(rpc).chainId()
+  const file = join(request.out, `${chainId}.json`)
+  const finished = request.replace ? undefined : await finishedDeployment(rpc, file, chainId)
+  return { rpc, chainId, file, profile: join(request.out, `${chainId}-network.json`), finished }
+}
+
+export async function openDeployer(
+  { walletFile = defaultWalletFile(), passphrase = noPassphrase }: DeploymentTarget,
+  rpc: DeployOptions['rpc'],
+  chainId: number,
+): Promise<Wallet> {
+  const key = await readWalletKey(walletFile, { chainId, passphrase: () => passphrase(walletFile) })
+  return createWallet({ rpc, chainId, key, receiptDeadlineMs: receiptPatienceMs })
+}

@@ -1,0 +1,135 @@
+// Registers a service of this machine below a site.
+
+import { isIP } from 'node:net'
+import { Fault } from '../../base/fault.ts'
+import { addressTowards } from '../../base/io/source-address.ts'
+import { isPrivateAddress } from '../../base/ip-address.ts'
+import { registrationKey } from '../../overlay/records/dns-sd-registration.ts'
+import type { ServiceEntry } from '../../services/discovery/api.ts'
+import { heartbeatMs } from '../../services/discovery/choose-instances.ts'
+import { probe } from '../../services/io/health-check.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { refuseEmpty } from '../optional-lists.ts'
+import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
+import { typeOf } from './registered-services.ts'
+import type { Offer, ServiceKind } from './registrar.ts'
+import {
+  addressOf,
+  awaitEdges,
+  checkOf,
+  describedBy,
+  type OfferRequest,
+  openFor,
+} from './registration-steps.ts'
+
+export interface RegistrationRequest extends OfferRequest {
+  /** The IP addresses of the service. The default is that of this machine. */
+  readonly hosts?: readonly string[] | undefined
+  /** The caller will call `keepUntil`. A check by a script implies this. */
+  readonly keep?: boolean
+}
+
+export interface RegisteredService {
+  readonly kind: ServiceKind
+  readonly offer: Offer
+  /** It is null if no edge lists the service yet, or if its name cannot be part of a host name. */
+  readonly host: string | null
+  /** A person opens this, or enters it in a program. */
+  readonly address: string | undefined
+  /** In ms since the epoch. The lease is a day by default, and short if this machine checks the service. */
+  readonly expiresAt: number
+  /** This many edges have answered with the service after `tookMs`. */
+  readonly confirmedBy: number
+  readonly tookMs: number
+  readonly notes: readonly string[]
+  /** Is present with `keep`. It renews and checks the service until the signal aborts, and then withdraws it. */
+  readonly keepUntil?: (signal: AbortSignal) => Promise<void>
+}
+
+const leaseMsDefault = 24 * 3_600_000
+const localCheckMs = 1000
+
+/** Registers a service with the key of this machine. Faults: input/invalid, service/refused, net/*, wallet/*. */
+export async function registerService(request: RegistrationRequest): Promise<RegisteredService> {
+  refuseEmpty('hosts', request.hosts, 'the address of this machine')
+  const { network, edges, registrar, domain, nearest, query } = await openFor(request)
+  const kind = { domain, type: typeOf(request.type) }
+  const hosts = await hostsFor(request.hosts ?? [], nearest.edge, nearest.answer.client)
+  const { check, note } = await checkFor(request, hosts[0]!, kind)
+  const isScript = check.startsWith(scriptPrefix)
+  const keeps = request.keep || isScript
+  // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
+  // Where they check, a machine that cannot reach its own public address must not remove the service.
+  const ownCheck =
+    isScript || hosts.every(isPrivateAddress) ? localCheck(check, hosts[0]!, request.port) : undefined
+  const leaseMs = Math.min(
+    request.leaseMs ?? leaseMsDefault,
+    keeps && ownCheck ? heartbeatMs : Number.POSITIVE_INFINITY,
+  )
+  const works = (leaseMs <= heartbeatMs ? await ownCheck?.() : undefined) ?? true
+  const fresh: Offer = {
+    ...describedBy(request),
+    hosts,
+    port: request.port,
+    check: isScript ? 'none' : check,
+    state: works ? 'passing' : 'critical',
+    edge: nearest.answer.edge,
+    isTied: false,
+  }
+  const before = await registrar.stateOf(registrationKey(domain, kind.type, fresh))
+  const offer: Offer =
+    request.maintenance || before === 'maintenance' ? { ...fresh, state: 'maintenance' } : fresh
+  const startedAt = performance.now()
+  const record = await registrar.register(kind, offer, leaseMs)
+  const seen = await awaitEdges(edges, kind, request.name, offer.state === 'passing', query)
+  const entry = seen[0]?.entry
+  const notes = [note, stateNote(entry?.state), ...addressNotes(hosts, nearest.answer.client)]
+  const keeping = { leaseMs, record, check: ownCheck, onFailing: warnOfHealth(request) }
+  return {
+    kind,
+    offer,
+    host: entry?.host ?? null,
+    address: entry && addressOf(entry, network),
+    expiresAt: record.expiresAt,
+    confirmedBy: seen.length,
+    tookMs: performance.now() - startedAt,
+    notes: notes.filter(text => text !== undefined),
+    ...(keeps && { keepUntil: signal => keepRegistered(registrar, kind, offer, keeping, signal) }),
+  }
+}
+
+function stateNote(state: ServiceEntry['state'] | undefined): string | undefined {
+  if (state === 'unchecked')
+    return 'edges cannot check a private address. With --keep, this machine checks it'
+  if (state === 'critical') return 'the service fails its check, so it is not in answers yet'
+  return state === 'maintenance' ? 'it is in maintenance until: inxt service maintenance --end' : undefined
+}
+
+async function hostsFor(given: readonly string[], edge: NetworkEdge, seen: string): Promise<string[]> {
+  const invalid = given.find(host => isIP(host) === 0)
+  if (invalid !== undefined) throw new Fault('input/invalid', `--host ${invalid}: must be an IP address`)
+  return given.length > 0 ? [...given] : [(await addressTowards(edge.address)) ?? seen]
+}
+
+function addressNotes(hosts: readonly string[], seen: string): string[] {
+  const [host] = hosts
+  if (host === undefined || !hosts.every(isPrivateAddress) || hosts.includes(seen)) return []
+  return [
+    `${host} can be reached from its own network only. Elsewhere this machine is ${seen}:`,
+    'forward the port in your router, and add --host with that address',
+  ]
+}
+
+/** Without --check, edges check the port if something listens there now. */
+async function checkFor(
+  { check, port, keep }: RegistrationRequest,
+  host: string,
+  { type }: ServiceKind,
+): Promise<{ check: string; note?: string }> {
+  if (check !== undefined) return { check: checkOf(check) }
+  if (!type.endsWith('._tcp')) return { check: 'none' }
+  if ((keep && isPrivateAddress(host)) || (await probe({ host, port, check: 'tcp' }, localCheckMs)))
+    return { check: 'tcp' }
+  const note = `nothing answers at ${host} port ${port}, so edges do not check it; --check tcp makes them`
+  return { check: 'none', note }
+}

@@ -1,0 +1,122 @@
+// The steps that a registration and a tunnel through edges share.
+
+import { withoutFault } from '../../base/fault.ts'
+import { poll } from '../../base/io/poll.ts'
+import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
+import type { ServiceEntry } from '../../services/discovery/api.ts'
+import { domainBelow } from '../../services/discovery/instance.ts'
+import type { Network, NetworkEdge } from '../network-profile.ts'
+import { refuseEmpty } from '../optional-lists.ts'
+import type { SignedRequest } from '../signed-request.ts'
+import { type NearestEdge, readServices, type ServicesQuery } from './edge-requests.ts'
+import { openRegistrar } from './registered-services.ts'
+import { type Registrar, readerQuery, type ServiceKind } from './registrar.ts'
+
+export interface OfferRequest extends SignedRequest {
+  readonly name: string
+  /** A site, or a name below it such as `lab.mysite`. */
+  readonly under: string
+  /** Such as `http` or `_http._tcp`. */
+  readonly type: string
+  readonly port: number
+  /** Texts for clients, such as `path=/docs`. */
+  readonly tags?: readonly string[]
+  readonly subtypes?: readonly string[]
+  /** The share of the clients among equally near machines. The default is 1. */
+  readonly weight?: number
+  /** Only clients in these networks find the service. If omitted, all do. An empty list is refused. */
+  readonly allow?: readonly string[] | undefined
+  /** `tcp`, `udp`, `http:PATH` or `none`. `script:COMMAND` runs in a shell of this machine. */
+  readonly check?: string | undefined
+  /** The registration ends after this time unless it is renewed. */
+  readonly leaseMs?: number | undefined
+  /** The service gets no clients yet. */
+  readonly maintenance?: boolean
+}
+
+/** This limits the wait until every edge answers with a new service. It usually takes less than a second. */
+const spreadMs = 10_000
+
+export interface Opened {
+  readonly network: Network
+  readonly edges: readonly NetworkEdge[]
+  readonly registrar: Registrar
+  readonly domain: string
+  readonly nearest: NearestEdge
+  /** Returns the parameters with which edges list private services too. */
+  readonly query: () => Promise<ServicesQuery>
+}
+
+export async function openFor(request: OfferRequest): Promise<Opened> {
+  const { network, allow } = request
+  refuseEmpty('allow', allow, 'all clients')
+  const domain = domainBelow(request.under, network.suffix)
+  if (allow !== undefined) await warnOfEarlierEdges(request, domain)
+  return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
+}
+
+async function warnOfEarlierEdges(
+  { network: { edges }, onWarning }: OfferRequest,
+  domain: string,
+): Promise<void> {
+  const answers = await Promise.all(edges.map(edge => readServices(edge, domain).catch(withoutFault)))
+  if (answers.some(answer => answer !== undefined && !answer.keepsPrivate))
+    onWarning?.('some edges are of an earlier version, which lets everybody read the service in the P-Grid')
+}
+
+export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)
+
+/** A single address is a network too. */
+export function networkOf(text: string): string {
+  return text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`
+}
+
+/** Returns the fields of a registration that do not depend on its address. */
+export function describedBy({ name, weight = 1, subtypes = [], tags = [], allow = [] }: OfferRequest) {
+  return {
+    name,
+    weight,
+    subtypes: subtypes.map(text => (text.startsWith('_') ? text : `_${text}`)),
+    text: encodeText(tags.map(text => Buffer.from(text, 'utf8'))),
+    allow: allow.map(networkOf),
+  }
+}
+
+interface Seen {
+  readonly edge: NetworkEdge
+  readonly entry: ServiceEntry
+}
+
+/** The edges that know the service, after a wait for those that answer. */
+export async function awaitEdges(
+  edges: readonly NetworkEdge[],
+  { domain, type }: ServiceKind,
+  name: string,
+  isAnswered: boolean,
+  reader: Opened['query'],
+): Promise<readonly Seen[]> {
+  const query = { ...(await reader()), ...(!isAnswered && { state: 'any' }) }
+  const ask = async (edge: NetworkEdge): Promise<Seen[]> => {
+    const seen = await poll({ withinMs: spreadMs, pauseMs: 50 }, async () => {
+      const answer = await readServices(edge, domain, query).catch(withoutFault)
+      if (answer === undefined) return []
+      const entry = answer.services.find(
+        one => one.type === type && one.name === name && one.domain === domain,
+      )
+      return entry && [{ edge, entry }]
+    })
+    return seen ?? []
+  }
+  return (await Promise.all(edges.map(ask))).flat()
+}
+
+/** Returns the address that a person opens, or enters in a program. */
+export function addressOf(
+  { type, host, port, name, domain }: ServiceEntry,
+  { suffix }: Pick<Network, 'suffix'>,
+): string {
+  if (host === null) return `${name}.${type}.${domain}.${suffix}`
+  const scheme = { '_http._tcp': 'http', '_https._tcp': 'https' }[type]
+  if (scheme === undefined) return `${host} port ${port}`
+  return new URL(`${scheme}://${host}:${port}/`).href
+}

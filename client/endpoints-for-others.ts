@@ -1,0 +1,20 @@
+// Chooses the Ethereum endpoints for a profile that others get.
+
+import { publicEndpoints, withoutKeys } from '../base/text/endpoint-url.ts'
+
+/** Leaves out the endpoints with a provider's key, and says so. `publicRpc` is taken as it is. */
+export function endpointsForOthers(
+  own: string,
+  publicRpc: string | undefined,
+  onWarning: ((text: string) => void) | undefined,
+): string {
+  if (publicRpc !== undefined) return publicRpc
+  const shared = publicEndpoints(own)
+  if (shared === own) return own
+  const advice =
+    shared === ''
+      ? ' Name an endpoint for others with --public-rpc, or they add their own: inxt network add FILE --rpc URL'
+      : ''
+  onWarning?.(`${withoutKeys(own)} has a provider's key, so it stays out of the profile.${advice}`)
+  return shared
+}

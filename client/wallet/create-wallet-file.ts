@@ -1,0 +1,31 @@
+// Stores a new or an imported key in an encrypted file.
+
+import { dirname } from 'node:path'
+import { makeFolder } from '../../base/io/file.ts'
+import {
+  createKeystore,
+  readSecret,
+  requireLongPassphrase,
+} from '../../registry-contract/io/wallet/keystore.ts'
+import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+
+export interface WalletFileRequest {
+  /** The file must be new. The default is the wallet that commands use. */
+  readonly file?: string | undefined
+  /** A private key, or its 12 to 24 words. If omitted, a new key is made. */
+  readonly secret?: string | undefined
+  /** Is called after the check of `secret`. */
+  readonly passphrase: () => Promise<string>
+}
+
+/** Creates or imports a wallet. It needs no network. Faults: input/invalid, wallet/*, state/unwritten. */
+export async function createWalletFile(
+  request: WalletFileRequest,
+): Promise<{ address: string; file: string }> {
+  const { file = defaultWalletFile(), secret } = request
+  const privateKey = secret === undefined ? undefined : await readSecret(secret)
+  const passphrase = await request.passphrase()
+  requireLongPassphrase(passphrase)
+  if (request.file === undefined) await makeFolder(dirname(file), 0o700)
+  return { address: await createKeystore({ file, passphrase, ...(privateKey && { privateKey }) }), file }
+}
