@@ -42,6 +42,7 @@ export function openLocalObjects(
         self,
         homesMax: 1,
         ranked: () => [self],
+        live: () => [self],
         sources: () => [],
         copies: () => 1,
         ask: alone,

@@ -58,6 +58,7 @@ export async function openObjects(
       self: peers.self,
       homesMax: Math.max(2, settings['content.replicas']),
       ranked: () => edgesOf(space).live.filter(peer => peers.storesValuesOf(peer, label)),
+      live: () => edgesOf(space).live,
       sources() {
         const { live } = edgesOf(space)
         if (live.length >= sourcesMax) return live.slice(0, sourcesMax)

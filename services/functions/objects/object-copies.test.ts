@@ -54,7 +54,7 @@ async function openNetwork(names: string) {
       },
       secretBytes: randomBytes,
       edges: {
-        ...{ self, homesMax: 3, ranked, sources: ranked, copies: () => 2 },
+        ...{ self, homesMax: 3, ranked, live: ranked, sources: ranked, copies: () => 2 },
         ask: (peer, request) => reach(peer).copies.answer(request, self),
         download: async (peer, cid): Promise<Uint8Array> =>
           (await reach(peer).disk.store.get(cid)) ?? Promise.reject(new Fault('content/missing', 'no block')),
@@ -115,7 +115,7 @@ test('a confirmed object is encrypted, survives its edge, and moves to the edges
 
 test('one copy confirms nothing', async () => {
   await using network = await openNetwork('a')
-  await assert.rejects(network.at('a').bucket.put('k', contentOf('x'), {}), /no second edge/)
+  await assert.rejects(network.at('a').bucket.put('k', contentOf('x'), {}), /no second edge.*do not answer/)
   assert.equal(await network.at('a').bucket.head('k'), undefined)
   await network.pass(30)
   assert.equal(network.holders(), '')

@@ -39,6 +39,8 @@ export interface SiteEdges {
   readonly homesMax: number
   /** Returns the live edges that may store the objects, in the order of their rank. */
   ranked(): readonly string[]
+  /** Returns the live edges of the site, also those that take no more data. */
+  live(): readonly string[]
   /** Returns the edges that may have a block, the likely ones first. */
   sources(): readonly string[]
   /** Returns how many edges must have a part before it is confirmed. */
@@ -238,7 +240,8 @@ export class ObjectCopies implements ObjectSpace {
       throw new Fault('net/unreachable', 'the copy took too long')
     }
     const spares = edges.ranked().slice(edges.homesMax, edges.homesMax + sparesMax)
-    let why = 'none is running, or their disks are full'
+    const isAlone = edges.live().every(peer => peer === edges.self)
+    let why = isAlone ? 'the other edges do not answer' : 'the other edges have full disks or are away'
     for (const group of [this.#homesNow(), ...spares.map(peer => [peer])]) {
       try {
         return await Promise.any(group.filter(peer => peer !== edges.self).map(copyTo))
