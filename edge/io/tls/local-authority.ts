@@ -68,7 +68,7 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
   const isAllowed = (name: string): boolean =>
     suffixes.some(suffix => name === suffix || name.endsWith(`.${suffix}`)) || ownNames.includes(name)
   return {
-    root: root.certificate.toString('pem'),
+    root: pemOf(root),
     find(serverName) {
       if (serverName === undefined) return certificateFor(ownNames)
       return isAllowed(serverName) && serves(serverName) ? certificateFor([serverName]) : undefined
@@ -91,9 +91,12 @@ async function readRoot({ folder, suffixes, clock }: LocalAuthorityOptions): Pro
   }
   const root = await createRoot(suffixes, clock.now())
   await writeWhole(keyFile, await keyPem(root.keys), { file: 0o600 })
-  await writeWhole(certificateFile, root.certificate.toString('pem'), { file: 0o644 })
+  await writeWhole(certificateFile, pemOf(root), { file: 0o644 })
   return root
 }
+
+/** Without its final newline, the file would spoil a bundle that `cat` makes. */
+const pemOf = ({ certificate }: Root): string => `${certificate.toString('pem')}\n`
 
 async function rootOf(certificatePem: string, key: string): Promise<Root> {
   const certificate = new x509.X509Certificate(certificatePem)
