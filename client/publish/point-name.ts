@@ -87,6 +87,8 @@ export interface OwnedName {
   readonly contenthash: string
   /** The present version is taken offline by a transaction of its own, so that no edge falls back to it. */
   readonly isClearedFirst: boolean
+  /** This publication registered the name, which nobody had before. */
+  readonly isNew?: boolean
 }
 
 /**
@@ -140,22 +142,24 @@ export async function ownName(
   const allowed = roster
     ? `${rights.nameOf(wallet.address)} has the right to ${name}`
     : `${name} ${role} this ${signer}`
-  await steps.step(allowed, async rename => {
-    if (!isFree) return
+  const isNew = await steps.step(allowed, async rename => {
+    if (!isFree) return false
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
     const registered = `${name} was free and is registered${price}`
     const waiting = `${name}: waiting until the contract accepts the commitment`
     try {
       await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
+      return expiresAt === 0
     } catch (error) {
       // Another publication with the same wallet may have registered the name meanwhile.
       if (!isFault(error)) throw error
       const now = await registrar.record(name)
       if (now.owner !== registrar.address || now.expiresAt === expiresAt) throw error
       rename(allowed)
+      return false
     }
   })
-  return { label: name, contenthash: before, isClearedFirst }
+  return { label: name, contenthash: before, isClearedFirst, isNew }
 }
 
 interface NameChange {

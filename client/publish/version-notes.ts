@@ -126,7 +126,9 @@ export async function keepVersions(
   name: OwnedName,
   { root, source, dropEarlier }: NextLiveVersion,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
-  const answers = await askForNotes(session.account.chain, session.monitor.live(), name.label)
+  const answers = name.isNew
+    ? []
+    : await askForNotes(session.account.chain, session.monitor.live(), name.label)
   const notes = await signedNotes(session.account.chain, name.label, answers)
   const live = cidOf(name.contenthash)
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
