@@ -1,23 +1,32 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
+import { Wallet } from 'ethers'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { runToEnd } from '../../base/work-in-steps.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { adding, changeOf } from '../../resolver/changes/testing-changes.ts'
 import { RemoteZone } from './remote-zone.ts'
 
 const id = { network: 'test', domain: 'example.com', owner: `0x${'11'.repeat(20)}` }
 const author: Author = { by: 'owner', sign: () => assert.fail('the edit changes nothing') }
 
 /** The edge has an empty log, and knows the claim after it has refused so many reads. */
-async function edgeAt(t: TestContext, address: string, refusals: number): Promise<EdgeEndpoint> {
-  const server = createServer((_, response) => {
+function edgeAt(t: TestContext, address: string, refusals: number): Promise<EdgeEndpoint> {
+  return serve(t, address, (_, response) => {
     const isKnown = refusals-- <= 0
     response.statusCode = isKnown ? 200 : 400
     const refusal = { code: 'name/invalid', what: 'example.com is not claimed' }
     response.end(JSON.stringify(isKnown ? { ids: [], changes: [] } : refusal))
   })
+}
+
+async function serve(t: TestContext, address: string, answer: RequestListener): Promise<EdgeEndpoint> {
+  const server = createServer(answer)
   await once(server.listen(0, address), 'listening')
   t.after(() => server.close().closeAllConnections())
   return { address, httpPort: (server.address() as AddressInfo).port }
@@ -37,4 +46,50 @@ test('a change names the edge that never learns of the claim', async t => {
     zone.change(author, 'nothing', () => {}),
     /do not know the claim: 127\.0\.0\.2$/,
   )
+})
+
+/** Returns a log of four pages, and the same with one more change. */
+async function largeLogs(): Promise<[ChangeLog, ChangeLog]> {
+  const wallet = new Wallet(`0x${'22'.repeat(32)}`)
+  const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
+  let log = new ChangeLog({ ...id, owner: wallet.address.toLowerCase() })
+  const add = async (...lines: string[]) =>
+    runToEnd(log.withVerified([await changeOf(log, adding(...lines), owner)]))
+  log = await add('@ SOA example.com. hostmaster.example.com. 0 60 60 60 60')
+  for (let page = 0; page < 4; page++)
+    log = await add(...Array.from({ length: 30 }, (_, i) => `h${page}-${i} TXT ${'x'.repeat(10_000)}`))
+  return [log, await add('last A 192.0.2.1')]
+}
+
+function pagesOf(log: ChangeLog, isSent: (from: number, changes: number) => boolean): RequestListener {
+  return async (request, response) => {
+    const { known, from } = (await json(request)) as { known: string[]; from: number }
+    const page = log.page(known, from)
+    if (isSent(from, page.changes.length)) response.end(JSON.stringify({ ...page, ids: log.ids() }))
+  }
+}
+
+test('one edge sends a large log, and cannot hide the change of another', async t => {
+  const [early, late] = await largeLogs()
+  let sent = 0
+  const count = (from: number, changes: number): boolean => {
+    if (from > 0) sent += changes
+    return true
+  }
+  const edges = [early, early, late].map((log, i) => serve(t, `127.0.0.${i + 1}`, pagesOf(log, count)))
+  const zone = await RemoteZone.open(late.id, await Promise.all(edges))
+  assert.equal(zone.log.digest, late.digest)
+  assert.equal(sent, 4, 'each change after the first page came once')
+})
+
+test('an edge that stalls in the middle of a large log does not stop the read', async t => {
+  const [log] = await largeLogs()
+  let laterPages = 0
+  const answer = pagesOf(log, from => from === 0 || ++laterPages > 1)
+  const zone = await RemoteZone.open(log.id, [
+    await serve(t, '127.0.0.1', answer),
+    await serve(t, '127.0.0.2', answer),
+  ])
+  assert.equal(zone.log.digest, log.digest)
+  assert.equal(zone.answering.length, 1)
 })

@@ -51,6 +51,8 @@ const sentToMax = 32
 const timeoutMs = 15_000
 /** Once one edge has answered, the others get this long. */
 const graceMs = 1500
+/** An edge that stalls in the middle of a large log delays the others by this time. */
+const headStartMs = 3000
 const claimPauseMs = 500
 const attemptsMax = 10
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
@@ -73,6 +75,8 @@ export class RemoteZone {
   #bytesMax = Number.POSITIVE_INFINITY
   /** All edges answered the last read, and none is of release 0.3.0. */
   #isInStep = false
+  /** This many edges are sending further pages. */
+  #downloads = 0
   readonly #options: ZoneOptions
 
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
@@ -117,7 +121,7 @@ export class RemoteZone {
   }
 
   async read(): Promise<void> {
-    const { domain, owner } = this.#log.id
+    const { domain } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
@@ -127,22 +131,7 @@ export class RemoteZone {
     const readOwners = () => (owners ??= this.#options.readOwners?.())
     await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
       try {
-        const readOnce = async () => {
-          const known = this.#log.ids()
-          const found = await readPages(logBytesMax, from =>
-            callEdge(edge, domainApi.read, {
-              params: { domain },
-              body: { owner, known, from },
-              timeoutMs,
-              signal,
-            }),
-          )
-          await this.#add(found.changes, readOwners)
-          return found
-        }
-        let found = await readOnce()
-        // A change with a low sequence may have reached the edge between two pages.
-        if (found.pages > 1) found = await readOnce()
+        const found = await this.#readFrom(edge, signal, readOwners)
         const { ids, unheard = [], bytesMax = limit } = found
         limit = Math.min(limit, bytesMax)
         if (found.bytesMax !== undefined) presentCount++
@@ -183,6 +172,28 @@ export class RemoteZone {
   /** Throws Fault `bytes/too-large` if the edges have no room for the owner's change. */
   requireRoom(draft: Draft): void {
     this.#requireRoom(runToEnd(draft.bodies({ author: { by: 'owner' }, note: '', date: Date.now() })))
+  }
+
+  /** Adds the changes of an edge, and returns its last page. */
+  async #readFrom(edge: EdgeEndpoint, signal: AbortSignal, readOwners: () => Promise<IsOwner> | undefined) {
+    const { domain, owner } = this.#log.id
+    const ask = (from: number) => {
+      const body = { owner, known: this.#log.ids(), from }
+      return callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, signal })
+    }
+    const readAll = async (first?: Awaited<ReturnType<typeof ask>>) => {
+      const found = await readPages(logBytesMax, async from => (from === 0 && first) || ask(from))
+      await this.#add(found.changes, readOwners)
+      return found
+    }
+    const first = await ask(0)
+    if (first.next === undefined) return readAll(first)
+    // The quickest edge sends a large log. The others then send what it lacks.
+    if (this.#downloads > 0) await poll({ withinMs: headStartMs, pauseMs: 20 }, () => this.#downloads === 0)
+    this.#downloads++
+    await readAll(first).finally(() => this.#downloads--)
+    // A change with a low sequence may have reached the edge between two pages.
+    return readAll()
   }
 
   /** Adds to `stored` each part that another one must follow. */
@@ -301,7 +312,12 @@ export class RemoteZone {
     const { changes, bytes } = this.#log
     if (changes.length <= compactAbove.changes && bytes <= compactAbove.bytes) return false
     const hasAll = this.#held.size === Math.min(readFromMax, this.#edges.length)
-    return hasAll && JSON.stringify(draft.recordSets()).length < changeBytesMax / 4
+    // No record has less than 20 characters, so a large zone need not be written out to see its size.
+    const removed = draft
+      .writes()
+      .reduce((sum, { name, type }) => sum + this.#log.entriesOf(name, type).length, 0)
+    const isLarge = 20 * (this.#log.names.recordCount - removed) >= changeBytesMax / 4
+    return hasAll && !isLarge && JSON.stringify(draft.recordSets()).length < changeBytesMax / 4
   }
 
   /** Returns the edge that accepted the change. */
