@@ -345,3 +345,12 @@ describe('blocks', () => {
     assert.ok(await collect(readFile({ get: async () => block.bytes, cid: block.cid })))
   })
 })
+
+test('a block that is uploaded while its fetch fails is not missing', async () => {
+  const lacking = await stand('lacking', async (_, response) => {
+    await blocks.put(block)
+    response.writeHead(412).end()
+  })
+  const { blocks } = world([lacking])
+  assert.deepEqual(await blocks.get(block.cid), block.bytes)
+})

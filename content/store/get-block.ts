@@ -147,7 +147,12 @@ export function createBlocks(options: BlocksOptions): Blocks {
     // By block and site, because sites have different providers.
     const key = `${formatCid(cid)} ${site} ${usesResponsible}`
     const work = (stop: AbortSignal) =>
-      load({ cid, root, queriesResponsible: usesResponsible }, position, stop, isBulk)
+      load({ cid, root, queriesResponsible: usesResponsible }, position, stop, isBulk).catch(async error => {
+        // A publisher uploads to an edge that takes too long to copy a site, and then waits for this fetch.
+        const uploaded = isFault(error, 'content/missing') ? await here.find(cid, isBulk) : undefined
+        if (uploaded === undefined) throw error
+        return uploaded
+      })
     const { bytes, source } = await fetches.join(key, work, signal)
     onSource?.(source)
     return bytes
