@@ -4,9 +4,11 @@
 import { type ChildProcess, execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { delay } from '../../base/io/clock.ts'
+import { poll } from '../../base/io/poll.ts'
 import { type Devnet, endEdge, inxtPath, startInternetEdge } from '../devnet.ts'
 import { type NewName, registerNames } from '../register-names.ts'
-import { stop } from '../server-process.ts'
+import { cpuTimeUs, stop } from '../server-process.ts'
 
 export const ports = { dns: 5395, http: 8095, https: 8495, overlay: 4095, chain: 8595 } as const
 export const devnetFlags = [
@@ -25,9 +27,14 @@ const settings = [
   'origin.privateNetworks=127.0.0.0/8',
   'content.siteBytesMax=4294967296',
   'edge.shutdownDelayMs=0',
+  // The other edges take each block for final. This one would ban them for proofs from the future.
+  'chain.finalBlocks=0',
   // Edges are free by default. Those of a devnet have prices, and count for their bills every five seconds.
   'payments.prices=',
 ]
+
+/** An idle edge uses less than this share of its core. */
+const idle = { share: 0.05, ms: 5000 }
 
 const run = promisify(execFile)
 export const siteCount = 1000
@@ -74,12 +81,18 @@ export class MeasuredNetwork implements AsyncDisposable {
     return (JSON.parse(await this.command('publish', folder, name, '--json')) as { root: string }).root
   }
 
-  /** Registers names for published roots, and resolves when the edge knows the last one. */
+  /** Registers names for published roots, and resolves when the edge has done its work for them. */
   async addNames(names: readonly NewName[]): Promise<void> {
     await registerNames(this.folder, ports.chain, names)
     const url = `http://${names.at(-1)!.label}.${this.suffix}:${ports.http}/`
     const retries = ['--retry', '120', '--retry-all-errors', '--retry-delay', '1']
     await run('curl', ['-sf', ...retries, '--connect-to', `::${this.address}:`, url])
+    const isIdle = await poll({ withinMs: 180_000, pauseMs: 0 }, async () => {
+      const usedUs = cpuTimeUs(this)
+      await delay(idle.ms)
+      return cpuTimeUs(this) - usedUs < 1000 * idle.ms * idle.share
+    })
+    if (!isIdle) console.error('The edge is still busy with the new names, which the next row includes.')
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
