@@ -341,7 +341,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await refusalOf(owner, request), undefined)
   }
 
-  /** The body never ends. */
+  /** The body never ends. The server closes such a connection after 30 s, so only short steps may follow. */
   async function stalledUpload(): Promise<{ readonly answer: Promise<Response> }> {
     const { id } = (await (await send(viewer, 'POST', '/folder')).json()) as { id: string }
     const body = new ReadableStream({ start: stream => stream.enqueue(new Uint8Array(10)) })
@@ -390,7 +390,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     } as const
     assert.equal(await refusalOf(operator, preview), undefined)
     assert.equal(await refusalOf(owner, preview), 'access/denied')
-    const [upload, log] = [await stalledUpload(), await followedLog('shop')]
+    const log = await followedLog('shop')
     await visit(owner, 'history')
     await rowOf(owner, 'Ben').first().waitFor()
     await visit(owner, 'members')
@@ -404,6 +404,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     await owner.getByText('What ends with Ben has changed').waitFor()
     await owner.getByRole('dialog').getByText('The key late').waitFor()
+    const upload = await stalledUpload()
     await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     await owner.getByText('Ben is removed.').waitFor()
     const at = Date.now()
