@@ -319,23 +319,20 @@ describe('a browser', { skip: missing }, () => {
     const { code, stderr } = await inxt(['dashboard', '--data', shared.data, '--export', folder])
     assert.equal(code, 0, stderr)
     await publish(shared.data, folder, 'dashboard')
-    const page = await open()
     for (const url of [address('dashboard'), `http://${network.edges[1]!.address}:9480/`]) {
+      const page = await open()
       await page.goto(url)
       await page.getByText('5 of 5 edges of .inxt answer').waitFor()
       // An edge compresses the files of a site only after their first request.
       if (url.startsWith('http:')) await expectSmall(page)
       await page.getByRole('link', { name: 'Earnings' }).click()
       await page.getByText('To collect').waitFor()
+      await expectAccessible(page)
+      assert.deepEqual(problems.splice(0), [])
+      // Closing a page cancels its open requests.
+      page.removeAllListeners('requestfailed')
+      await page.close()
     }
-    await expectAccessible(page)
-    await page.close()
-    // Leaving a page cancels the request that it repeats every few seconds, if one is under way.
-    const cancelled = /\/\.well-known\/inxt\/edges net::ERR_ABORTED$/
-    assert.deepEqual(
-      problems.splice(0).filter(line => !cancelled.test(line)),
-      [],
-    )
   })
 
   test('the dashboard shows the edges, their answers, and the loss of one', async () => {
