@@ -82,14 +82,15 @@ test('one edge sends a large log, and cannot hide the change of another', async 
   assert.equal(sent, 4, 'each change after the first page came once')
 })
 
-test('an edge that stalls in the middle of a large log does not stop the read', async t => {
+test('a large log is read whole although one edge stalls in it, and another has missed it', async t => {
   const [log] = await largeLogs()
   let laterPages = 0
   const answer = pagesOf(log, from => from === 0 || ++laterPages > 1)
   const zone = await RemoteZone.open(log.id, [
     await serve(t, '127.0.0.1', answer),
     await serve(t, '127.0.0.2', answer),
+    await edgeAt(t, '127.0.0.3', 0),
   ])
   assert.equal(zone.log.digest, log.digest)
-  assert.equal(zone.answering.length, 1)
+  assert.equal(zone.answering.length, 2)
 })

@@ -10,8 +10,9 @@
 import { changeBytesMax, domainApi, type SignedChange } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll, retry } from '../../base/io/poll.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
@@ -53,6 +54,8 @@ const timeoutMs = 15_000
 const graceMs = 1500
 /** An edge that stalls in the middle of a large log delays the others by this time. */
 const headStartMs = 3000
+/** After this time, a slow edge counts as silent if another one has answered. */
+const downloadMsMax = 120_000
 const claimPauseMs = 500
 const attemptsMax = 10
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
@@ -75,8 +78,6 @@ export class RemoteZone {
   #bytesMax = Number.POSITIVE_INFINITY
   /** All edges answered the last read, and none is of release 0.3.0. */
   #isInStep = false
-  /** This many edges are sending further pages. */
-  #downloads = 0
   readonly #options: ZoneOptions
 
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
@@ -129,9 +130,21 @@ export class RemoteZone {
     let presentCount = 0
     let owners: Promise<IsOwner> | undefined
     const readOwners = () => (owners ??= this.#options.readOwners?.())
-    await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
+    const downloads: Promise<unknown>[] = []
+    const grace = async (signal: AbortSignal): Promise<void> => {
+      await delay(graceMs, signal)
+      if (downloads.length === 0) return
+      // An edge that has missed a large import answers long before the others.
+      await within(
+        realClock,
+        downloadMsMax,
+        Promise.any(downloads).catch(() => {}),
+      )
+      await delay(graceMs, signal)
+    }
+    await withGrace(this.#edges.slice(0, readFromMax), grace, async (edge, signal) => {
       try {
-        const found = await this.#readFrom(edge, signal, readOwners)
+        const found = await this.#readFrom(edge, signal, readOwners, downloads)
         const { ids, unheard = [], bytesMax = limit } = found
         limit = Math.min(limit, bytesMax)
         if (found.bytesMax !== undefined) presentCount++
@@ -174,8 +187,13 @@ export class RemoteZone {
     this.#requireRoom(runToEnd(draft.bodies({ author: { by: 'owner' }, note: '', date: Date.now() })))
   }
 
-  /** Adds the changes of an edge, and returns its last page. */
-  async #readFrom(edge: EdgeEndpoint, signal: AbortSignal, readOwners: () => Promise<IsOwner> | undefined) {
+  /** Adds the changes of an edge, and returns its last page. A read of several pages joins `downloads`. */
+  async #readFrom(
+    edge: EdgeEndpoint,
+    signal: AbortSignal,
+    readOwners: () => Promise<IsOwner> | undefined,
+    downloads: Promise<unknown>[],
+  ) {
     const { domain, owner } = this.#log.id
     const ask = (from: number) => {
       const body = { owner, known: this.#log.ids(), from }
@@ -189,9 +207,10 @@ export class RemoteZone {
     const first = await ask(0)
     if (first.next === undefined) return readAll(first)
     // The quickest edge sends a large log. The others then send what it lacks.
-    if (this.#downloads > 0) await poll({ withinMs: headStartMs, pauseMs: 20 }, () => this.#downloads === 0)
-    this.#downloads++
-    await readAll(first).finally(() => this.#downloads--)
+    const turn = within(realClock, headStartMs, Promise.allSettled(downloads))
+    const download = turn.then(() => readAll(first))
+    downloads.push(download)
+    await download
     // A change with a low sequence may have reached the edge between two pages.
     return readAll()
   }
@@ -343,6 +362,7 @@ export class RemoteZone {
     this.#log = runToEnd(before.withVerified([change]))
     await withGrace(
       this.#edges,
+      signal => delay(3 * graceMs, signal),
       async (edge, signal) => {
         // A compaction must arrive together with the changes before it.
         if (edge === first || (change.compaction && !this.#held.has(edge))) return
@@ -350,7 +370,6 @@ export class RemoteZone {
         const { ids } = await this.#send(edge, { changes }, signal)
         if (ids.includes(change.id)) confirmed.add(edge)
       },
-      3 * graceMs,
     )
     for (const edge of confirmed) this.#held.set(edge, this.#log.ids())
     const addresses = (isConfirmed: boolean): string[] =>
@@ -367,17 +386,17 @@ export class RemoteZone {
 
 type ChangeBody = { owner: string; changes: readonly Change['signed'][]; proposed?: Change['signed'] }
 
-/** Runs `ask` for all edges, and aborts those that take much longer than the first success. Faults are ignored. */
+/** Runs `ask` for all edges. After the first success and `grace`, the others are aborted. Faults are ignored. */
 async function withGrace(
   edges: readonly EdgeEndpoint[],
+  grace: (signal: AbortSignal) => Promise<void>,
   ask: (edge: EdgeEndpoint, signal: AbortSignal) => Promise<void>,
-  waitMs = graceMs,
 ): Promise<void> {
   const over = new AbortController()
   const asked = edges.map(edge => ask(edge, over.signal))
   const all = Promise.all(asked.map(one => one.catch(withoutFault)))
   const late = Promise.any(asked).then(
-    () => delay(waitMs, over.signal),
+    () => grace(over.signal),
     () => {},
   )
   await Promise.race([all, late]).finally(() => over.abort())
