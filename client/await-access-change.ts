@@ -24,8 +24,10 @@ export async function awaitAccessChange(
       const chain = (await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault))?.chain
       failures = chain === undefined ? failures + 1 : 0
       if (failures === failuresMax || chain?.isOld) return 'failed'
-      // Edges of release 0.2.0 have no rules.
-      return chain !== undefined && Math.min(chain.height, chain.rulesHeight ?? block) >= block && 'applied'
+      if (chain === undefined) return false
+      // Edges of release 0.2.0 enforce no rules.
+      if (chain.rulesHeight === undefined) return 'failed'
+      return Math.min(chain.height, chain.rulesHeight) >= block && 'applied'
     })
     return outcome === 'applied'
   }

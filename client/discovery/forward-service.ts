@@ -63,6 +63,7 @@ export async function forwardService(request: ForwardRequest): Promise<void> {
   if (!typeOf(request.type).endsWith('._tcp'))
     throw new Fault('input/invalid', `--through-edge carries TCP, and not ${request.type}`)
   const opened = await openFor(request)
+  if (request.signal.aborted) return
   await new Tunnel(name, `${label}.${opened.domain}`, request, opened).run()
 }
 
