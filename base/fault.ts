@@ -214,7 +214,7 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
 /** A rolling upgrade is promised from the previous release only (docs/compatibility.md). */
 export const upgradeFirstHint = 'Upgrade all edges to release 0.3.0 first.'
 
-/** For `name/invalid`, which clients of release 42b76520 expect if a valid label has no owner or no site. */
+/** For `name/invalid`, which clients of release 0.2.0 expect if a valid label has no owner or no site. */
 export const unknownNameMeaning = 'The edge knows no such site.'
 
 export class Fault extends Error {

@@ -134,7 +134,7 @@ export const dnsSettings = {
     max: 64,
     description:
       'Threads for DNS over UDP. 0 is automatic: one thread on up to three cores, otherwise up to five threads.',
-    advice: 'More than one thread needs the UDP add-on (docs/performance.md).',
+    advice: 'More than one thread needs the UDP add-on (docs/installation.md).',
   },
   'dns.tcpConnectionsMax': {
     default: 1000,

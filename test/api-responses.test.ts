@@ -1,6 +1,6 @@
 // How clients read the responses of edges: of the last release, of later ones, and of edges that send nonsense.
 //
-// released-responses.json has responses of a devnet of release 42b76520, by method and path.
+// released-responses.json has responses of a devnet of release 0.2.0, by method and path.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// The payments of `npm run upgrade`: edges of release 42b76520 and of this checkout are paid side by side, and then the
+// The payments of `npm run upgrade`: edges of release 0.2.0 and of this checkout are paid side by side, and then the
 // network replaces its payment contract. Only the notice of 30 days is shortened.
 
 import assert from 'node:assert/strict'

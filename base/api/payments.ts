@@ -1,12 +1,12 @@
 // The routes for payments: the statements behind the bills of an edge, its prices, and the reports and vouchers for the
-// contract of release 42b76520.
+// contract of release 0.2.0.
 
 import * as v from 'valibot'
 import { about, hex, type Infer, recordOf, wholeNumber } from '../schema.ts'
 import { textToSign } from '../signed-texts.ts'
 import { defineRoutes, numberParameter } from './route.ts'
 
-/** Routes give this reason for what they answered in release 42b76520. */
+/** Routes give this reason for what they answered in release 0.2.0. */
 export const privateUse =
   'The use of a site is private on this network. Its owner reads it with `inxt account review`, and the operator of ' +
   'an edge with `inxt earnings show`.'

@@ -57,7 +57,7 @@ export function reasonIn(text: string): string | undefined {
 }
 
 function codeOf({ refusal = 'access/denied' }: RouteDefinition, status: number, sent: string): FaultCode {
-  // Edges of release 42b76520 send this code for every refusal.
+  // Edges of release 0.2.0 send this code for every refusal.
   if (sent === 'publish/refused') return refusal
   return Object.hasOwn(faultCodes, sent) ? (sent as FaultCode) : (codesByStatus[status] ?? 'edge/failed')
 }

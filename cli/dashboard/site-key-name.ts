@@ -18,7 +18,7 @@ export async function siteKeyName(chain: OpenChain, label: string, visitor: stri
   return keyNameOf(`${label}.${addresses.suffix}`, isFree ? visitor : owner, changes)
 }
 
-/** The first owner has the key that commands and release 42b76520 use. Accounts are in lower case. */
+/** The first owner has the key that commands and release 0.2.0 use. Accounts are in lower case. */
 export function keyNameOf(host: string, owner: string, changes: readonly NameChange[]): string {
   const owners = changes.flatMap(change => {
     if (change.event === 'NameTransferred') return [change.from, change.to]

@@ -25,7 +25,7 @@ const pathMax = 1000
 /** Both of these separate folders or disks on Windows only. */
 const unsafe = process.platform === 'win32' ? /[\\\0:]/ : /\0/
 
-/** The page of release 42b76520 sends no id. */
+/** The page of release 0.2.0 sends no id. */
 export interface FolderKey {
   readonly account: string
   readonly id?: unknown

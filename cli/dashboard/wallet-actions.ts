@@ -1,7 +1,7 @@
 // What the page does with the wallet of its visitor: run an operation, publish the folder that it has sent, pay, claim.
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
 //
-// `make-live`, `statistics` and `claim-domain` are routes of release 42b76520. The page runs operations instead.
+// `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'

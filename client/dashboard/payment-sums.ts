@@ -1,6 +1,6 @@
 // What the dashboard shows of payments. Everybody can see the funds and the bills on the chain. The use behind them
 // comes from the statements of edges, and needs the signature of the account.
-// Under the contract of release 42b76520, the use comes from public reports.
+// Under the contract of release 0.2.0, the use comes from public reports.
 //
 // Amounts are INXT wei as decimal text, days are in UTC, and times are in ms since the epoch.
 

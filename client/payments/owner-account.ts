@@ -51,7 +51,7 @@ export interface EdgeChoice extends Partial<EdgePolicy> {
   readonly isKeeping?: boolean
   /** Each edge may bill this many INXT wei for a period. */
   readonly cap?: bigint | undefined
-  /** An account of release 42b76520 also pays what it has not paid under the former contract. That is the default. */
+  /** An account of release 0.2.0 also pays what it has not paid under the former contract. That is the default. */
   readonly hasArrears?: boolean
 }
 
@@ -85,7 +85,7 @@ interface AccountState {
   readonly contracts: PaymentContracts
   readonly funds: Funds
   readonly terms: Terms | undefined
-  /** These sign for the contract of release 42b76520, through which the account has paid `since` that second. */
+  /** These sign for the contract of release 0.2.0, through which the account has paid `since` that second. */
   readonly approvers: (Approvers & { readonly since: number }) | undefined
   readonly takesVouchers: boolean
   readonly now: number
@@ -248,7 +248,7 @@ export class OwnerAccount {
     )
   }
 
-  /** Only the contract of release 42b76520 asks for approvers. The default is the oldest edges of different owners. */
+  /** Only the contract of release 0.2.0 asks for approvers. The default is the oldest edges of different owners. */
   async #approverCalls(given: readonly string[] | undefined): Promise<string[]> {
     const { approvers, takesVouchers, contracts } = this.state
     if (!takesVouchers || (given === undefined && approvers !== undefined)) return []

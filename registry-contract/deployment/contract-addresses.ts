@@ -36,7 +36,7 @@ type PaymentName = (typeof paymentNames)[number]
 export interface Addresses {
   /** The first deployment has format 1. */
   readonly format: 1 | 2
-  /** It is absent if EdgePayments is that of release 42b76520. */
+  /** It is absent if EdgePayments is that of release 0.2.0. */
   readonly paymentFormat?: 2
   /** This is the address of that contract, in a network that has replaced it. It pays until its notice ends. */
   readonly voucherContract?: string

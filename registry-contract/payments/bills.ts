@@ -72,7 +72,7 @@ export interface Charge {
   readonly uncovered: bigint
   /** Bonuses are uses of their own, and all costs add up to `amount`. */
   readonly uses: readonly PaidUse[]
-  /** The reports of other edges support the amount. Only the contract of release 42b76520 asks for that. */
+  /** The reports of other edges support the amount. Only the contract of release 0.2.0 asks for that. */
   readonly isConfirmed?: boolean
 }
 

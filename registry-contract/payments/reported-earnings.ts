@@ -1,4 +1,4 @@
-// What the contract of release 42b76520 pays for a period, computed from the public reports of all edges. Approvers of
+// What the contract of release 0.2.0 pays for a period, computed from the public reports of all edges. Approvers of
 // both versions must arrive at the same amounts, so these rules cannot change.
 //
 // An edge gets the median of what its neighbours report, at its own price or theirs, whichever is lower. Stored bytes

@@ -1,6 +1,6 @@
 // The signed report of an edge for one period. Commands read its prices when an owner chooses edges.
 //
-// The lists are filled only while a network pays through the contract of release 42b76520 (reported-earnings.ts).
+// The lists are filled only while a network pays through the contract of release 0.2.0 (reported-earnings.ts).
 
 import * as v from 'valibot'
 import { utf8 } from '../../base/bytes.ts'

@@ -3,7 +3,7 @@
 //
 //   password = end in seconds . generation . "e" for one edge or "a" for all . signature
 //
-// Passwords of release 42b76520 have only the end and the signature. They count as generation 0.
+// Passwords of release 0.2.0 have only the end and the signature. They count as generation 0.
 
 import { LRUCache } from 'lru-cache'
 import { textToSign } from '../../base/signed-texts.ts'

@@ -11,7 +11,7 @@ import { signerOfText } from './signed-text.ts'
 export const secretBytesMax = 8192
 /** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
-/** The name of a secret for previews begins with it. Edges of release 42b76520 drop such a secret. */
+/** The name of a secret for previews begins with it. Edges of release 0.2.0 drop such a secret. */
 export const previewMark = 'preview:'
 const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 
@@ -22,7 +22,7 @@ const siteSecret = v.object({
   value: v.nullable(v.pipe(v.string(), v.maxBytes(secretBytesMax))),
   /** The time is in ms since the epoch, within the range of a Date. */
   at: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(8.64e15)),
-  /** Secrets for edges of release 42b76520 name no network. */
+  /** Secrets for edges of release 0.2.0 name no network. */
   network: v.optional(v.pipe(v.string(), v.maxLength(100))),
   /** Its 65 bytes are written as 0x and hexadecimal digits. */
   signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
@@ -36,7 +36,7 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
   return textToSign('INXT secret', { name, secret: key, value: hash, at: new Date(at), network })
 }
 
-/** An edge refuses a secret with this text if it has a later one. Release 49330af7 uses the same words. */
+/** An edge refuses a secret with this text if it has a later one. Release 0.3.0 uses the same words. */
 export const changedLater = ({ key, at }: SiteSecret): string =>
   `${key} was changed later, at ${new Date(at).toISOString()}`
 

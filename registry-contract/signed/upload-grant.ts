@@ -22,7 +22,7 @@ export interface Grant {
   readonly root: string
   /** The grant is void from this time on. */
   readonly untilAt: number
-  /** Grants for uploads have no holder, because edges pass them on. Those of release 42b76520 have none either. */
+  /** Grants for uploads have no holder, because edges pass them on. Those of release 0.2.0 have none either. */
   readonly holder?: GrantHolder | undefined
   /** It is 0x and hexadecimal digits: 65 bytes of a key, or what an owner that is a contract accepts (ERC-1271). */
   readonly signature: string

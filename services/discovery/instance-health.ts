@@ -19,7 +19,7 @@ export function checkIdOf(instance: Instance): string {
   return checkId
 }
 
-/** Edges of release 42b76520 know only the ids of instances. A report uses one if all instances with it fail. */
+/** Edges of release 0.2.0 know only the ids of instances. A report uses one if all instances with it fail. */
 export function reportedIds(observed: readonly Instance[], failing: ReadonlySet<string>): Set<string> {
   return new Set(
     [...Map.groupBy(observed, ({ id }) => id)].flatMap(([id, same]) => {

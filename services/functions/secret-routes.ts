@@ -20,7 +20,7 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
       secrets: await secrets.list(params.name),
     })),
     ...serve(publisherApi.setSecret, secretSigners(host), async ({ params, caller: { json } }) => {
-      // Commands of release 49330af7 ask for no copies.
+      // Commands of release 0.3.0 ask for no copies.
       const wanted = v.is(withCopies, json) ? json.copies : 1
       await secrets.set(params.name, json, Math.min(wanted, homesMax, possibleHomes(host, params.name)))
       return {}

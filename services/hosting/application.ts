@@ -210,7 +210,7 @@ function isList(value: readonly string[], countMax: number): boolean {
 
 /**
  * Returns the lowest version that describes an application. Edges refuse a version that they do not know: those of
- * release 42b76520 would lose volumes (2), and those of 0.3.0 would ignore the rest (3).
+ * release 0.2.0 would lose volumes (2), and those of 0.3.0 would ignore the rest (3).
  */
 export function versionOf(
   application: Pick<Application, 'services' | 'furtherEntrances' | 'isGuarded'>,

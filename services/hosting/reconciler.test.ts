@@ -74,7 +74,7 @@ class Machines extends TestNetwork {
   readonly cannotStart = new Map<number, Error>()
   /** These machines are alive, and reach only each other. */
   readonly cutOff = new Set<number>()
-  /** These edges are of release 42b76520, and give these answers. */
+  /** These edges are of release 0.2.0, and give these answers. */
   readonly earlier = new Map<string, AppResponse>()
   /** Holds the disks by machine and tenure. */
   readonly disks = new Map<string, Disk>()

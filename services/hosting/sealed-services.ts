@@ -188,7 +188,7 @@ export function parseSealedServices(
   }
 }
 
-/** Applications that release 42b76520 deployed have no sealed part. */
+/** Applications that release 0.2.0 deployed have no sealed part. */
 export function withDefaults(service: Service): FullService {
   return {
     ...service,

@@ -21,7 +21,7 @@ export interface Answer {
   /** After a swap that replaced nothing, it is the value that is stored instead. */
   readonly value?: StoredValue | undefined
   readonly isSwapped?: boolean
-  /** After a put, it is the highest version that stayed instead. Release 49330af7 sends none. */
+  /** After a put, it is the highest version that stayed instead. Release 0.3.0 sends none. */
   readonly kept?: number | undefined
   readonly keys?: readonly ListedKey[]
 }

@@ -27,7 +27,7 @@ interface PriceHost extends Pick<BaseHost, 'clock' | 'log'> {
 
 export class PriceLists {
   readonly #host: PriceHost
-  /** Edges of release 42b76520 send their prices in reports. */
+  /** Edges of release 0.2.0 send their prices in reports. */
   readonly #reported = new Map<string, UsageReport>()
   #lists: ReadonlyMap<string, Prices> = new Map()
   #readAt = Number.NEGATIVE_INFINITY

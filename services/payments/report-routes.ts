@@ -1,4 +1,4 @@
-// The routes for signed reports and vouchers. Without the contract of release 42b76520, reports carry only prices.
+// The routes for signed reports and vouchers. Without the contract of release 0.2.0, reports carry only prices.
 
 import { paymentApi, privateUse } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'

@@ -1,4 +1,4 @@
-// The part of an edge in a network whose payment contract is still that of release 42b76520. It exchanges public
+// The part of an edge in a network whose payment contract is still that of release 0.2.0. It exchanges public
 // reports of use with all edges, and approves their vouchers. It stops when that contract loses its power.
 
 import type { DatabaseSync } from 'node:sqlite'

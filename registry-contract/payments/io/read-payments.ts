@@ -71,7 +71,7 @@ export interface SentBill extends Bill {
 }
 
 const billedEvent = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
-/** The contract of release 42b76520 logs this for a voucher. */
+/** The contract of release 0.2.0 logs this for a voucher. */
 export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)')
 
 /** A voucher has several payers, so its `payer` is empty, and its `amount` is what the edge received. */
@@ -114,7 +114,7 @@ export class PaymentContracts {
   /** These are the addresses of PaymentAccounts and EdgePayments. */
   readonly accounts: string
   readonly payments: string
-  /** It is false if `payments` is the contract of release 42b76520. */
+  /** It is false if `payments` is the contract of release 0.2.0. */
   readonly hasTerms: boolean
   /** This is the address of that contract, if the network began with it. */
   readonly voucherContract: string | undefined
@@ -148,7 +148,7 @@ export class PaymentContracts {
     return this.hasTerms && (await read(this.#rpc, this.payments, 'isOpen()'))(0) !== 0n
   }
 
-  /** Whether the network still pays through the contract of release 42b76520. */
+  /** Whether the network still pays through the contract of release 0.2.0. */
   async takesVouchers(): Promise<boolean> {
     if (this.voucherContract === undefined) return false
     return (

@@ -1,4 +1,4 @@
-// The EdgePayments of release 42b76520, which pays edges until its successor takes over. It takes vouchers: the bills
+// The EdgePayments of release 0.2.0, which pays edges until its successor takes over. It takes vouchers: the bills
 // of one edge for accounts with the same approvers. These edges recompute a voucher from the reports, and sign it.
 
 import { Interface } from 'ethers/abi'

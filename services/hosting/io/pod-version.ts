@@ -22,7 +22,7 @@ export interface PodVersion {
   readonly copyIds: Readonly<Record<number, string>>
 }
 
-/** Applications of release 42b76520 have no sealed part, and may expect each other at `localhost`. */
+/** Applications of release 0.2.0 have no sealed part, and may expect each other at `localhost`. */
 export function sharesLoopback({ application }: Deployment): boolean {
   return application.serviceKeys === undefined
 }

@@ -1,4 +1,4 @@
-// Machines with real disks and a real channel. What release 42b76520 stored is made as that release made it.
+// Machines with real disks and a real channel. What release 0.2.0 stored is made as that release made it.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -112,7 +112,7 @@ export const containerOperations = defineOperations('containers', {
   createPod: {
     request: v.strictObject({
       pod,
-      // Applications of release 42b76520 may expect each other at `localhost`.
+      // Applications of release 0.2.0 may expect each other at `localhost`.
       sharesLoopback: v.boolean(),
       // The limit applies to all that the containers write outside their volumes.
       writtenBytesMax: v.optional(bytes),

@@ -106,7 +106,7 @@ export function runningFolder(folder: string): string {
 
 /** Its methods fail with Fault app/failed, which has what Podman says. */
 export class Podman {
-  /** Release 42b76520 kept the data in volumes of Podman. This folder has one for each of them. */
+  /** Release 0.2.0 kept the data in volumes of Podman. This folder has one for each of them. */
   readonly volumesFolder: string
   readonly runningFolder: string
   readonly #folder: string

@@ -35,7 +35,7 @@ export function socketOf(folder: string): string {
 
 /** Deletes all but the volumes from the folder of a runtime whose containers have ended. */
 export async function deleteImages(folder: string): Promise<void> {
-  // Release 42b76520 kept volumes in the store.
+  // Release 0.2.0 kept volumes in the store.
   const kept = ['volumes', 'store', lockName, basename(ownerFile), 'lost+found']
   for (const parent of [folder, join(folder, 'store')])
     for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])

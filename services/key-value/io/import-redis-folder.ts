@@ -1,4 +1,4 @@
-// With `functions.storage=redis`, release 42b76520 kept its values in a Redis server of the edge. This moves them into
+// With `functions.storage=redis`, release 0.2.0 kept its values in a Redis server of the edge. This moves them into
 // the file once. Delete it with the support for that release.
 //
 // The server has a hash `v:SITE NUL KEY` for each key, with the fields version, expires, metadata and value. The last

@@ -99,7 +99,7 @@ export function aboutOf({ tenures }: ExchangeHost, space: string): { site: strin
 }
 
 /**
- * Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Release 49330af7 takes the
+ * Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Release 0.3.0 takes the
  * name of an internal store for a label without an owner, and so takes no part in it. Fault access/denied.
  */
 export function spaceIn({ tenures }: ExchangeHost, { site, owner }: { site: string; owner: string }): string {

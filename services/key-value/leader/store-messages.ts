@@ -112,7 +112,7 @@ export const storeReply = v.object({
       position,
       isComplete: v.boolean(),
       isVoter: v.boolean(),
-      /** It is the epoch of the last vote. Release 49330af7 sends neither of these two. */
+      /** It is the epoch of the last vote. Release 0.3.0 sends neither of these two. */
       epoch: v.optional(epoch),
       holdsLease: v.optional(v.boolean()),
     }),

@@ -179,7 +179,7 @@ export class Ledger {
     })
   }
 
-  /** Takes over this edge's own reports of release 42b76520, until the edge has counted by itself. */
+  /** Takes over this edge's own reports of release 0.2.0, until the edge has counted by itself. */
   importReports(peerKey: string): void {
     const table = this.#sql.get`SELECT 1 FROM sqlite_schema WHERE name = 'report1'`
     if (table === undefined || this.#state('hasCounted')) return

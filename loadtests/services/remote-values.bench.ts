@@ -1,6 +1,6 @@
 // Measures a GET at an edge that does not store the site, beside an empty request over the same channel.
 //
-//   npm run bench -- remote-cache
+//   npm run bench -- remote-values
 //
 // Both edges run in this process. The difference is what the key-value store adds to a round trip.
 
