@@ -65,10 +65,13 @@ export class Hosted {
       const version = this.fallsBack && this.failedRoot === root ? (this.previous?.root ?? '') : running.root
       const isFailed = this.failedRoot !== '' && this.failedRoot !== version
       const problem = this.next?.instance.problem() || instance.problem()
+      // A failed update stays until the next one, and must not hide what happens to the running version meanwhile.
+      const hasBoth = why !== '' && problem !== '' && (instance.supervisor?.isReady ?? true)
+      const failure = hasBoth ? `${why}; in the previous version, ${problem}` : why
       return {
         state,
         root: isComplete || version !== root ? version : '',
-        why: (isFailed && why) || problem || why || stall,
+        why: (isFailed && failure) || problem || why || stall,
         ...(instance.supervisor && { services: instance.supervisor.services() }),
       }
     }

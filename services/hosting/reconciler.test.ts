@@ -19,6 +19,7 @@ import { type Copy, type CopyStore, VolumeReplica } from './volume-replica.ts'
 const withVolume = { volumes: [{ name: 'data', path: '/data' }] }
 
 interface Container {
+  problem?: string
   readonly machine: number
   readonly build: string
   readonly disk: Disk
@@ -263,7 +264,7 @@ class Machines extends TestNetwork {
       state: () => container.state,
       load: () => 0,
       detach: end,
-      problem: () => '',
+      problem: () => container.problem ?? '',
       failure: () =>
         build === 'broken' && this.clock.now() > container.changedAt + 2000 ? 'web has ended' : '',
       stop: async () => {
@@ -382,6 +383,8 @@ for (const service of [{}, withVolume])
     })
     await machines.pass(200_000)
     assert.equal(machines.container, container, 'the broken version is not tried again')
+    container.problem = 'db has ended'
+    assert.equal(machines.answerOf(1).why, 'web has ended; in the previous version, db has ended')
     await machines.stop(1)
     await machines.pass(25_000)
     assert.deepEqual(machines.running(), ['first at 2'])

@@ -212,13 +212,12 @@ test('an application without volumes is updated without a gap, and leaves nothin
   assert.match(sick.stderr, /the service web fails its health check/)
   await untilLogged('page', /Startup probe failed: no answer/)
   await cluster.whileSilent(async () => {
-    await until(
-      'the edge notices',
-      deadlineMs,
-      async () =>
-        (await callEdge(own, hostingApi.instance, { params: { name: 'page' } })).why ===
-          'the cluster does not answer' || undefined,
-    )
+    const both =
+      'the service web fails its health check; in the previous version, the cluster does not answer'
+    await until('the edge notices', deadlineMs, async () => {
+      const { why } = await callEdge(own, hostingApi.instance, { params: { name: 'page' } })
+      return why === both || assert.fail(why)
+    })
     assert.equal(await visit('page', '/?silent'), 'two')
   })
   await output(app('remove', 'page', '--yes'))
