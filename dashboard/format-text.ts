@@ -80,3 +80,5 @@ export const hostText = (url: string): string => url.replace(/^https?:\/\/|\/$/g
 /** `0x00ff`. */
 export const hexOf = (bytes: Uint8Array): string =>
   `0x${[...bytes].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
+
+export const suffixText = (suffix: string): string => (suffix.includes('.') ? suffix : `.${suffix}`)

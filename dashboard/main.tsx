@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { isUp } from '../client/dashboard/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
+import { suffixText } from './format-text.ts'
 import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
@@ -51,8 +52,8 @@ function NetworkStatus({ network: { edges, suffix } }: { readonly network: Netwo
   return (
     <span class={`dot ${up === edges.length ? 'good' : up === 0 ? 'bad' : 'warning'}`}>
       {edges.length === 1
-        ? `The edge of .${suffix} ${up === 1 ? 'answers' : 'does not answer'}`
-        : `${up} of ${edges.length} edges of .${suffix} answer`}
+        ? `The edge of ${suffixText(suffix)} ${up === 1 ? 'answers' : 'does not answer'}`
+        : `${up} of ${edges.length} edges of ${suffixText(suffix)} answer`}
     </span>
   )
 }

@@ -49,12 +49,14 @@ export async function requestStartPage(
   }
 }
 
-/** Returns the remedy if the page says that the edge has refused the address or the port of an origin. */
+/** Returns the remedy if the page says that the edge has refused the address, port or certificate of an origin. */
 export function originHint({ status, about }: StartPage): string | undefined {
   if (status !== 502) return undefined
   if (about.includes(notPublic))
     return 'For a private address, the operator adds its network to origin.privateNetworks on each edge.'
   if (about.includes('its port is not allowed'))
     return 'The operator can add the port to origin.ports on each edge.'
+  if (/origin server failed: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
+    return 'The origin must send its whole chain. Name a private authority with `inxt proxy --ca`.'
   return undefined
 }

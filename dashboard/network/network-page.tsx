@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { type EdgeFigures, isUp } from '../../client/dashboard/edge-summaries.ts'
 import { Card, Heading } from '../controls/layout.tsx'
 import { Figures } from '../figure-row.tsx'
-import { bytesText, rateText } from '../format-text.ts'
+import { bytesText, rateText, suffixText } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
 import { Answer, useDnsAnswer } from './dns-answer.tsx'
 import { checksOf, worstOf } from './edge-checks.ts'
@@ -30,7 +30,7 @@ export function NetworkPage() {
   )
   return (
     <>
-      <Heading title={`Network ${suffix.includes('.') ? '' : '.'}${suffix}`} note={note} />
+      <Heading title={`Network ${suffixText(suffix)}`} note={note} />
       <div class="grid">
         <section class="wide" aria-label="Sums">
           <Figures

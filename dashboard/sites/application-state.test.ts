@@ -9,7 +9,7 @@ test('a machine that runs an earlier version does not count as running the appli
   const machines = [current, earlier, { ...earlier, failedRoot: 'new' }, { state: 'none', root: '' } as const]
   assert.deepEqual(
     machines.map(machine => machineState(machine, 'new')),
-    ['running', 'earlier version', 'update failed', 'spare'],
+    ['running', 'earlier version', 'update failed', 'standby'],
   )
   assert.match(applicationText({ root: 'new', count: 3, machines }), /on 1 of 3 machines\./)
 })

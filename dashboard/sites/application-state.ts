@@ -6,7 +6,7 @@ import { countText } from '../format-text.ts'
 type Machine = Pick<ApplicationResponse['machines'][number], 'state' | 'root' | 'failedRoot'>
 
 export function machineState({ state, root, failedRoot }: Machine, published: string): string {
-  if (state === 'none') return 'spare'
+  if (state === 'none') return 'standby'
   if (state !== 'running' || root === published) return state
   return failedRoot === published ? 'update failed' : 'earlier version'
 }

@@ -19,7 +19,7 @@ const tones: Readonly<Record<string, Tone>> = {
   starting: 'warning',
   unchecked: 'warning',
   'earlier version': 'warning',
-  spare: 'plain',
+  standby: 'plain',
   maintenance: 'plain',
 }
 

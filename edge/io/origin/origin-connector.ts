@@ -139,8 +139,8 @@ export function failureOf(
   error: Error & { code?: string; isOfHost?: boolean },
   connected: boolean,
 ): OriginFailure {
-  // The error for several addresses has no message.
-  const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$/, '')
+  // The error for several addresses has no message. Node's advice about its flags is of no use to a visitor.
+  const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$|; if the root ca .*/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
   // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.
   if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
