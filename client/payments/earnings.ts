@@ -1,7 +1,7 @@
 // What an edge has earned and was not paid yet, and its payment by hand.
 //
 // Both read the ledger in the edge's folder, so they also work while the edge is stopped. Under the contract of release
-// 42b76520, they read the public reports of edges instead.
+// 0.2.0, they read the public reports of edges instead.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
