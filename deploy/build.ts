@@ -239,7 +239,9 @@ for (const name of globSync('**/*.d.ts', { cwd: dist })) {
   const plain = text.replace(/^import (?:type )?\{ (.*) \} from '(?!node:)[^.].*';$/gm, (_, names: string) =>
     names
       .split(', ')
-      .map(one => `type ${one.replace(/^type /, '')} = unknown;`)
+      .map(one => one.replace(/^type /, ''))
+      // A declaration may also name a function, as in `ReturnType<typeof f>`.
+      .map(one => `type ${one} = unknown; declare const ${one}: (...input: any[]) => unknown;`)
       .join(' '),
   )
   if (plain !== text) writeFileSync(path, plain)
