@@ -86,7 +86,7 @@ export class CertificateIssuer {
     for (const peer of rendezvous(recordKey(host), [...edges.keys()], orderersMax)) {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
-        const certificate = await this.#fetchFrom(edges.get(peer)!, host)
+        const certificate = await this.fetchFrom(edges.get(peer)!, host)
         return old === undefined || certificate.notAfter > old.notAfter ? certificate : undefined
       } catch (error) {
         if (peer !== network.overlay.peer && isFault(error))
@@ -182,7 +182,7 @@ export class CertificateIssuer {
 
   async #fetchIssued(records: readonly EdgeRecord[], host: string): Promise<StoredCertificate | undefined> {
     for (const { edge, text } of records) {
-      const found = text === issuedMark && (await this.#fetchFrom(edge, host).catch(withoutFault))
+      const found = text === issuedMark && (await this.fetchFrom(edge, host).catch(withoutFault))
       if (found) return found
     }
     return undefined
@@ -205,7 +205,7 @@ export class CertificateIssuer {
     return () => void this.#challenges.delete(host)
   }
 
-  async #fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
+  async fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
     const bytes = await this.#options.requestFrom(edge, host)
     try {
       return currentCertificate(host, readJsonMessage(sharedCertificate, bytes, 'the certificate'))

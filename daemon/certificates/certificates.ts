@@ -28,6 +28,7 @@ import type { SharingOptions } from './certificate-sharing.ts'
 import type { ChallengeTable } from './challenge-table.ts'
 import type { SealedCertificate } from './earlier-certificate-route.ts'
 import { HostRules } from './host-rules.ts'
+import { openCertificateOffers } from './open-certificate-offers.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
 
 export interface CertificateSources {
@@ -136,7 +137,7 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, challenges, isPending }: CertificateSources,
+  { domains, challenges, isPending, isPrivate }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -178,9 +179,18 @@ async function openAuthority(
     isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
     challenge: host => issuer.tlsChallenge(host),
     onRemoved: host => issuer.withdraw(host),
+    onStored: certificate => offer?.([certificate]),
+    onCheck: () => offer?.(manager.inUse()),
   })
   // Requests of other edges may start orders, so they are accepted only now.
   const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
+  // On an open network, a key reaches only the edges that have visitors for it.
+  const offer = isPrivate
+    ? openCertificateOffers(overlay, log, {
+        edgesOf: host => (isPending(host) ? [] : edgesOf(host)),
+        accept: (host, edge) => manager.adopt(host, () => issuer.fetchFrom(edge, host)),
+      })
+    : undefined
   return {
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),

@@ -157,6 +157,19 @@ export class CertificateManager implements Certificates {
     return this.#wait(managed, waitMs)
   }
 
+  /** Takes the certificate of another edge if `host` has none, and never orders. Returns whether it has one now. */
+  async adopt(host: string, fetch: () => Promise<StoredCertificate>): Promise<boolean> {
+    if (this.#held(host) !== undefined) return true
+    if (!this.#options.isServed(host)) return false
+    const certificate = await fetch()
+    if (this.#held(host) !== undefined) return true
+    const managed = this.#hostFor(host)
+    if (managed === undefined || managed.running !== undefined) return false
+    this.#use(managed, certificate)
+    await this.#options.store(certificate)
+    return true
+  }
+
   /**
    * Restores certificates and orders of earlier runs, so that an edge that restarts often orders no more than others.
    */

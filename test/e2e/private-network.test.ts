@@ -194,6 +194,14 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     }
   })
 
+  test('every edge has the certificates of the sites and of the suffix, also without a visit', async () => {
+    for (const { address } of [first, second, third])
+      await until(`${address} has both`, 90_000, async () => {
+        const { stdout } = await laptop.run(`curl http://${address}/inxt/status`)
+        return JSON.parse(stdout).certificates.held >= 2 || undefined
+      })
+  })
+
   test('without the first server no page fails, and after a take-over the next publication works', async t => {
     const [, publish, read] = await guide('Publish')
     const reading = new AbortController()
