@@ -128,6 +128,8 @@ async function updateEntry(
         const { message: what, hint } = error as Fault
         // An edge of a private network has no other usual reason to be without an entry.
         const isRefused = chain.builtIn && !isFault(error, 'chain/unreachable')
+        // After a restore, the operator waits for this entry, which can be made only after the take-over.
+        if (chain.builtIn && !isRefused) retryMs = retryMsMin
         log.error(
           { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },
           'this edge is not registered, so DNS does not name it',
