@@ -4,6 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { visitHost } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { planPublication } from '../publish/dry-run.ts'
 import { liveVersion } from '../publish/follow-source.ts'
@@ -73,7 +74,15 @@ async function warnOfFailure(
 ): Promise<void> {
   const edge = edges.find(({ address }) => address === holders[0])
   if (edge === undefined || url === undefined) return
-  const { status, about } = await requestStartPage(edge, new URL(url).hostname)
+  const { hostname } = new URL(url)
+  const plain = await requestStartPage(edge, hostname)
+  // The edge redirects to HTTPS without contacting the origin.
+  const secure = plain.status === 308 ? (await visitHost(hostname, edge)).page : plain
+  if (secure === undefined)
+    return onWarning?.(
+      `The origin was not tried, because ${hostname} has no certificate yet. Open ${url} later.`,
+    )
+  const { status, about } = secure
   const hint = originHint({ status, about })
   if (status === null || status >= 500)
     onWarning?.(

@@ -123,6 +123,12 @@ describe('a site that is nothing but its origin', () => {
     assert.match((await run('proxy', 'front', origin)).stderr, /has a site already.*_proxy\.json/)
   })
 
+  test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {
+    const { code, stderr } = await run('proxy', 'secure-front', origin.replace('http:', 'https:'))
+    assert.equal(code, 0, stderr)
+    assert.match(stderr, /The start page answers 502/)
+  })
+
   test('shows its requests at all edges, with shortened addresses', async t => {
     const words = [join(projectRoot, 'cli/inxt.mjs'), 'logs', 'front', '--requests', '--data', shared.data]
     const child = spawn(process.execPath, words)
