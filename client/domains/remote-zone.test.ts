@@ -94,3 +94,16 @@ test('a large log is read whole although one edge stalls in it, and another has 
   assert.equal(zone.log.digest, log.digest)
   assert.equal(zone.answering.length, 2)
 })
+
+test('a broken download fails the read only if it has shown signed changes that the others lack', async t => {
+  const [log] = await largeLogs()
+  const breaking: RequestListener = (request, response) =>
+    pagesOf(log, from => {
+      if (from > 0) response.destroy()
+      return from === 0
+    })(request, response)
+  const edges = [await serve(t, '127.0.0.1', breaking), await edgeAt(t, '127.0.0.2', 0)]
+  await assert.rejects(RemoteZone.open(log.id, edges), /127\.0\.0\.1 did not answer with all records/)
+  const ofOtherOwner = await RemoteZone.open(id, edges)
+  assert.deepEqual(ofOtherOwner.answering, [edges[1]])
+})

@@ -46,6 +46,13 @@ export interface ZoneOptions {
   readonly readOwners?: () => Promise<IsOwner>
 }
 
+/** A read of several pages. */
+interface Download {
+  readonly edge: EdgeEndpoint
+  readonly firstChanges: readonly SignedChange[]
+  readonly done: Promise<unknown>
+}
+
 const readFromMax = 8
 /** Edges pass a change on to all others. The client sends it to this many itself. */
 const sentToMax = 32
@@ -130,7 +137,7 @@ export class RemoteZone {
     let presentCount = 0
     let owners: Promise<IsOwner> | undefined
     const readOwners = () => (owners ??= this.#options.readOwners?.())
-    const downloads: Promise<unknown>[] = []
+    const downloads: Download[] = []
     const grace = async (signal: AbortSignal): Promise<void> => {
       await delay(graceMs, signal)
       if (downloads.length === 0) return
@@ -138,7 +145,7 @@ export class RemoteZone {
       await within(
         realClock,
         downloadMsMax,
-        Promise.any(downloads).catch(() => {}),
+        Promise.any(downloads.map(({ done }) => done)).catch(() => {}),
       )
       await delay(graceMs, signal)
     }
@@ -156,6 +163,8 @@ export class RemoteZone {
       }
     })
     if (held.size === 0) throw readFailure(domain, failures)
+    for (const download of downloads)
+      if (!held.has(download.edge)) await this.#requireKnown(download, readOwners)
     this.#held = held
     this.#bytesMax = limit
     this.#isInStep = presentCount === this.#edges.length
@@ -192,7 +201,7 @@ export class RemoteZone {
     edge: EdgeEndpoint,
     signal: AbortSignal,
     readOwners: () => Promise<IsOwner> | undefined,
-    downloads: Promise<unknown>[],
+    downloads: Download[],
   ) {
     const { domain, owner } = this.#log.id
     const ask = (from: number) => {
@@ -207,12 +216,31 @@ export class RemoteZone {
     const first = await ask(0)
     if (first.next === undefined) return readAll(first)
     // The quickest edge sends a large log. The others then send what it lacks.
-    const turn = within(realClock, headStartMs, Promise.allSettled(downloads))
-    const download = turn.then(() => readAll(first))
-    downloads.push(download)
-    await download
+    const turn = within(realClock, headStartMs, Promise.allSettled(downloads.map(({ done }) => done)))
+    const done = turn.then(() => readAll(first))
+    downloads.push({ edge, firstChanges: first.changes, done })
+    await done
     // A change with a low sequence may have reached the edge between two pages.
     return readAll()
+  }
+
+  /** Only signed changes prove that a broken download had more, so that a lying edge cannot stop every read. */
+  async #requireKnown(
+    { edge, firstChanges }: Download,
+    readOwners: () => Promise<IsOwner> | undefined,
+  ): Promise<void> {
+    const before = this.#log
+    await this.#add(firstChanges, readOwners).catch(withoutFault)
+    if (this.#log.digest === before.digest) return
+    this.#log = before
+    throw new Fault(
+      'net/unreachable',
+      `${edge.address} did not answer with all records of ${before.id.domain}`,
+      {
+        meaning: 'The other edges lack some of them, so the zone would be incomplete.',
+        hint: 'Run the command again. `inxt status` shows whether that edge runs.',
+      },
+    )
   }
 
   /** Adds to `stored` each part that another one must follow. */
