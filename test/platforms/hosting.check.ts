@@ -122,6 +122,13 @@ describe('applications under systemd', () => {
     )
   })
 
+  test('a function runs under the filter of system calls in the unit', async () => {
+    const code = 'export default { fetch: () => new Response("computed") }'
+    await machine.run(`mkdir worker; echo '${code}' >worker/_worker.js; ${laptop} publish worker worker`)
+    const words = ['-sS', '-m', '40', '-H', 'Host: worker.cdn.example.org', `http://${address}/`]
+    assert.equal((await ran('curl', words)).stdout, 'computed')
+  })
+
   test('a second run changes nothing, with or without the option', async () => {
     for (const option of ['', '--hosting'])
       assert.equal(JSON.parse(await machine.run(`inxt edge join --json ${option}`)).isChanged, false)

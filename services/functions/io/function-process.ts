@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, open, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
@@ -221,9 +221,16 @@ async function whenListening(
     const what = /heap out of memory/.test(failure)
       ? 'its start took too much memory'
       : failure.slice(0, 1000)
-    throw new Fault('function/failed', what || 'the runtime ended at once')
+    throw new Fault('function/failed', what || endText(child))
   }
   return Number(JSON.parse(await listening).port)
+}
+
+/** bubblewrap reports a signal as 128 plus its number. */
+function endText({ exitCode, signalCode }: ChildProcess): string {
+  return signalCode === 'SIGSYS' || exitCode === 128 + constants.signals.SIGSYS
+    ? 'the runtime was ended for a forbidden system call (SIGSYS): check the SystemCallFilter of the service'
+    : `the runtime ended at once, with ${signalCode ?? `exit code ${exitCode}`}`
 }
 
 /** Resolves with the reason when a start takes too long. */
