@@ -223,6 +223,10 @@ async function download(url: string): Promise<string> {
 
 /** An added network, a profile or a devnet's folder. Faults: config/unreadable, state/broken. */
 export async function openNetwork(nameOrPath: string): Promise<Network> {
+  if (typeof nameOrPath !== 'string')
+    throw new Fault('input/invalid', 'openNetwork needs the name of a network, or the path of its profile', {
+      hint: '`inxt network list` shows the names.',
+    })
   const isName = /^[a-z0-9][a-z0-9.-]*$/.test(nameOrPath)
   const added = isName ? await findLocal(profileFile(nameOrPath)) : undefined
   const found = added ?? (await findLocal(nameOrPath))
