@@ -3,17 +3,17 @@
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
-import type { StoredCertificate } from '../../edge/acme/certificate-manager.ts'
+import type { Adoption, StoredCertificate } from '../../edge/acme/certificate-manager.ts'
+import { CertificateOffers } from '../../edge/acme/certificate-offers.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Overlay } from '../overlay/overlay.ts'
-import { CertificateOffers } from './certificate-offers.ts'
 
 interface OfferSources {
   /** Returns the live edges that DNS may name for `host`. */
   readonly edgesOf: (host: string) => readonly LiveEdge[]
-  /** Requests the certificate from `edge` if it is missing. Returns whether this edge has one now. */
-  readonly accept: (host: string, edge: LiveEdge) => Promise<boolean>
+  /** Requests the certificate from `edge` if it is missing. */
+  readonly accept: (host: string, edge: LiveEdge) => Promise<Adoption>
 }
 
 /** An offer has only the host. The key is requested as for a handshake, with the same checks and record. */
@@ -30,14 +30,16 @@ export function openCertificateOffers(
     async answer(request, from) {
       const host = fromUtf8(request) ?? ''
       const edge = edgesOf(host).find(({ peer }) => peer === from)
-      if (edge !== undefined && (await accept(host, edge))) return new Uint8Array()
+      const adoption = edge === undefined ? 'refused' : await accept(host, edge)
+      if (adoption !== 'refused') return utf8(adoption)
       throw new Fault('certificate/refused', 'the certificate is not accepted now')
     },
     onBug,
   })
   const offers = new CertificateOffers({
     peersOf: host => edgesOf(host).flatMap(({ peer }) => (peer === overlay.peer ? [] : peer)),
-    send: (peer, host) => requests.ask(peer, utf8(host)),
+    send: async (peer, host) => fromUtf8(await requests.ask(peer, utf8(host))) === 'taken',
   })
-  return certificates => void offers.offer(certificates).catch(onBug)
+  return certificates =>
+    void offers.offer(certificates.filter(({ notAfter }) => notAfter > Date.now())).catch(onBug)
 }

@@ -73,6 +73,8 @@ export interface CertificateManagerOptions {
   readonly handshakeWaitMs: number
 }
 
+export type Adoption = 'taken' | 'held' | 'refused'
+
 interface ManagedHost {
   certificate: StoredCertificate | undefined
   renewAt: number
@@ -157,17 +159,17 @@ export class CertificateManager implements Certificates {
     return this.#wait(managed, waitMs)
   }
 
-  /** Takes the certificate of another edge if `host` has none, and never orders. Returns whether it has one now. */
-  async adopt(host: string, fetch: () => Promise<StoredCertificate>): Promise<boolean> {
-    if (this.#held(host) !== undefined) return true
-    if (!this.#options.isServed(host)) return false
+  /** Takes the certificate of another edge if `host` has none, and never orders. */
+  async adopt(host: string, fetch: () => Promise<StoredCertificate>): Promise<Adoption> {
+    if (this.#held(host) !== undefined) return 'held'
+    if (!this.#options.isServed(host)) return 'refused'
     const certificate = await fetch()
-    if (this.#held(host) !== undefined) return true
+    if (this.#held(host) !== undefined) return 'held'
     const managed = this.#hostFor(host)
-    if (managed === undefined || managed.running !== undefined) return false
+    if (managed === undefined || managed.running !== undefined) return 'refused'
     this.#use(managed, certificate)
-    await this.#options.store(certificate)
-    return true
+    await this.#options.store(certificate).catch(error => this.#options.onFailed(host, error))
+    return 'taken'
   }
 
   /**

@@ -2,13 +2,12 @@
 // would fail exactly when the visitors of a dead edge arrive.
 
 import { isFault } from '../../base/fault.ts'
-import type { PeerId } from '../../overlay/peer-id.ts'
 
-export interface OfferOptions {
+export interface OfferOptions<Peer> {
   /** Returns the other live edges that DNS may name for `host`. */
-  readonly peersOf: (host: string) => readonly PeerId[]
-  /** Resolves when the edge has a certificate for `host`. Throws a Fault otherwise. */
-  readonly send: (peer: PeerId, host: string) => Promise<unknown>
+  readonly peersOf: (host: string) => readonly Peer[]
+  /** Returns false if the edge had a certificate for `host` already. Throws a Fault if it still has none. */
+  readonly send: (peer: Peer, host: string) => Promise<boolean>
 }
 
 interface Offered {
@@ -18,34 +17,37 @@ interface Offered {
 /** With a round a minute, half of `certificates.sharesPerPeerPerHour` is left for handshakes. */
 const perRoundMax = 5
 
-export class CertificateOffers {
-  readonly #options: OfferOptions
+export class CertificateOffers<Peer> {
+  readonly #options: OfferOptions<Peer>
   /** The edges that have confirmed a certificate, or are being asked. */
-  readonly #holders = new WeakMap<Offered, Set<PeerId>>()
+  readonly #holders = new WeakMap<Offered, Set<Peer>>()
 
-  constructor(options: OfferOptions) {
+  constructor(options: OfferOptions<Peer>) {
     this.#options = options
   }
 
   /** Runs one round. Later rounds reach the edges that were away, and those that join. */
   async offer(certificates: readonly Offered[]): Promise<void> {
-    const pairs = certificates.flatMap(certificate =>
-      this.#options.peersOf(certificate.host).map(peer => ({ peer, certificate })),
-    )
+    const pairs = certificates.flatMap(certificate => {
+      const peers = this.#options.peersOf(certificate.host)
+      const holders = this.#holders.get(certificate)
+      // An edge that is away may return from a backup.
+      for (const peer of holders ?? []) if (!peers.includes(peer)) holders!.delete(peer)
+      return peers.map(peer => ({ peer, certificate }))
+    })
     await Promise.all(
       [...Map.groupBy(pairs, ({ peer }) => peer)].map(([peer, offers]) => this.#offerTo(peer, offers)),
     )
   }
 
-  async #offerTo(peer: PeerId, offers: readonly { certificate: Offered }[]): Promise<void> {
-    let confirmed = 0
+  async #offerTo(peer: Peer, offers: readonly { certificate: Offered }[]): Promise<void> {
+    let taken = 0
     for (const { certificate } of offers) {
       const holders = this.#holders.get(certificate) ?? new Set()
       if (holders.has(peer)) continue
       this.#holders.set(certificate, holders.add(peer))
       try {
-        await this.#options.send(peer, certificate.host)
-        if (++confirmed === perRoundMax) return
+        if ((await this.#options.send(peer, certificate.host)) && ++taken === perRoundMax) return
       } catch (error) {
         holders.delete(peer)
         if (!isFault(error)) throw error

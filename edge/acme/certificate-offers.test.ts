@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import type { PeerId } from '../../overlay/peer-id.ts'
 import { CertificateOffers } from './certificate-offers.ts'
 
 test('each edge gets each certificate once, a few in a round, also after an absence or a refusal', async () => {
@@ -9,12 +8,13 @@ test('each edge gets each certificate once, a few in a round, also after an abse
   const asked = new Map<string, string>()
   let isFirstRound = true
   const offers = new CertificateOffers({
-    peersOf: () => ['present', 'away', 'refusing'] as PeerId[],
+    peersOf: () => ['present', 'away', 'refusing'],
     async send(peer, host) {
       asked.set(peer, (asked.get(peer) ?? '') + host)
       if (isFirstRound && peer === 'away') throw new Fault('net/unreachable', 'no answer')
       if (isFirstRound && peer === 'refusing' && host === 'a')
         throw new Fault('certificate/refused', 'not yet')
+      return true
     },
   })
   const round = async (): Promise<object> => {
@@ -27,4 +27,21 @@ test('each edge gets each certificate once, a few in a round, also after an abse
   assert.deepEqual(await round(), { present: 'fg', away: 'abcde', refusing: 'ag' })
   assert.deepEqual(await round(), { away: 'fg' })
   assert.deepEqual(await round(), {})
+})
+
+test('an edge that returns from a backup gets what it lacks in one round', async () => {
+  const certificates = [...'abcdefg'].map(host => ({ host }))
+  const held = new Set('abcdefg')
+  let peers = ['edge']
+  const offers = new CertificateOffers({
+    peersOf: () => peers,
+    send: async (_, host) => held.size < held.add(host).size,
+  })
+  await offers.offer(certificates)
+  peers = []
+  await offers.offer(certificates)
+  held.delete('g')
+  peers = ['edge']
+  await offers.offer(certificates)
+  assert.ok(held.has('g'))
 })
