@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
+import { delay } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
@@ -48,17 +49,20 @@ test('a change names the edge that never learns of the claim', async t => {
   )
 })
 
-/** Returns a log of four pages, and the same with one more change. */
-async function largeLogs(): Promise<[ChangeLog, ChangeLog]> {
+/** Returns a log of four pages, the same with one more change, and its first two pages. */
+async function largeLogs(): Promise<[ChangeLog, ChangeLog, ChangeLog]> {
   const wallet = new Wallet(`0x${'22'.repeat(32)}`)
   const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
   let log = new ChangeLog({ ...id, owner: wallet.address.toLowerCase() })
   const add = async (...lines: string[]) =>
     runToEnd(log.withVerified([await changeOf(log, adding(...lines), owner)]))
   log = await add('@ SOA example.com. hostmaster.example.com. 0 60 60 60 60')
-  for (let page = 0; page < 4; page++)
+  let half = log
+  for (let page = 0; page < 4; page++) {
+    if (page === 2) half = log
     log = await add(...Array.from({ length: 30 }, (_, i) => `h${page}-${i} TXT ${'x'.repeat(10_000)}`))
-  return [log, await add('last A 192.0.2.1')]
+  }
+  return [log, await add('last A 192.0.2.1'), half]
 }
 
 function pagesOf(log: ChangeLog, isSent: (from: number, changes: number) => boolean): RequestListener {
@@ -96,14 +100,40 @@ test('a large log is read whole although one edge stalls in it, and another has 
 })
 
 test('a broken download fails the read only if it has shown signed changes that the others lack', async t => {
-  const [log] = await largeLogs()
+  const [log, , half] = await largeLogs()
   const breaking: RequestListener = (request, response) =>
     pagesOf(log, from => {
-      if (from > 0) response.destroy()
-      return from === 0
+      if (from > 4) response.destroy()
+      return from <= 4
     })(request, response)
-  const edges = [await serve(t, '127.0.0.1', breaking), await edgeAt(t, '127.0.0.2', 0)]
+  const edges = [
+    await serve(t, '127.0.0.1', breaking),
+    await serve(
+      t,
+      '127.0.0.2',
+      pagesOf(half, () => true),
+    ),
+  ]
   await assert.rejects(RemoteZone.open(log.id, edges), /127\.0\.0\.1 did not answer with all records/)
-  const ofOtherOwner = await RemoteZone.open(id, edges)
-  assert.deepEqual(ofOtherOwner.answering, [edges[1]])
+  const empty = await edgeAt(t, '127.0.0.3', 0)
+  const ofOtherOwner = await RemoteZone.open(id, [edges[0]!, empty])
+  assert.deepEqual(ofOtherOwner.answering, [empty])
+})
+
+test('a slow edge is awaited if the quick one has only a part of a large log', async t => {
+  const [log, , half] = await largeLogs()
+  let pages = 0
+  const slow: RequestListener = async (request, response) => {
+    if (++pages === 2) await delay(4000)
+    pagesOf(log, () => true)(request, response)
+  }
+  const edges = [
+    await serve(t, '127.0.0.1', slow),
+    await serve(
+      t,
+      '127.0.0.2',
+      pagesOf(half, () => true),
+    ),
+  ]
+  assert.equal((await RemoteZone.open(log.id, edges)).log.digest, log.digest)
 })

@@ -49,7 +49,9 @@ export interface ZoneOptions {
 /** A read of several pages. */
 interface Download {
   readonly edge: EdgeEndpoint
-  readonly firstChanges: readonly SignedChange[]
+  /** The edge says that it has these changes. */
+  readonly ids: readonly string[]
+  readonly received: readonly SignedChange[]
   readonly done: Promise<unknown>
 }
 
@@ -142,11 +144,7 @@ export class RemoteZone {
       await delay(graceMs, signal)
       if (downloads.length === 0) return
       // An edge that has missed a large import answers long before the others.
-      await within(
-        realClock,
-        downloadMsMax,
-        Promise.any(downloads.map(({ done }) => done)).catch(() => {}),
-      )
+      await within(realClock, downloadMsMax, this.#whenNothingIsLacking(downloads))
       await delay(graceMs, signal)
     }
     await withGrace(this.#edges.slice(0, readFromMax), grace, async (edge, signal) => {
@@ -204,9 +202,12 @@ export class RemoteZone {
     downloads: Download[],
   ) {
     const { domain, owner } = this.#log.id
-    const ask = (from: number) => {
+    const received: SignedChange[] = []
+    const ask = async (from: number) => {
       const body = { owner, known: this.#log.ids(), from }
-      return callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, signal })
+      const page = await callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, signal })
+      for (const change of page.changes) received.push(change)
+      return page
     }
     const readAll = async (first?: Awaited<ReturnType<typeof ask>>) => {
       const found = await readPages(logBytesMax, async from => (from === 0 && first) || ask(from))
@@ -218,19 +219,30 @@ export class RemoteZone {
     // The quickest edge sends a large log. The others then send what it lacks.
     const turn = within(realClock, headStartMs, Promise.allSettled(downloads.map(({ done }) => done)))
     const done = turn.then(() => readAll(first))
-    downloads.push({ edge, firstChanges: first.changes, done })
+    downloads.push({ edge, ids: first.ids, received, done })
     await done
     // A change with a low sequence may have reached the edge between two pages.
     return readAll()
   }
 
+  /** Waits until no running download promises a change that is unknown here. */
+  async #whenNothingIsLacking(downloads: readonly Download[]): Promise<void> {
+    const ended = new Set<Download>()
+    for (;;) {
+      const known = new Set(this.#log.ids())
+      const needed = downloads.filter(one => !ended.has(one) && one.ids.some(id => !known.has(id)))
+      if (needed.length === 0) return
+      ended.add(await Promise.race(needed.map(one => Promise.allSettled([one.done]).then(() => one))))
+    }
+  }
+
   /** Only signed changes prove that a broken download had more, so that a lying edge cannot stop every read. */
   async #requireKnown(
-    { edge, firstChanges }: Download,
+    { edge, received }: Download,
     readOwners: () => Promise<IsOwner> | undefined,
   ): Promise<void> {
     const before = this.#log
-    await this.#add(firstChanges, readOwners).catch(withoutFault)
+    await this.#add(received, readOwners).catch(withoutFault)
     if (this.#log.digest === before.digest) return
     this.#log = before
     throw new Fault(
