@@ -28,12 +28,17 @@ const pageMs = 5000
 const lastShare = 1 / 6
 
 /** `address` is where this machine reaches the edge. Never throws. */
-export async function visitHost(host: string, edge: NetworkEdge, address = edge.address): Promise<Visit> {
+export async function visitHost(
+  host: string,
+  edge: NetworkEdge,
+  address = edge.address,
+  totalMs = pageMs,
+): Promise<Visit> {
   const request = async (stream?: TLSSocket) => {
     const startedAt = performance.now()
-    const limits = { stream, totalMs: pageMs, connectMs }
+    const limits = { stream, totalMs, connectMs }
     const page = await requestStartPage({ ...edge, address }, host, '/', '', limits)
-    return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * pageMs }
+    return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }
   const opened = await shakeHands(host, address, edge.httpsPort)

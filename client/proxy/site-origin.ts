@@ -10,7 +10,7 @@ import { planPublication } from '../publish/dry-run.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
-import { originHint, requestStartPage } from '../publish/start-page.ts'
+import { originHint, requestStartPage, startPageMs } from '../publish/start-page.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'
 import { liveEdges } from '../status.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
@@ -77,7 +77,8 @@ async function warnOfFailure(
   const { hostname } = new URL(url)
   const plain = await requestStartPage(edge, hostname)
   // The edge redirects to HTTPS without contacting the origin.
-  const secure = plain.status === 308 ? (await visitHost(hostname, edge)).page : plain
+  const secure =
+    plain.status === 308 ? (await visitHost(hostname, edge, edge.address, startPageMs)).page : plain
   if (secure === undefined)
     return onWarning?.(
       `The origin was not tried, because ${hostname} has no certificate yet. Open ${url} later.`,

@@ -14,7 +14,8 @@ export interface StartPage {
 
 /** The rest of a larger page is not read. */
 const bytesMax = 256 * 1024
-const totalMs = 15_000
+/** An edge needs up to `origin.connectMs` to report a silent origin. */
+export const startPageMs = 15_000
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&lt;': '<',
@@ -34,7 +35,7 @@ export async function requestStartPage(
   const client = createHttpClient({ connectionsMax: 1 })
   try {
     const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
-    const request = { headers: sent, bytesMax, totalMs, ...options }
+    const request = { headers: sent, bytesMax, totalMs: startPageMs, ...options }
     const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
     const text = body?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
