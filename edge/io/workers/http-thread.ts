@@ -9,19 +9,13 @@ import { ConcurrentRateLimiter } from '../../../base/limits/concurrent-rate-limi
 import { type HttpServer, serveHttp } from '../server.ts'
 import type { SecureOptions } from '../tls/accept-tls.ts'
 import { KnownFiles } from './known-files.ts'
-import {
-  type FromThread,
-  type ListenRequest,
-  type Post,
-  sentError,
-  type ThreadData,
-  type ToThread,
-} from './messages.ts'
+import { fromBatches, inBatches } from './message-batches.ts'
+import { type FromThread, type ListenRequest, sentError, type ThreadData, type ToThread } from './messages.ts'
 import { RemoteHandler } from './remote-handler.ts'
 import { createReport } from './thread-counts.ts'
 
 const { version, edgeName, clock: mainClock } = workerData as ThreadData
-const post: Post<FromThread> = (message, transfer = []) => parentPort!.postMessage(message, transfer)
+const post = inBatches<FromThread>((message, transfer = []) => parentPort!.postMessage(message, transfer))
 
 /** Agrees with the clock of the main thread, since both compare times in shared memory. */
 const offsetMs = mainClock.now + Number(process.hrtime.bigint() - mainClock.machineNs) / 1e6 - realClock.now()
@@ -117,7 +111,7 @@ async function close(server: number, deadlineMs: number): Promise<void> {
   post({ kind: 'closed', server })
 }
 
-parentPort!.on('message', (message: ToThread) => {
+function receive(message: ToThread): void {
   if (message.kind === 'listen') void listen(message.request)
   else if (message.kind === 'limits') servers.get(message.server)?.setLimits(message.limits)
   else if (message.kind === 'close') void close(message.server, message.deadlineMs)
@@ -125,4 +119,6 @@ parentPort!.on('message', (message: ToThread) => {
     certificates.get(message.id)?.(message)
     certificates.delete(message.id)
   } else remote.receive(message)
-})
+}
+
+parentPort!.on('message', fromBatches(receive))

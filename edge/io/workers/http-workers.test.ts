@@ -38,7 +38,7 @@ const ingress: Handler = request => {
     return { status: 101, fields, body: undefined, sizeBytes: undefined, tunnel: incoming => incoming }
   }
   if (request.target === '/computed')
-    return { ...emptyResponse(200, []), source: () => ({ from: 'function' }) }
+    return { ...emptyResponse(204, []), source: () => ({ from: 'function' }) }
   if (request.target === '/left') {
     request.signal.addEventListener('abort', () => left.resolve())
     return new Promise<IngressResponse>(() => reached.resolve())

@@ -2,6 +2,8 @@
 
 import type { Fault } from '../../../base/fault.ts'
 import type { BodyPart } from '../../../base/file-part.ts'
+import { TransientMap } from '../../../base/transient-map.ts'
+import { noBody, noTrailers } from '../../semantics/body.ts'
 import { CancellableRequest, Canceller } from '../../semantics/cancellation.ts'
 import type { Field, Handler, IngressRequest, IngressResponse, Tunnel } from '../../semantics/message.ts'
 import {
@@ -28,7 +30,7 @@ export class RequestHost {
   readonly #post: Post<ToThread>
   readonly #version: () => number
   readonly #bodies: RemoteBodies
-  readonly #running = new Map<number, Running>()
+  readonly #running = new TransientMap<number, Running>()
 
   /** `version`: of everything that responses depend on. */
   constructor(ingress: Handler, version: () => number, post: Post<ToThread>) {
@@ -42,7 +44,7 @@ export class RequestHost {
   async begin({ id, request: sent }: FromThread & { kind: 'request' }): Promise<void> {
     const interim = (status: number, fields: readonly Field[]): void =>
       this.#post({ kind: 'interim', id, status, fields })
-    const request = new RemoteRequest(sent, this.#bodies.read(id), interim)
+    const request = new RemoteRequest(sent, sent.hasBody ? this.#bodies.read(id) : undefined, interim)
     const running: Running = { request, tunnel: undefined }
     this.#running.set(id, running)
     const version = this.#version()
@@ -118,7 +120,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
   readonly interim: (status: number, fields: readonly Field[]) => void
   declare readonly cancellation: Canceller
 
-  constructor(sent: SentRequest, body: RemoteBody, interim: RemoteRequest['interim']) {
+  constructor(sent: SentRequest, body: RemoteBody | undefined, interim: RemoteRequest['interim']) {
     super(new Canceller())
     this.method = sent.method
     this.target = sent.target
@@ -127,8 +129,8 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
     this.fields = sent.fields
     this.client = sent.client
     this.receivedAt = sent.receivedAt
-    this.body = bytesOnly(body)
-    this.trailers = () => body.trailers()
+    this.body = body === undefined ? noBody : bytesOnly(body)
+    this.trailers = body?.trailers ?? noTrailers
     this.interim = interim
   }
 

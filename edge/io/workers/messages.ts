@@ -45,7 +45,7 @@ export type BodyMessage = { readonly id: number } & (
 export type SentRequest = Pick<
   IngressRequest,
   'method' | 'target' | 'version' | 'secure' | 'fields' | 'client' | 'receivedAt'
->
+> & { readonly hasBody: boolean }
 
 export type SentResponse = Pick<
   IngressResponse,

@@ -1,5 +1,7 @@
 // Answers requests in a thread of the HTTP server: with the files that it knows, and otherwise by the main thread.
 
+import { TransientMap } from '../../../base/transient-map.ts'
+import { noBody } from '../../semantics/body.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
 import type { Handler, IngressRequest, IngressResponse } from '../../semantics/message.ts'
 import type { KnownFiles } from './known-files.ts'
@@ -24,7 +26,7 @@ export class RemoteHandler {
   readonly #post: Post<FromThread>
   readonly #files: KnownFiles
   readonly #bodies: RemoteBodies
-  readonly #pending = new Map<number, Pending>()
+  readonly #pending = new TransientMap<number, Pending>()
   /** Numbers of the responses whose bodies or connections still concern the main thread. */
   readonly #ids = new WeakMap<IngressResponse, number>()
   #requests = 0
@@ -68,11 +70,12 @@ export class RemoteHandler {
   #ask(request: IngressRequest): Promise<IngressResponse> {
     const id = this.#requests++
     const { method, target, version, secure, fields, client, receivedAt } = request
-    this.#bodies.offer(id, request.body, { trailers: request.trailers })
+    const hasBody = request.body !== noBody
+    if (hasBody) this.#bodies.offer(id, request.body, { trailers: request.trailers })
     this.#post({
       kind: 'request',
       id,
-      request: { method, target, version, secure, fields, client, receivedAt },
+      request: { method, target, version, secure, fields, client, receivedAt, hasBody },
     })
     cancellationOf(request).watch({
       cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),

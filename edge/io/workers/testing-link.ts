@@ -3,7 +3,8 @@
 import type { Handler, IngressResponse } from '../../semantics/message.ts'
 import { KnownFiles } from './known-files.ts'
 import { RequestHost } from './main-thread-requests.ts'
-import type { FromThread, ToThread } from './messages.ts'
+import { fromBatches, inBatches } from './message-batches.ts'
+import type { FromThread, Post, ToThread } from './messages.ts'
 import { RemoteHandler } from './remote-handler.ts'
 
 export interface Link {
@@ -17,17 +18,14 @@ export interface Link {
 export function linkTo(ingress: Handler): Link {
   const version = new Int32Array(new SharedArrayBuffer(4))
   const answeredAlone: IngressResponse[] = []
-  const remote = new RemoteHandler(new KnownFiles(version, 'edge-1'), (message, transfer = []) => {
-    const copy = structuredClone(message, { transfer: [...transfer] })
-    queueMicrotask(() => receive(copy))
-  })
+  const remote = new RemoteHandler(
+    new KnownFiles(version, 'edge-1'),
+    postTo(message => receive(message)),
+  )
   const host = new RequestHost(
     ingress,
     () => version[0]!,
-    (message, transfer = []) => {
-      const copy: ToThread = structuredClone(message, { transfer: [...transfer] })
-      queueMicrotask(() => remote.receive(copy))
-    },
+    postTo(message => remote.receive(message)),
   )
   const receive = (message: FromThread): void => {
     if (message.kind === 'request') void host.begin(message)
@@ -37,4 +35,11 @@ export function linkTo(ingress: Handler): Link {
   }
   const handler = remote.handlerOf(response => answeredAlone.push(response))
   return { handler, remote, answeredAlone, changed: () => void version[0]!++ }
+}
+
+function postTo<Message extends FromThread | ToThread>(receive: (message: Message) => void): Post<Message> {
+  return inBatches((message, transfer = []) => {
+    const copy = structuredClone(message, { transfer: [...transfer] })
+    queueMicrotask(() => fromBatches(receive)(copy))
+  })
 }

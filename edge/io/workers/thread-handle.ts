@@ -5,6 +5,7 @@ import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { ServeOptions } from '../server.ts'
 import { RequestHost } from './main-thread-requests.ts'
+import { fromBatches, inBatches } from './message-batches.ts'
 import {
   type FromThread,
   type ListenRequest,
@@ -37,15 +38,17 @@ export class Thread {
     const workerData: ThreadData = { version: version.buffer, edgeName, clock }
     this.worker = new Worker(new URL('./http-thread.ts', import.meta.url), { name: 'http', workerData })
     this.#host = new RequestHost(ingress, () => Atomics.load(version, 0), this.post)
-    this.worker.on('message', (message: FromThread) => this.#receive(message))
+    this.worker.on(
+      'message',
+      fromBatches<FromThread>(message => this.#receive(message)),
+    )
     this.worker.on('error', error => {
       this.error = error instanceof Error ? error : new Error(String(error))
     })
     this.worker.once('exit', () => this.#end())
   }
 
-  readonly post = (message: ToThread, transfer: readonly ArrayBuffer[] = []): void =>
-    this.worker.postMessage(message, transfer)
+  readonly post = inBatches<ToThread>((message, transfer = []) => this.worker.postMessage(message, transfer))
 
   /** Throws what `listenTcp` throws. */
   listen(request: ListenRequest): Promise<void> {
