@@ -3,6 +3,8 @@
 // Each caller can leave (its signal aborts). The task is aborted when the last one has left, and is removed at once,
 // so that the next caller starts a new run.
 
+import { TransientMap } from '../transient-map.ts'
+
 export type SingleFlight<Value> = {
   /** Runs `work` once for a key. `signal` rejects for this caller only, with its reason. */
   join(key: string, work: (signal: AbortSignal) => Promise<Value>, signal?: AbortSignal): Promise<Value>
@@ -12,7 +14,7 @@ export type SingleFlight<Value> = {
 type Run<Value> = { answer: Promise<Value>; callers: number; abort: AbortController }
 
 export function createSingleFlight<Value>(): SingleFlight<Value> {
-  const runs = new Map<string, Run<Value>>()
+  const runs = new TransientMap<string, Run<Value>>()
 
   const start = (key: string, work: (signal: AbortSignal) => Promise<Value>): Run<Value> => {
     const abort = new AbortController()

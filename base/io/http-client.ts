@@ -8,6 +8,7 @@ import type { Agent, AgentOptions, ClientRequest, IncomingHttpHeaders } from 'no
 import * as https from 'node:https'
 import { isIPv6, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { TransientMap } from '../transient-map.ts'
 import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
@@ -88,7 +89,8 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
     agent: new https.Agent({ ...pool, ...(authorities && { ca: authorities }) }),
   }
   const streams = streamAgent(pool)
-  const running = new Set<ClientRequest>()
+  const running = new TransientMap<number, ClientRequest>()
+  let requests = 0
   return {
     async request(url, requestOptions) {
       // For an IP address, the look-up function is not called.
@@ -99,16 +101,17 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const pooled = connect === undefined ? { agent } : { agent: streams, connect }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
       const request = send(url, { method, headers, ...way })
-      running.add(request)
+      const id = requests++
+      running.set(id, request)
       try {
         return await responseTo(request, requestOptions)
       } finally {
-        running.delete(request)
+        running.delete(id)
         stream?.destroy()
       }
     },
     close() {
-      for (const request of running) request.destroy(new Error('the HTTP client was closed'))
+      for (const request of running.values()) request.destroy(new Error('the HTTP client was closed'))
       plain.agent.destroy()
       streams.destroy()
       secure.agent.destroy()

@@ -10,7 +10,7 @@ import { listedMax } from '../../base/api/peers.ts'
 import type { Block } from '../dag/block.ts'
 import { formatCid } from '../dag/cid.ts'
 
-export interface BlockBatches<Delivered extends Block> {
+export interface BlockBatches<Delivered extends Pick<Block, 'cid'>> {
   /** Resolves to undefined if no stream brings the block. Rejects with the reason of the signal. */
   get(cid: CID, root: CID, signal: AbortSignal): Promise<Delivered | undefined>
 }
@@ -42,7 +42,7 @@ interface Queue<Delivered> extends Group<Delivered> {
 /** One stream of a site arrives while the blocks of the other are written. */
 const streamsMax = 2
 
-export function createBlockBatches<Delivered extends Block>(
+export function createBlockBatches<Delivered extends Pick<Block, 'cid'>>(
   open: OpenBatch<Delivered>,
 ): BlockBatches<Delivered> {
   const queues = new Map<string, Queue<Delivered>>()

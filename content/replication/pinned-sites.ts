@@ -10,12 +10,13 @@
 import type { CID } from 'multiformats/cid'
 import { batchRuns } from '../../base/concurrency/batched-runs.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid, rawCodec } from '../dag/cid.ts'
 import { type NodeLinks, walk } from '../dag/walk-blocks.ts'
 import type { BlockStore } from '../store/block-store.ts'
-import type { Blocks } from '../store/get-block.ts'
+import { type Blocks, siteFetchesMax } from '../store/get-block.ts'
 import { StoredLinks } from './stored-links.ts'
 
 export type PinnedSize = {
@@ -217,6 +218,7 @@ async function fetchAll(
     size = { blocks: size.blocks + count, bytes, addedBytes: size.addedBytes + addedBytes }
     onBlock(size)
   }
+  const slots = createKeyedSemaphore({ takenMax: siteFetchesMax, waitingMax: windowBlocks })
   const visit = async (cid: CID, totalBytes: number): Promise<Uint8Array | undefined> => {
     await options.pause?.()
     if (options.skips?.(root, cid)) return undefined
@@ -227,16 +229,26 @@ async function fetchAll(
       return undefined
     }
     // Nodes are small, whatever is below them.
-    const isSmall = cid.code === dagPbCodec || totalBytes <= smallBytes
+    if (cid.code === dagPbCodec || totalBytes <= smallBytes) return load(cid, true, isAdded)
+    // A call that waits for long moves to V8's old generation, and keeps what it receives until a full collection. So
+    // the wait comes first, and the bytes of a leaf stay inside `load`.
+    const release = await slots.take('', both)
+    return load(cid, false, isAdded).finally(release)
+  }
+  const load = async (cid: CID, isSmall: boolean, isAdded: boolean): Promise<Uint8Array | undefined> => {
     const bytes = await blocks.getOfSite(cid, { root, isSmall, signal: both }).catch(error => {
       if (options.onMissing === undefined || !isFault(error, 'content/missing')) throw error
       options.onMissing()
     })
     if (bytes === undefined) return undefined
+    if (typeof bytes === 'number') {
+      arrive(1, bytes, isAdded ? bytes : 0)
+      return undefined
+    }
     // It may have come from memory, or not have been stored: a pinned site needs it on disk.
     if (inlineBytes(cid) === undefined) await store.put({ cid, bytes })
     arrive(1, bytes.length, isAdded ? bytes.length : 0)
-    return bytes
+    return cid.code === dagPbCodec ? bytes : undefined
   }
   /** Ends the visits that are running, which the walk waits for. */
   const fail = (error: unknown): never => {

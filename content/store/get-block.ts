@@ -13,7 +13,7 @@ import type { StoredFile } from '../../base/file-part.ts'
 import type { Meter } from '../../base/meter.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import { type Block, verifiedBlock } from '../dag/block.ts'
-import { formatCid, inlineBytes } from '../dag/cid.ts'
+import { formatCid, inlineBytes, rawCodec } from '../dag/cid.ts'
 import { createBlockBatches } from '../fetch/block-batches.ts'
 import { BlockFetcher, type FetchOptions, type FetchRequest } from '../fetch/block-fetcher.ts'
 import { type Delivery, headBytes, type PrefetchStart } from '../fetch/car-streams.ts'
@@ -55,9 +55,10 @@ export type Blocks = {
   get(cid: CID, context?: BlockContext): Promise<Uint8Array>
   /**
    * For an edge that stores the whole site and requests hundreds of its blocks at once. Small ones arrive in batches;
-   * of the others, a few are fetched at a time. Throws as `get`.
+   * of the others, a few are fetched at a time. For a leaf that a batch has stored, it returns only the size. Throws as
+   * `get`.
    */
-  getOfSite(cid: CID, request: SiteBlockRequest): Promise<Uint8Array>
+  getOfSite(cid: CID, request: SiteBlockRequest): Promise<Uint8Array | number>
   /** Looks up the providers of a site in advance. */
   findProviders(root: CID): Promise<void>
   /** The file of a verified block on this machine; undefined for small blocks, and for those that `get` has to hash. */
@@ -78,7 +79,7 @@ export type Blocks = {
 type Found = { readonly bytes: Uint8Array; readonly source: Source }
 
 /** Fetches of single blocks for one site that is stored as a whole. */
-const siteFetchesMax = 8
+export const siteFetchesMax = 8
 
 /** Uploads and copies leave larger blocks out of the memory, where they would replace those of readers. */
 const bulkKeptBytesMax = 32 * 1024
@@ -100,7 +101,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
 
   /** Stores the blocks of a prefetch stream. Its readers do not wait for the disk. */
   async function* open(start: PrefetchStart): AsyncGenerator<Delivery> {
-    const writes: Promise<void>[] = []
+    const writes: Promise<unknown>[] = []
     for await (const block of fetch.streams.prefetch(start)) {
       writes.push(here.keep(block, block.isCommon))
       yield block
@@ -182,16 +183,24 @@ type SiteFetchOptions = Pick<Blocks, 'get'> & {
   readonly here: ReturnType<typeof createLocalBlocks>
 }
 
+type Batched = { readonly cid: CID; readonly result: ReturnType<Blocks['getOfSite']> }
+
 function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks['getOfSite'] {
+  /** Callers wait for long, so V8 has moved them to its old generation. Bytes that they receive would follow them. */
+  const store = async (block: Delivery): Batched['result'] => {
+    const isStored = await here.write(block, block.isCommon)
+    return isStored && block.cid.code === rawCodec ? block.bytes.length : block.bytes
+  }
   /**
    * Stores the blocks of a batch before the stream ends, so that a slow disk slows the next batch. Memory is for blocks
    * that readers request.
    */
-  async function* open(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Delivery> {
-    const writes: Promise<void>[] = []
+  async function* open(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Batched> {
+    const writes: Promise<unknown>[] = []
     for await (const block of fetch.streams.batch(root, cids, signal)) {
-      writes.push(here.write(block, block.isCommon))
-      yield block
+      const result = store(block)
+      writes.push(result)
+      yield { cid: block.cid, result }
     }
     await Promise.all(writes)
   }
@@ -203,7 +212,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
     const batched = isSmall ? await batches.get(cid, root, signal) : undefined
     if (batched !== undefined) {
       meter.count('blocks.batched')
-      return batched.bytes
+      return batched.result
     }
     // Readers share the fetch, but do not wait for a slot.
     const release = await slots.take(formatCid(root), signal)
@@ -252,13 +261,15 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
     if (bytes !== undefined) meter.count('blocks.memory')
     return bytes
   }
-  /** A full store is not an error for the reader. */
-  const write = async ({ cid, bytes }: Block, isCommon: boolean): Promise<void> => {
+  /** Returns false for a full store, which is no error for the reader. */
+  const write = async ({ cid, bytes }: Block, isCommon: boolean): Promise<boolean> => {
     try {
       await store.put({ cid, bytes }, isCommon)
+      return true
     } catch (error) {
       if (!isFault(error)) throw error
       meter.count('blocks.notStored')
+      return false
     }
   }
   return {
@@ -290,7 +301,7 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       memory.delete(formatCid(cid))
       inUse.delete(formatCid(cid))
     },
-    keep({ cid, bytes }: Block, isCommon: boolean, isBulk = false): Promise<void> {
+    keep({ cid, bytes }: Block, isCommon: boolean, isBulk = false): Promise<unknown> {
       remember(formatCid(cid), bytes, isBulk)
       return write({ cid, bytes }, isCommon)
     },

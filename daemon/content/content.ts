@@ -190,8 +190,8 @@ export async function openContent(
 
 /** Reports the blocks of sites that could not be read. Requests of peers do not count: they may name any block. */
 function reportFailures(blocks: Blocks, report: (error: unknown, root: string, cid: string) => void): Blocks {
-  const reported = (bytes: Promise<Uint8Array>, root: CID, cid: CID): Promise<Uint8Array> =>
-    bytes.catch(error => {
+  const reported = <T>(result: Promise<T>, root: CID, cid: CID): Promise<T> =>
+    result.catch(error => {
       report(error, formatCid(root), formatCid(cid))
       throw error
     })
