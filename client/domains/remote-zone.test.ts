@@ -103,8 +103,8 @@ test('a broken download fails the read only if it has shown signed changes that 
   const [log, , half] = await largeLogs()
   const breaking: RequestListener = (request, response) =>
     pagesOf(log, from => {
-      if (from > 4) response.destroy()
-      return from <= 4
+      if (from > 0) response.destroy()
+      return from === 0
     })(request, response)
   const edges = [
     await serve(t, '127.0.0.1', breaking),
@@ -124,7 +124,7 @@ test('a slow edge is awaited if the quick one has only a part of a large log', a
   const [log, , half] = await largeLogs()
   let pages = 0
   const slow: RequestListener = async (request, response) => {
-    if (++pages === 2) await delay(4000)
+    if (++pages <= 2) await delay(2000)
     pagesOf(log, () => true)(request, response)
   }
   const edges = [
@@ -136,4 +136,17 @@ test('a slow edge is awaited if the quick one has only a part of a large log', a
     ),
   ]
   assert.equal((await RemoteZone.open(log.id, edges)).log.digest, log.digest)
+})
+
+test('an invalid change on a later page does not hide the valid ones before it', async t => {
+  const [log] = await largeLogs()
+  const spoiling: RequestListener = async (request, response) => {
+    const { known, from } = (await json(request)) as { known: string[]; from: number }
+    const { changes, next } = log.page(known, from)
+    const sent =
+      next === undefined ? changes.map(one => ({ ...one, body: one.body.replace('xxx', 'yyy') })) : changes
+    response.end(JSON.stringify({ changes: sent, next, ids: log.ids() }))
+  }
+  const edges = [await serve(t, '127.0.0.1', spoiling), await edgeAt(t, '127.0.0.2', 0)]
+  await assert.rejects(RemoteZone.open(log.id, edges), /did not answer with all records/)
 })

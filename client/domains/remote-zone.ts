@@ -51,7 +51,7 @@ interface Download {
   readonly edge: EdgeEndpoint
   /** The edge says that it has these changes. */
   readonly ids: readonly string[]
-  readonly received: readonly SignedChange[]
+  readonly pages: readonly (readonly SignedChange[])[]
   readonly done: Promise<unknown>
 }
 
@@ -144,8 +144,7 @@ export class RemoteZone {
       await delay(graceMs, signal)
       if (downloads.length === 0) return
       // An edge that has missed a large import answers long before the others.
-      await within(realClock, downloadMsMax, this.#whenNothingIsLacking(downloads))
-      await delay(graceMs, signal)
+      await within(realClock, downloadMsMax, this.#whenNothingIsLacking(downloads, signal))
     }
     await withGrace(this.#edges.slice(0, readFromMax), grace, async (edge, signal) => {
       try {
@@ -201,12 +200,10 @@ export class RemoteZone {
     readOwners: () => Promise<IsOwner> | undefined,
     downloads: Download[],
   ) {
-    const { domain, owner } = this.#log.id
-    const received: SignedChange[] = []
+    const pages: (readonly SignedChange[])[] = []
     const ask = async (from: number) => {
-      const body = { owner, known: this.#log.ids(), from }
-      const page = await callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, signal })
-      for (const change of page.changes) received.push(change)
+      const page = await this.#askPage(edge, from, signal)
+      pages.push(page.changes)
       return page
     }
     const readAll = async (first?: Awaited<ReturnType<typeof ask>>) => {
@@ -219,40 +216,50 @@ export class RemoteZone {
     // The quickest edge sends a large log. The others then send what it lacks.
     const turn = within(realClock, headStartMs, Promise.allSettled(downloads.map(({ done }) => done)))
     const done = turn.then(() => readAll(first))
-    downloads.push({ edge, ids: first.ids, received, done })
+    downloads.push({ edge, ids: first.ids, pages, done })
     await done
     // A change with a low sequence may have reached the edge between two pages.
     return readAll()
   }
 
-  /** Waits until no running download promises a change that is unknown here. */
-  async #whenNothingIsLacking(downloads: readonly Download[]): Promise<void> {
+  #promisesMore({ ids }: Download): boolean {
+    return !new Set(ids).isSubsetOf(new Set(this.#log.ids()))
+  }
+
+  /** Waits until no running download promises more, and gives the others their grace. One may begin meanwhile. */
+  async #whenNothingIsLacking(downloads: readonly Download[], signal: AbortSignal): Promise<void> {
     const ended = new Set<Download>()
-    for (;;) {
-      const known = new Set(this.#log.ids())
-      const needed = downloads.filter(one => !ended.has(one) && one.ids.some(id => !known.has(id)))
-      if (needed.length === 0) return
-      ended.add(await Promise.race(needed.map(one => Promise.allSettled([one.done]).then(() => one))))
-    }
+    const needed = (): Download[] => downloads.filter(one => !ended.has(one) && this.#promisesMore(one))
+    do {
+      while (needed().length > 0)
+        ended.add(await Promise.race(needed().map(one => Promise.allSettled([one.done]).then(() => one))))
+      await delay(graceMs, signal)
+    } while (needed().length > 0)
   }
 
   /** Only signed changes prove that a broken download had more, so that a lying edge cannot stop every read. */
-  async #requireKnown(
-    { edge, received }: Download,
-    readOwners: () => Promise<IsOwner> | undefined,
-  ): Promise<void> {
+  async #requireKnown(download: Download, readOwners: () => Promise<IsOwner> | undefined): Promise<void> {
+    if (!this.#promisesMore(download)) return
+    const { edge, pages } = download
     const before = this.#log
-    await this.#add(received, readOwners).catch(withoutFault)
-    if (this.#log.digest === before.digest) return
-    this.#log = before
-    throw new Fault(
-      'net/unreachable',
-      `${edge.address} did not answer with all records of ${before.id.domain}`,
-      {
+    // This page begins with the first unknown change.
+    const again = await this.#askPage(edge, 0).catch(withoutFault)
+    for (const changes of [again?.changes ?? [], ...pages]) {
+      await this.#add(changes, readOwners).catch(withoutFault)
+      if (this.#log.digest === before.digest) continue
+      this.#log = before
+      const what = `${edge.address} did not answer with all records of ${before.id.domain}`
+      throw new Fault('net/unreachable', what, {
         meaning: 'The other edges lack some of them, so the zone would be incomplete.',
         hint: 'Run the command again. `inxt status` shows whether that edge runs.',
-      },
-    )
+      })
+    }
+  }
+
+  #askPage(edge: EdgeEndpoint, from: number, signal?: AbortSignal) {
+    const { domain, owner } = this.#log.id
+    const body = { owner, known: this.#log.ids(), from }
+    return callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, ...(signal && { signal }) })
   }
 
   /** Adds to `stored` each part that another one must follow. */
