@@ -43,6 +43,7 @@ export type PinnedRootsFile = {
 }
 
 export type PinnedSitesOptions = {
+  /** It must write to `store`. */
   readonly blocks: Pick<Blocks, 'getOfSite'>
   readonly store: BlockStore
   readonly rootsFile: PinnedRootsFile

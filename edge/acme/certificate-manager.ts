@@ -162,7 +162,7 @@ export class CertificateManager implements Certificates {
   /** Takes the certificate of another edge if `host` has none, and never orders. */
   async adopt(host: string, fetch: () => Promise<StoredCertificate>): Promise<Adoption> {
     if (this.#held(host) !== undefined) return 'held'
-    if (!this.#options.isServed(host)) return 'refused'
+    if (!this.#options.isServed(host) || this.#hosts.get(host)?.running !== undefined) return 'refused'
     const certificate = await fetch()
     if (this.#held(host) !== undefined) return 'held'
     const managed = this.#hostFor(host)
