@@ -58,6 +58,9 @@ export function originHint({ status, about }: StartPage): string | undefined {
   if (about.includes('its port is not allowed'))
     return 'The operator can add the port to origin.ports on each edge.'
   if (/origin server failed: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
-    return 'The origin must send its whole chain. Name a private authority with `inxt proxy --ca`.'
+    return (
+      'The origin must send its whole chain. For a private authority, set `ca` in _proxy.json, ' +
+      'or set the site up anew, without its rules: `inxt proxy NAME ORIGIN --ca FILE --replace`.'
+    )
   return undefined
 }
