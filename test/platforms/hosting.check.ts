@@ -124,7 +124,8 @@ describe('applications under systemd', () => {
 
   test('a function runs under the filter of system calls in the unit', async () => {
     const code = 'export default { fetch: () => new Response("computed") }'
-    await machine.run(`mkdir worker; echo '${code}' >worker/_worker.js; ${laptop} publish worker worker`)
+    await machine.run(`mkdir worker; echo '${code}' >worker/_worker.js; echo {} >worker/_functions.json`)
+    await machine.run(`${laptop} publish worker worker`)
     const words = ['-sS', '-m', '40', '-H', 'Host: worker.cdn.example.org', `http://${address}/`]
     assert.equal((await ran('curl', words)).stdout, 'computed')
   })
