@@ -147,7 +147,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     // All callers have one address, and so share its rate limits.
     const { code, stdout, stderr } = await until(`the edge takes inxt ${line}`, 60_000, async () => {
       const ended = await callers.run(caller, line)
-      return ended.stderr.includes('too many requests') ? undefined : ended
+      return /too many (requests|checks of signatures)/.test(ended.stderr) ? undefined : ended
     })
     const isRefused = code !== 0 && refusal.test(stderr)
     const isRight = caller.has(right) ? (ends ? ends.test(stderr) : code === 0) : isRefused
