@@ -226,7 +226,7 @@ export class RemoteZone {
     return !new Set(ids).isSubsetOf(new Set(this.#log.ids()))
   }
 
-  /** Waits until no running download promises more, and gives the others their grace. One may begin meanwhile. */
+  /** Waits for the downloads that list unknown changes, and then `graceMs`. Repeats that if another has begun. */
   async #whenNothingIsLacking(downloads: readonly Download[], signal: AbortSignal): Promise<void> {
     const ended = new Set<Download>()
     const needed = (): Download[] => downloads.filter(one => !ended.has(one) && this.#promisesMore(one))

@@ -77,13 +77,13 @@ async function warnOfFailure(
   const { hostname } = new URL(url)
   const plain = await requestStartPage(edge, hostname)
   // The edge redirects to HTTPS without contacting the origin.
-  const secure =
+  const page =
     plain.status === 308 ? (await visitHost(hostname, edge, edge.address, startPageMs)).page : plain
-  if (secure === undefined)
+  if (page === undefined)
     return onWarning?.(
       `The origin was not tried, because ${hostname} has no certificate yet. Open ${url} later.`,
     )
-  const { status, about } = secure
+  const { status, about } = page
   const hint = originHint({ status, about })
   if (status === null || status >= 500)
     onWarning?.(

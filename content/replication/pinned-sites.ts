@@ -43,7 +43,7 @@ export type PinnedRootsFile = {
 }
 
 export type PinnedSitesOptions = {
-  /** It must write to `store`. */
+  /** If `getOfSite` returns only a size, the block must be in `store`. */
   readonly blocks: Pick<Blocks, 'getOfSite'>
   readonly store: BlockStore
   readonly rootsFile: PinnedRootsFile

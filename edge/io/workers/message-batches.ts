@@ -1,7 +1,7 @@
 // Sends the requests or responses of one turn of the event loop to another thread together.
 //
-// Each call of `postMessage` wakes the other thread, and V8 clones small objects much slower than it writes and parses
-// JSON. Rare messages may contain more than JSON can, so they go by themselves, in order.
+// Each call of `postMessage` wakes the other thread. A batch is one JSON text, with the bodies beside it. Other
+// messages may contain values that JSON cannot, so they go by themselves, in order.
 
 import { nothingDerived } from '../../semantics/message.ts'
 import type { FromThread, Post, ToThread } from './messages.ts'
@@ -15,7 +15,7 @@ export interface Batch {
   readonly bodies: readonly (Uint8Array | undefined)[]
 }
 
-/** The other thread begins with these while this one makes more. */
+/** A full batch is sent at once, so that both threads work at the same time. */
 const messagesMax = 32
 
 export function inBatches<M extends Message>(post: Post<M | Batch>): Post<M> {
