@@ -2,6 +2,7 @@
 //
 // Framing and the fields about the connection are written here, whatever the given fields say.
 
+import { hasConnectionLogin } from '../proxy/connection-login.ts'
 import type { OriginRequest } from '../proxy/origin-messages.ts'
 import { isValidValue, kindOfName } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
@@ -74,8 +75,8 @@ export function requestHead(
   const isExpected = expectsContent.has(method)
   if (size === 'chunked') lines += 'transfer-encoding: chunked\r\n'
   else if (size > 0 || isExpected) lines += `content-length: ${size}\r\n`
-  const option =
-    upgrade !== undefined ? `upgrade\r\nupgrade: ${upgrade}` : method === 'HEAD' ? 'close' : 'keep-alive'
+  const closes = method === 'HEAD' || hasConnectionLogin(fields)
+  const option = upgrade !== undefined ? `upgrade\r\nupgrade: ${upgrade}` : closes ? 'close' : 'keep-alive'
   const text = `${method} ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: ${option}\r\n${lines}\r\n`
   // A server that ignores the body of a GET reads it as another request, whose response the next visitor would get.
   return { text, host, body: size, persists: option === 'keep-alive' && (size === 0 || isExpected) }

@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
+import { hasConnectionLogin } from '../../proxy/connection-login.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
@@ -44,11 +45,15 @@ export class Http2Origin {
   }
 
   async request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
-    const connection = [...this.#usable].find(one => one.streams < one.streamsMax) ?? this.#connect()
+    const isShared = !hasConnectionLogin(request.fields)
+    const open = isShared ? [...this.#usable].find(one => one.streams < one.streamsMax) : undefined
+    const connection = open ?? this.#connect()
+    if (isShared) this.#usable.add(connection)
     connection.streams++
     clearTimeout(connection.idleTimer)
     const leave = (): void => {
-      if (--connection.streams === 0)
+      if (!isShared) this.#retire(connection)
+      else if (--connection.streams === 0)
         connection.idleTimer = setTimeout(() => this.#retire(connection), unusedMs).unref()
     }
     let session: ClientHttp2Session | undefined
@@ -93,7 +98,6 @@ export class Http2Origin {
     })
     session.catch(forget)
     const connection: Connection = { session, streams: 0, streamsMax: streamsAssumed, idleTimer: undefined }
-    this.#usable.add(connection)
     return connection
   }
 
