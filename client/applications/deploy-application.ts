@@ -335,6 +335,7 @@ function describe(
   const { count, countMax, countries, entrance, furtherEntrances, waitForCopy } = compose
   const parts = {
     services: services.map(publicPartOf),
+    callers: compose.callers,
     ...(furtherEntrances.length > 0 && { furtherEntrances }),
     ...(hasAccessRules(name, proxyText) && { isGuarded: true }),
   }

@@ -22,8 +22,10 @@ export interface Application {
   readonly entrance: { readonly port: number; readonly health: string }
   /** A rule such as `app:admin.shop` leads to one of these. */
   readonly furtherEntrances?: readonly FurtherEntrance[]
-  /** Its own site has access rules, so sites of other owners may not forward to it. */
+  /** Whether it was deployed with access rules. Edges of release 0.4.0 then refuse the sites of other owners. */
   readonly isGuarded?: boolean
+  /** Sites and applications of the same owner or team that may bypass its access rules (callers.ts). */
+  readonly callers?: readonly string[] | undefined
   /** The services share a private network, in which each can be reached by its name. */
   readonly services: readonly Service[]
   /** Copies of the volumes from earlier epochs name no members (volume-replica.ts), so the first machines decide. */
@@ -87,6 +89,7 @@ const machinesMax = countMax + sparesMax
 export const servicesMax = 32
 export const volumesMax = 32
 export const furtherEntrancesMax = 8
+export const callersMax = 100
 /** Release 0.3.0 accepts this many services, and as many volumes. */
 const earlierPartsMax = 8
 const textsMax = 100
@@ -141,6 +144,7 @@ function problemOf(value: Application): string | undefined {
   if (value.countMax !== undefined && !isWhole(value.countMax, count, volumes.length > 0 ? 1 : countMax))
     return `"countMax" must be from ${count} to ${countMax}, and 1 with volumes`
   if (!isList(value.countries ?? [], 300)) return '"countries" must be a list'
+  if (!isList(value.callers === undefined ? [] : value.callers, callersMax)) return '"callers" must be a list'
   if (!isWhole(entrance.port, 1, 65_535)) return '"port" must be from 1 to 65535'
   if (!healthPattern.test(entrance.health)) return '"health" must be a path'
   if (!Array.isArray(services) || services.length < 1 || services.length > servicesMax)

@@ -10,6 +10,7 @@ import type { Host, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes } from './applications-api.ts'
+import { createCallerCheck } from './callers.ts'
 import { commandRoute } from './command-route.ts'
 import type { Engine } from './engine.ts'
 import { engineOf } from './engine-choice.ts'
@@ -37,7 +38,9 @@ export async function openHosting(
   const { settings, log, usage, sites, peers } = host
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
-  const findPublished = createApplications(sites, siteFiles(sites.getBlock), host.isPrivateNetwork)
+  const files = siteFiles(sites.getBlock)
+  const checkCaller = createCallerCheck(sites, files)
+  const findPublished = createApplications(sites, files, host.isPrivateNetwork)
   const { find, invite } = await openStandbyMachines(host, findPublished)
   const orders = await openServiceOrders(host, find)
   let runner: Runner | undefined
@@ -53,7 +56,7 @@ export async function openHosting(
   const socketOf = (name: string): string | undefined => runner?.socketOf(name)
   const links: Links = {
     acceptCacheClient,
-    connect: (from, to) => connectApplications(host, { find, states, socketOf }, from, to),
+    connect: (from, to) => connectApplications(host, { checkCaller, find, states, socketOf }, from, to),
   }
   const onListed: RunnerOptions['onListed'] = deployment =>
     void invite(deployment, states).catch(err =>
@@ -90,7 +93,7 @@ export async function openHosting(
     application: rule =>
       createAppOrigin(rule, {
         settings,
-        sites,
+        checkCaller,
         peers,
         find,
         states,

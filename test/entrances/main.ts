@@ -67,7 +67,7 @@ stack.defer(async () => {
   })
 })
 
-const options = 'entrances: { api: api }, folders: { ./uploads: volume }'
+const options = 'callers: [front], entrances: { api: api }, folders: { ./uploads: volume }'
 const exec = (line: string) => run('ada', `app exec shop -- ${line}`)
 
 test('deploy names its choices and limits, and refuses to lose what a service writes', async () => {

@@ -12,7 +12,7 @@ import { type ComposeService, replicasOf, ServiceReader } from './compose-servic
 import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
 
 export interface ComposeApplication
-  extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance'> {
+  extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance' | 'callers'> {
   readonly services: readonly ComposeService[]
   readonly furtherEntrances: readonly FurtherEntrance[]
   /** Says what becomes of writable folders, by their paths as the file has them. */
@@ -86,6 +86,7 @@ export function readCompose(
     ...(waitForCopy && { waitForCopy }),
     entrance,
     furtherEntrances,
+    ...(options.callers && { callers: options.callers }),
     folders: options.folders,
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
     insertedValues: [...project.interpolation.inserted],

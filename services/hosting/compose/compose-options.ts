@@ -1,10 +1,12 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
 import {
+  callersMax,
   countMax,
   entranceNamePattern,
   furtherEntrancesMax,
   healthPattern,
+  isApplicationName,
   waitsForCopy,
 } from '../application.ts'
 import { isObject, isOn, listOf, tableOf, textOf } from './compose-values.ts'
@@ -22,6 +24,7 @@ const optionNames = [
   'service',
   'port',
   'entrances',
+  'callers',
   'health',
   'folders',
   'private-images',
@@ -74,6 +77,12 @@ export function readOptions(value: unknown, problems: string[]) {
     'short names of a-z, 0-9 and "-", each with a service or service:port, such as { admin: "web:9000" }',
   )
   check('entrances', entrances.length <= furtherEntrancesMax, `at most ${furtherEntrancesMax}`)
+  const callers = listOf(options['callers'])
+  check(
+    'callers',
+    callers !== undefined && callers.length <= callersMax && callers.every(isApplicationName),
+    `a list of at most ${callersMax} sites, such as [shop, intranet]`,
+  )
   const folders = new Map(Object.entries(tableOf(options['folders'])))
   check(
     'folders',
@@ -82,6 +91,7 @@ export function readOptions(value: unknown, problems: string[]) {
   )
   return {
     entrances,
+    callers,
     folders: folders as ReadonlyMap<string, FolderUse>,
     waitForCopy,
     countries: countries ?? [],

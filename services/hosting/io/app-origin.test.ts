@@ -46,7 +46,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   const requests: string[] = []
   const options: AppOriginOptions = {
     settings: settingsFrom([]),
-    sites: { belongTogether: () => false },
+    checkCaller: async () => undefined,
     peers: { self: 'self', rttMs: () => -1 },
     find: async name =>
       name === 'myapp'
@@ -95,15 +95,15 @@ test('requests go to the nearest machine that runs the application, and to the n
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
 })
 
-test('a further entrance has its own socket, and only sites of the owner reach what may be guarded', async t => {
+test('a further entrance has its own socket, and a refused caller does not reach it', async t => {
   const admin = createServer((_, response) => response.end('admin'))
   await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
   t.after(() => admin.close())
-  const ask = async (target: string, site: string, isGuarded = false): Promise<string> => {
-    const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }], isGuarded }
+  const ask = async (target: string, site: string): Promise<string> => {
+    const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }] }
     const origin = createAppOrigin(ruleFor(target, site), {
       settings: settingsFrom([]),
-      sites: { belongTogether: site => site === 'own' },
+      checkCaller: async ({ site }) => (site === 'own' ? undefined : 'refused'),
       peers: { self: 'self', rttMs: () => 0 },
       find: async () => ({ root: 'r', application: application as unknown as Application }),
       states: { refresh: async () => {}, answerOf: () => undefined, stateOf: () => 'running', failed() {} },
@@ -117,9 +117,6 @@ test('a further entrance has its own socket, and only sites of the owner reach w
     return text
   }
   assert.equal(await ask('admin.myapp', 'own'), 'admin')
-  assert.equal(await ask('other.myapp', 'own'), 'myapp has no entrance other')
-  assert.equal(await ask('admin.myapp', 'stranger'), 'admin.myapp answers only the sites of its owner')
-  assert.equal(await ask('myapp', 'stranger'), 'myapp/a?b')
-  assert.equal(await ask('myapp', 'stranger', true), 'myapp answers only the sites of its owner')
-  assert.equal(await ask('myapp', 'myapp', true), 'myapp/a?b')
+  assert.equal(await ask('myapp', 'own'), 'myapp/a?b')
+  assert.equal(await ask('admin.myapp', 'stranger'), 'refused')
 })

@@ -8,9 +8,10 @@ import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
-import type { ApplicationRule, HostedSites, Peers } from '../../host.ts'
+import type { ApplicationRule, Peers } from '../../host.ts'
 import { type Application, volumesOf } from '../application.ts'
 import type { FindApplication } from '../applications.ts'
+import type { CallerCheck } from '../callers.ts'
 import { entranceSocket, splitTarget } from '../entrance-socket.ts'
 import type { InstanceStates } from '../instance-states.ts'
 import type { InstanceState } from '../placement.ts'
@@ -18,7 +19,7 @@ import type { InstanceState } from '../placement.ts'
 export interface AppOriginOptions {
   readonly settings: Settings
   readonly peers: Pick<Peers, 'self' | 'rttMs'>
-  readonly sites: Pick<HostedSites, 'belongTogether'>
+  readonly checkCaller: CallerCheck
   readonly find: FindApplication
   readonly states: InstanceStates
   /** Opens an encrypted connection to the application on another machine. */
@@ -112,7 +113,7 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
     async request(request) {
       const found = await find(name, request).catch(withoutFault)
       if (found === undefined) return { failure: 'refused', what: `there is no application ${name}` }
-      const what = refusalOf(rule, found.application, options.sites)
+      const what = await options.checkCaller(rule, found.application, request)
       if (what !== undefined) return { failure: 'refused', what }
       const isAt = (state: InstanceState): boolean =>
         found.application.machines.some(peer => stateAt(peer, found.application) === state)
@@ -135,19 +136,6 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
       await Promise.all([...clients.values(), ...closing].map(client => client.close()))
     },
   }
-}
-
-/** A stranger's site must not lead around the access rules of the application's own sites. */
-function refusalOf(
-  { target, site }: ApplicationRule,
-  { furtherEntrances = [], isGuarded }: Application,
-  sites: AppOriginOptions['sites'],
-): string | undefined {
-  const { name, entrance } = splitTarget(target)
-  if (entrance !== '' && !furtherEntrances.some(one => one.name === entrance))
-    return `${name} has no entrance ${entrance}`
-  const isOpen = (entrance === '' && !isGuarded) || site === name || sites.belongTogether(site, name)
-  return isOpen ? undefined : `${target} answers only the sites of its owner`
 }
 
 function openClient(

@@ -75,10 +75,15 @@ export function linksOf(
   )
 }
 
-/** Connects to the nearest machine that runs `to`, if both have the same owner or team. */
+/** Connects to the nearest machine that runs `to`, if both have the same owner or team and `to` accepts the caller. */
 export async function connectApplications(
   host: Host,
-  { find, states, socketOf }: Pick<AppOriginOptions, 'find' | 'states' | 'socketOf'>,
+  {
+    checkCaller,
+    find,
+    states,
+    socketOf,
+  }: Pick<AppOriginOptions, 'checkCaller' | 'find' | 'states' | 'socketOf'>,
   from: string,
   to: string,
 ): Promise<Duplex> {
@@ -86,9 +91,14 @@ export async function connectApplications(
   const connectMs = settings['origin.connectMs']
   if (!sites.belongTogether(from, to))
     throw new Fault('access/denied', `${to} does not belong to the owner of ${from}`)
+  const asker = { signal: AbortSignal.timeout(connectMs) }
+  const application = (await find(to, asker))?.application
+  if (application === undefined) throw new Fault('app/failed', `there is no application ${to}`)
+  const refusal = await checkCaller({ site: from, target: to }, application, asker)
+  if (refusal !== undefined) throw new Fault('access/denied', refusal)
   const socket = socketOf(to)
   if (socket !== undefined) return connectLocally(socket)
-  const machines = (await find(to, { signal: AbortSignal.timeout(connectMs) }))?.application.machines ?? []
+  const { machines } = application
   const running = () =>
     peers.members().filter(({ peer }) => machines.includes(peer) && states.stateOf(to, peer) === 'running')
   const refreshed = states.refresh(to, machines)
