@@ -12,6 +12,7 @@ import {
   serviceProblem,
   volumePattern,
 } from './application.ts'
+import { tmpfsOptions } from './tmpfs-options.ts'
 
 /** This file has the services as JSON. No service, and so no image, has a name that begins with an underscore. */
 export const servicesFile = 'images/_services'
@@ -76,6 +77,7 @@ const runtime = v.object({
   capabilities: listOf(v.picklist(grantedCapabilities)),
   switches: listOf(v.picklist(['read_only', 'init', 'tty', 'stdin_open'])),
   sharedMemoryBytes: v.pipe(whole, v.minValue(1)),
+  tmpfsOptions: v.optional(listOf(tmpfsOptions)),
   stopSignal: v.pipe(v.string(), v.regex(/^[A-Z0-9+]{0,12}$/)),
   stopMs: whole,
   copies: listOf(

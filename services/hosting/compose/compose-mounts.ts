@@ -2,7 +2,9 @@
 
 import { createHash } from 'node:crypto'
 import { type Volume, volumePattern } from '../application.ts'
+import type { TmpfsOptions } from '../tmpfs-options.ts'
 import type { ComposeProject } from './compose-project.ts'
+import { readTmpfsOptions, tmpfsWordsOf } from './compose-tmpfs.ts'
 import { type ComposeObject, entriesOf, isObject, isOn, tableOf, textOf } from './compose-values.ts'
 
 /** The machine gets a copy of a file or folder of the user, or of a text. */
@@ -14,6 +16,7 @@ export interface ComposeCopy {
 
 export interface Mounts {
   readonly temporary: readonly string[]
+  readonly tmpfsOptions?: readonly TmpfsOptions[]
   readonly volumes: readonly Volume[]
   /** These folders are volumes without a name, which no other service shares. */
   readonly unnamed: readonly string[]
@@ -29,7 +32,16 @@ const scriptFolders = /^\/docker-entrypoint(-initdb)?\.d(\/|$)/
 const machinePaths = /^\/($|(var\/)?run\b|dev\b|proc\b|sys\b|etc\b|lib\b|boot\b|var\/(lib|log)\b)/
 
 export function readMounts(service: ComposeObject, project: ComposeProject, report: Report): Mounts {
-  const temporary = entriesOf(service['tmpfs']).map(entry => `${entry}`.split(':')[0]!)
+  const [temporary, tmpfsOptions]: [string[], TmpfsOptions[]] = [[], []]
+  const addTmpfs = (key: string, path: string, words: readonly string[]): void => {
+    const options = readTmpfsOptions(path, words, what => report(key, what))
+    temporary.push(path)
+    if (options !== undefined) tmpfsOptions.push(options)
+  }
+  for (const entry of entriesOf(service['tmpfs'])) {
+    const [path, ...words] = `${entry}`.split(/[:,]/)
+    addTmpfs('tmpfs', path!, words)
+  }
   const [volumes, unnamed, copies]: [Volume[], string[], ComposeCopy[]] = [[], [], []]
   for (const entry of entriesOf(service['volumes'])) {
     const { type, source, path, isReadOnly } = isObject(entry)
@@ -37,7 +49,7 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
       : shortForm(`${entry}`)
     const { driver = 'local', driver_opts, external } = tableOf(tableOf(project.root['volumes'])[source])
     if (!path.startsWith('/')) report('volumes', `${path} is no absolute path`)
-    else if (type === 'tmpfs') temporary.push(path)
+    else if (type === 'tmpfs') addTmpfs('volumes', path, tmpfsWordsOf(tableOf(entry)))
     else if (type === 'bind' && machinePaths.test(source) && !timeZoneFiles.includes(source))
       report('volumes', `${source} belongs to the machine`)
     else if (type === 'bind')
@@ -53,7 +65,7 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
   }
   for (const kind of ['secrets', 'configs'] as const)
     copies.push(...entriesOf(service[kind]).flatMap(entry => readFileEntry(kind, entry, project, report)))
-  return { temporary, volumes, unnamed, copies }
+  return { temporary, ...(tmpfsOptions.length > 0 && { tmpfsOptions }), volumes, unnamed, copies }
 }
 
 /** Returns a valid name of a volume, which is the same for the same text in every deployment. */
@@ -91,12 +103,15 @@ export function withoutLastSlash(path: string): string {
 function readFileEntry(
   kind: 'secrets' | 'configs',
   entry: unknown,
-  { root, variables }: ComposeProject,
+  { root, variables, notes }: ComposeProject,
   report: Report,
 ): ComposeCopy[] {
   const name = textOf(entry) ?? `${tableOf(entry)['source']}`
   const target = textOf(tableOf(entry)['target']) ?? name
   const path = target.startsWith('/') ? target : `${kind === 'secrets' ? '/run/secrets' : ''}/${target}`
+  const ignored = ['uid', 'gid', 'mode'].filter(key => key in tableOf(entry))
+  if (ignored.length > 0)
+    notes.push(`${kind}.${name}: ${ignored.join(', ')} ignored; every user of the container can read ${path}`)
   const { file, content, environment } = tableOf(tableOf(root[kind])[name])
   const text = textOf(content) ?? (environment === undefined ? undefined : variables.get(`${environment}`))
   if (file !== undefined) return [{ from: { path: `${file}` }, path, isReadOnly: true }]

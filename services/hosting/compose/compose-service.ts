@@ -42,7 +42,7 @@ export interface Recipe {
 
 export interface ComposeService
   extends Omit<Service, 'image' | keyof Mounts>,
-    Omit<Runtime, 'copies' | 'seeds' | 'health'>,
+    Omit<Runtime, keyof Mounts | 'seeds' | 'health'>,
     Mounts {
   readonly source: { readonly image: string } | Recipe
   /** What is left out comes from the image. */

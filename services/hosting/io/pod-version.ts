@@ -98,6 +98,7 @@ function definitionOf(
     stopSignal: service.stopSignal,
     stopMs: Math.min(waitMsMax, service.stopMs),
     temporary: service.temporary,
+    ...(service.tmpfsOptions && { tmpfsOptions: service.tmpfsOptions }),
     volumes: volumes.map(({ name, path, isReadOnly = false }) => ({ name, path, isReadOnly })),
     copies: copies.map(({ entry, path, isReadOnly }) => ({ id: copyIds[entry]!, path, isReadOnly })),
   }

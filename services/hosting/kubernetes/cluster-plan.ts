@@ -100,6 +100,7 @@ export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | '
       if (services.some(other => mentions(other, host) && other !== service)) problems.push(`${key}: ${what}`)
       else if (services.length > 1) notes.push(`${key}: ${what}`)
     }
+    if (service.tmpfsOptions) notes.push(`${key}.tmpfs: a cluster applies only the size`)
     if (service.restartsMax) notes.push(`${key}.restart: a cluster does not count restarts`)
     if (service.waitsFor.some(one => one.restarts || one.isOptional))
       notes.push(`${key}.depends_on: a cluster ignores restart and required`)

@@ -166,14 +166,15 @@ export class ServicePod {
   }
 
   #mounts(): V1VolumeMount[] {
-    const { temporary, sharedMemoryBytes, volumes = [], copies } = this.#service
+    const { temporary, tmpfsOptions = [], sharedMemoryBytes, volumes = [], copies } = this.#service
     const shared = { medium: 'Memory', sizeLimit: `${sharedMemoryBytes}` }
     const mounts: V1VolumeMount[] = [
       { name: this.#addVolume({ name: 'shared-memory', emptyDir: shared }), mountPath: '/dev/shm' },
-      ...temporary.map((mountPath, i) => ({
-        name: this.#addVolume({ name: `temporary-${i}`, emptyDir: { medium: 'Memory' } }),
-        mountPath,
-      })),
+      ...temporary.map((mountPath, i) => {
+        const { sizeBytes } = tmpfsOptions.find(({ path }) => path === mountPath) ?? {}
+        const emptyDir = { medium: 'Memory', ...(sizeBytes && { sizeLimit: `${sizeBytes}` }) }
+        return { name: this.#addVolume({ name: `temporary-${i}`, emptyDir }), mountPath }
+      }),
       ...volumes.map(({ name, path, isReadOnly = false }) => ({
         name: this.#addClaim(name),
         mountPath: path,

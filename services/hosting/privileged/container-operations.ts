@@ -8,6 +8,7 @@ import type { Infer } from '../../../base/schema.ts'
 import { serviceNamePattern } from '../application.ts'
 import { slotMax } from '../pod-addresses.ts'
 import { grantedCapabilities } from '../sealed-services.ts'
+import { tmpfsOptions } from '../tmpfs-options.ts'
 import { defineOperations } from './operation.ts'
 import { tenureKey, volumeName } from './volume-operations.ts'
 
@@ -49,6 +50,7 @@ const definition = v.strictObject({
   // The program is killed this long after the stop signal.
   stopMs: whole(0, waitMsMax),
   temporary: listOf(innerPath),
+  tmpfsOptions: v.optional(listOf(tmpfsOptions)),
   volumes: listOf(v.strictObject({ name: volumeName, ...mount })),
   copies: listOf(v.strictObject({ id: digest, ...mount })),
 })

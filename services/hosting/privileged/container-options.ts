@@ -1,7 +1,9 @@
 // Turns the definition of a service into the options of `podman create`.
 
 import { readFileSync } from 'node:fs'
+import { grantedCapabilities } from '../sealed-services.ts'
 import type { ContainerDefinition } from './container-operations.ts'
+import { tmpfsOption } from './container-tmpfs.ts'
 
 /** The runtime chooses these paths and names itself. */
 export interface Placement {
@@ -42,8 +44,10 @@ export function createOptions(definition: ContainerDefinition, place: Placement)
     `--hostname=${definition.hostName}`,
     ...(place.sharesLoopback ? [] : ['--network=none', '--no-hosts', lowPortsOption]),
     '--pull=never',
-    '--cap-drop=all',
-    ...definition.capabilities.map(name => `--cap-add=${name}`),
+    // Unlike Docker, Podman gives what --cap-add names to every user. Its defaults (container-podman.ts) go to root only.
+    ...grantedCapabilities
+      .filter(name => !definition.capabilities.includes(name))
+      .map(name => `--cap-drop=${name}`),
     '--security-opt=no-new-privileges',
     ...definition.switches.map(name => switchOptions[name]),
     // The publisher has made volumes of the image's own. Podman's would not be copied.
@@ -69,7 +73,7 @@ export function createOptions(definition: ContainerDefinition, place: Placement)
     ...['hosts', 'resolv.conf']
       .filter(name => !place.mounts.some(({ path }) => path === `/etc/${name}`))
       .map(name => `--volume=${place.networkFolder}/${name}:/etc/${name}:ro`),
-    ...definition.temporary.map(path => `--tmpfs=${path}`),
+    ...definition.temporary.map(path => tmpfsOption(path, definition.tmpfsOptions)),
     ...place.mounts.map(
       ({ source, path, isReadOnly }) => `--volume=${source}:${path}:nodev,nosuid${isReadOnly ? ',ro' : ''}`,
     ),

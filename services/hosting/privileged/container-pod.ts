@@ -13,6 +13,7 @@ import { chmod, mkdir, mkdtempDisposable, readdir, readFile, rename, rm, writeFi
 import { basename, join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { isDiskFull, readJson, unlessMissing } from '../../../base/io/file.ts'
+import type { TmpfsOptions } from '../tmpfs-options.ts'
 import { addCopies, fillVolume } from './container-files.ts'
 import { countMemoryKills, readUsage } from './container-groups.ts'
 import { bytesIn, createLayers, moveLayer, removeLayers, removeTree } from './container-layers.ts'
@@ -33,6 +34,7 @@ import type {
 import { createOptions, fitsOnLine, lowPortsOption, type Placement } from './container-options.ts'
 import type { Podman } from './container-podman.ts'
 import { handOverPipes, identify, isRunning, type KnownProcess, kill } from './container-process.ts'
+import { prepareTmpfs } from './container-tmpfs.ts'
 import { firstUser, userCount } from './container-users.ts'
 import type { RuntimeContext } from './operation.ts'
 
@@ -60,6 +62,7 @@ interface ServiceRecord {
   readonly slot: number
   readonly memoryBytes: number | undefined
   readonly stopMs: number
+  readonly tmpfsOptions?: readonly TmpfsOptions[] | undefined
   readonly secrets: readonly string[]
   readonly copies: readonly string[]
   readonly layer?: string
@@ -223,11 +226,19 @@ export class Pod {
     if ((await this.#recordOf(service))?.hash === hash) return
     const mounts = await this.#mountsOf(request)
     await this.#removeContainer(service)
-    const { environment, memoryBytes, stopMs } = definition
+    const { environment, memoryBytes, stopMs, tmpfsOptions } = definition
     const long = environment.filter(([, value]) => !fitsOnLine(value))
     const secrets = new Map(long.map(([key]) => [key, randomUUID()]))
     const copies = definition.copies.map(({ id }) => id)
-    const record = { hash: '', slot, memoryBytes, stopMs, secrets: [...secrets.values()], copies }
+    const record = {
+      hash: '',
+      slot,
+      memoryBytes,
+      stopMs,
+      secrets: [...secrets.values()],
+      copies,
+      tmpfsOptions,
+    }
     await this.#keep(service, record)
     await using files = await mkdtempDisposable(join(this.#podman.runningFolder, 'variables-'))
     const variablesFile = join(files.path, 'variables')
@@ -275,6 +286,7 @@ export class Pod {
     })
     const process = await this.#processOf(container)
     await handOverPipes(process)
+    await prepareTmpfs(process.pid, record.tmpfsOptions ?? [])
     if (!sharesLoopback) await connectService(holder.pid, process.pid, record.slot)
     const kills = { count: await countMemoryKills(), seenAt: 0 }
     const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }

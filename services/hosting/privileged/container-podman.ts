@@ -24,6 +24,7 @@ import type { Command } from '../engine.ts'
 import { limitBytes } from '../io/limit-bytes.ts'
 import { unmount } from '../io/loop-disk.ts'
 import { isInstalled } from '../io/run-tool.ts'
+import { grantedCapabilities } from '../sealed-services.ts'
 
 const execFileAsync = promisify(execFile)
 
@@ -78,6 +79,7 @@ function podmanSettings(): string {
     return `"${name}=${count}:${count}"`
   }
   return `[containers]
+default_capabilities = ${JSON.stringify(grantedCapabilities)}
 default_ulimits = [${limit('nofile', 'open files')}, ${limit('nproc', 'processes', pidMax)}]
 [engine]
 cgroup_manager = "cgroupfs"

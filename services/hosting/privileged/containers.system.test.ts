@@ -14,6 +14,7 @@ import { Forwarder } from '../io/forwarder-control.ts'
 import { hashOf } from '../io/pod-version.ts'
 import { runTool } from '../io/run-tool.ts'
 import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
+import { grantedCapabilities } from '../sealed-services.ts'
 import { connectToSocket, createRuntimeClient } from './client.ts'
 import { type ContainerDefinition, containerOperations as operations } from './container-operations.ts'
 import { Podman, runningFolder } from './container-podman.ts'
@@ -129,6 +130,25 @@ describe('a pod', { skip }, () => {
     )
     await call(operations.remove, { pod, service: 'values' })
     assert.doesNotMatch(await podman('secret', 'ls', '--noheading'), /\w/)
+  })
+
+  test('gives capabilities to root only, and a tmpfs its size, owner and mode', async () => {
+    const capabilities = grantedCapabilities.filter(name => name !== 'CHOWN')
+    const tmpfsOptions = [{ path: '/www', sizeBytes: 8 * mib, uid: 1000, gid: 50, mode: 0o750, flags: [] }]
+    const maskOf = async (service: string, set: string) => {
+      const status = await readFile(`/proc/${await pidOf(service)}/status`, 'utf8')
+      return new RegExp(`^Cap${set}:\\s0*(\\w+)`, 'm').exec(status)![1]
+    }
+    for (const user of ['', '1000']) {
+      await create('rights', 1, 'exec sleep 999', { user, capabilities, temporary: ['/www'], tmpfsOptions })
+      await start('rights')
+      const masks = await Promise.all(['Bnd', 'Eff', 'Amb'].map(set => maskOf('rights', set)))
+      assert.deepEqual(masks, ['405fa', user === '' ? '405fa' : '0', '0'])
+      const script = 'echo >/www/a && busybox stat -c "%u %g %a" /www && busybox df -k /www'
+      assert.match(await inside('rights', script), /^1000 50 750\n.*\ntmpfs +8192 /)
+    }
+    assert.equal(await maskOf('web', 'Bnd'), '0')
+    await call(operations.remove, { pod, service: 'rights' })
   })
 
   test('lets a program open /dev/stdout and /dev/stderr, as root and as another user', async () => {
