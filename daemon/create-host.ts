@@ -16,6 +16,8 @@ import { belongTogether } from '../registry-contract/names/rights.ts'
 import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { BaseHost, Host, HostedSites, Peers, RegisteredSites } from '../services/host.ts'
+import { measureMemory } from '../services/io/free-memory.ts'
+import { ProcessMemory } from '../services/process-memory.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
@@ -68,6 +70,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     networkId: networkIdOf(chain.addresses),
     isPrivateNetwork: isPrivateNetwork(chain.addresses),
+    memory: new ProcessMemory(realClock, measureMemory),
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),

@@ -38,6 +38,7 @@ import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
+import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
 import type { StatementExchange } from './statement-exchange.ts'
 import type { Tenures } from './tenures.ts'
@@ -58,6 +59,8 @@ export interface BaseHost {
   readonly log: Log
   readonly meter: Meter
   readonly usage: UsageLog
+  /** Admission control for child processes. */
+  readonly memory: ProcessMemory
   /** This clock is monotonic. Use it for timeouts and intervals. */
   readonly clock: Clock
   /** Returns the system time in ms since the epoch, for dates that other machines read. */

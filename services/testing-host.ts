@@ -18,6 +18,7 @@ import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { Team } from '../registry-contract/names/team.ts'
 import type { Host, HostedSites, Peer, Peers } from './host.ts'
 import { TestChannels } from './io/testing-channel.ts'
+import { ProcessMemory } from './process-memory.ts'
 import { SiteLogs } from './site-logs.ts'
 import { StatementExchange, statementMessages, tickMs } from './statement-exchange.ts'
 import { StatementTable } from './statement-table.ts'
@@ -115,6 +116,7 @@ export class TestNetwork {
       isPrivateNetwork: this.trustsEdges,
       log: Object.assign(Object.create(silentLog), { error: onBug }),
       meter: createMeter(),
+      memory: new ProcessMemory(clock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
       clock,
       date: clock.now,
       isClockRight: () => true,

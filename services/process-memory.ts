@@ -1,0 +1,109 @@
+// Admission control for the child processes of an edge: those of functions, databases and store engines.
+//
+// A process starts only while memory is really free, so no kind has a fixed part of it. A reserve stays free for the
+// growth of running processes and for the page cache. Idle processes of any kind give way to a new one.
+
+import { Fault } from '../base/fault.ts'
+import type { Clock } from '../base/io/clock.ts'
+
+export interface MemoryState {
+  readonly totalBytes: number
+  readonly freeBytes: number
+}
+
+export interface IdleProcess {
+  /** Time of the last use, on the edge's monotonic clock. */
+  readonly usedAt: number
+  end(): void
+}
+
+export const roomWaitMs = 5000
+export const roomCheckMs = 100
+const mib = 1024 ** 2
+const reserveShare = 0.2
+const reserveBytesMax = 512 * mib
+const measurementTtlMs = 50
+
+export class ProcessMemory {
+  readonly #clock: Clock
+  readonly #measure: () => MemoryState
+  readonly #onRefusal: () => void
+  readonly #idleFinders: (() => IdleProcess | undefined)[] = []
+  #last: (MemoryState & { readonly at: number }) | undefined
+  /** Memory promised to processes that are still starting. */
+  #promisedBytes = 0
+  #endedAt = -Infinity
+
+  constructor(clock: Clock, measure: () => MemoryState, onRefusal = (): void => {}) {
+    this.#clock = clock
+    this.#measure = measure
+    this.#onRefusal = onRefusal
+  }
+
+  /** Memory of the machine or cgroup, without the reserve. */
+  get usableBytes(): number {
+    return this.#state.totalBytes - this.#reserveBytes
+  }
+
+  /** Memory for new processes; negative while the reserve is in use. */
+  get spareBytes(): number {
+    return this.#state.freeBytes - this.#reserveBytes - this.#promisedBytes
+  }
+
+  /** Whether half of the reserve is gone, so that the kernel may soon kill a process. */
+  get isCritical(): boolean {
+    return this.#state.freeBytes < this.#reserveBytes / 2
+  }
+
+  /** Registers a kind of process. `find` returns its least recently used idle one. */
+  addIdle(find: () => IdleProcess | undefined): void {
+    this.#idleFinders.push(find)
+  }
+
+  /** Ends the least recently used idle process, unless the effect of the last call is not measured yet. */
+  endIdle(): void {
+    const now = this.#clock.now()
+    if (now - this.#endedAt < measurementTtlMs) return
+    this.#endedAt = now
+    const idle = this.#idleFinders.flatMap(find => find() ?? [])
+    idle.sort((a, b) => a.usedAt - b.usedAt)[0]?.end()
+  }
+
+  /** Calls `start` as soon as there is memory for its process. Fault function/limited. */
+  async admit<T>(expectedBytes: number, start: () => Promise<T>): Promise<T> {
+    const deadlineAt = this.#clock.now() + roomWaitMs
+    while (this.spareBytes < expectedBytes) {
+      if (this.#clock.now() >= deadlineAt) throw this.refuse()
+      this.endIdle()
+      await new Promise<void>(resolve => this.#clock.after(roomCheckMs, resolve))
+    }
+    this.#promisedBytes += expectedBytes
+    try {
+      return await start()
+    } finally {
+      this.#promisedBytes -= expectedBytes
+      this.#last = undefined
+    }
+  }
+
+  /** Counts a refusal for lack of memory, and returns its error. */
+  refuse(): Fault {
+    this.#onRefusal()
+    const totalMb = Math.round(this.#state.totalBytes / mib)
+    return new Fault('function/limited', `this server's ${totalMb} MB of memory are in use`, {
+      meaning: 'The site needs another process, and no running one is idle. Its stored data is not affected.',
+      hint: 'Try again later. The operator can add memory, or another server.',
+    })
+  }
+
+  get #reserveBytes(): number {
+    return Math.min(reserveBytesMax, reserveShare * this.#state.totalBytes)
+  }
+
+  get #state(): MemoryState {
+    const at = this.#clock.now()
+    if (this.#last === undefined || at - this.#last.at >= measurementTtlMs)
+      this.#last = { ...this.#measure(), at }
+    return this.#last
+  }
+}
