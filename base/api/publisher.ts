@@ -1,6 +1,7 @@
 // The routes for the owner of a site: uploads, versions, statistics, logs and secrets.
 
 import * as v from 'valibot'
+import { missingMigrations } from '../databases/missing-migrations.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
@@ -127,7 +128,11 @@ export const publisherApi = defineRoutes({
     action: 'publish',
     refusal: 'publish/refused',
     bytesMax: 1024,
-    response: v.object({ tried: triedPage, live: v.optional(triedPage) }),
+    response: v.object({
+      tried: triedPage,
+      live: v.optional(triedPage),
+      missingMigrations: v.optional(v.array(missingMigrations)),
+    }),
   },
   keepVersions: {
     method: 'POST',

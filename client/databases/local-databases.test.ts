@@ -25,7 +25,7 @@ test('a publication that fails names the migrations that stay applied', async ()
   const broken = new Fault('publish/broken', 'the start page answers 500')
   assert.equal(run.explained(broken), broken)
   const databases = [migrating('shop', 'CREATE TABLE t (a)'), migrating('blog', 'oops')]
-  await assert.rejects(run.apply(local, databases), /blog: the migration 1\.sql failed/)
+  await assert.rejects(run.apply('site', local, databases), /blog: the migration 1\.sql failed/)
   assert.deepEqual(notes, ['the database shop got the migrations 1.sql'])
   const { code, meaning } = run.explained(broken) as Fault
   assert.equal(code, 'publish/broken')

@@ -6,6 +6,11 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { fileText } from '../../base/bytes.ts'
 import { type DatabaseOptions, databaseBindingsSchema } from '../../base/databases/database-options.ts'
+import {
+  lacking,
+  type MissingMigrations,
+  refuseMissingMigrations,
+} from '../../base/databases/missing-migrations.ts'
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -53,16 +58,24 @@ export class MigrationRun {
     this.#onNote = onNote
   }
 
-  async apply(access: DatabaseAccess, databases: readonly DatabaseOptions[]): Promise<void> {
-    for (const options of databases) {
-      const { name, migrations } = options
-      const rule = migrationRuleOf(options, this.#isPreview)
-      const { pending, isDue } = await new SiteDatabase(access, name).migrate(migrations!, rule)
-      if (pending.length === 0) continue
-      const [names, command] = [pending.join(', '), `inxt db migrate --database ${name}`]
-      if (isDue) this.#applied.push(`${names} in ${name}`)
-      const state = isDue ? `got the migrations ${names}` : `lacks the migrations ${names}`
-      this.#onNote(`the database ${name} ${state}${isDue ? '' : `; to apply them: ${command}`}`)
+  /** Applies nothing if a database would still lack migrations afterwards. */
+  async apply(site: string, access: DatabaseAccess, databases: readonly DatabaseOptions[]): Promise<void> {
+    const steps = databases.map(options => ({
+      database: new SiteDatabase(access, options.name),
+      migrations: options.migrations!,
+      rule: migrationRuleOf(options, this.#isPreview),
+    }))
+    const missing: MissingMigrations[] = []
+    for (const { database, migrations, rule } of steps) {
+      const { pending, isDue } = await database.plan(migrations, rule)
+      if (pending.length > 0 && !isDue) missing.push(lacking(database.name, pending))
+    }
+    refuseMissingMigrations(site, missing)
+    for (const { database, migrations, rule } of steps) {
+      const { pending, isDue } = await database.migrate(migrations, rule)
+      if (!isDue) continue
+      this.#applied.push(`${pending.join(', ')} in ${database.name}`)
+      this.#onNote(`the database ${database.name} got the migrations ${pending.join(', ')}`)
     }
   }
 
@@ -88,7 +101,7 @@ async function migrateSite(
   if (contenthash === '0x') {
     // Edges may not know a new name yet, so the migrations are only tried.
     using scratch = (await import('./local-databases.ts')).openLocal(':memory:')
-    await new MigrationRun(true, () => {}).apply(scratch, databases)
+    await new MigrationRun(true, () => {}).apply(name, scratch, databases)
     for (const one of databases)
       onNote(`the database ${one.name} gets its migrations at its first query, if it is empty`)
     return
@@ -101,11 +114,12 @@ async function migrateSite(
       return error
     },
   )
-  if (!isFault(access)) return await run.apply(access, databases)
-  const later = databases.every(({ migratesLive }) => migratesLive || isPreview)
-    ? 'edges apply new ones at the first query'
-    : 'a database that is not empty gets new ones only by `inxt db migrate`'
-  onNote(`the migrations were not checked (${access.message}); ${later}`)
+  if (!isFault(access)) return await run.apply(name, access, databases)
+  if (request.skipTrial && !isPreview)
+    throw new Fault(access.code, `the migrations cannot be checked: ${access.message}`, {
+      hint: 'Publish without --skip-trial, so that an edge checks them.',
+    })
+  onNote(`the migrations are left to the edges (${access.message})`)
 }
 
 async function databasesWithMigrations({ folder, generated }: PublishRequest): Promise<DatabaseOptions[]> {

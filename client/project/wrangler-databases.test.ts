@@ -18,6 +18,10 @@ test('migrations have the order of their numbers, and only a deployment applies 
   const apply = 'wrangler d1 migrations apply DB --remote'
   assert.equal(read({ predeploy: apply }).migratesLive, true)
   assert.equal(read({ deploy: 'npm run db && wrangler deploy', db: apply }).migratesLive, true)
+  assert.equal(
+    read({ deploy: 'npm run db -- --remote', db: apply.replace('--remote', '') }).migratesLive,
+    true,
+  )
   assert.equal(read({ db: apply }).migratesLive, false)
   assert.equal(read({ predeploy: apply.replace('remote', 'local') }).migratesLive, false)
   assert.equal(read({ predeploy: apply.replace('DB', 'OTHER') }).migratesLive, false)

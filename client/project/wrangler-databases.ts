@@ -101,8 +101,17 @@ function deploymentOf(root: string): string[][] {
   const reached = new Set(['predeploy', 'deploy', 'postdeploy'])
   for (const name of reached)
     for (const word of scripts.get(name)?.split(/[\s&|;]+/) ?? []) if (scripts.has(word)) reached.add(word)
+  // `npm run migrate -- --remote` appends its arguments to the last command of that script.
+  const lastCommandOf = (word: string): string =>
+    scripts
+      .get(word)
+      ?.split(/[&|;]+/)
+      .at(-1) ?? word
   return [...reached]
     .flatMap(name => scripts.get(name)?.split(/[&|;]+/) ?? [])
+    .map(command =>
+      command.replace(/\b(?:p?npm|yarn|bun)\s+(?:run\s+)?(\S+)/, (_, name) => lastCommandOf(name)),
+    )
     .filter(command => /\bd1\s+migrations\s+apply\b/.test(command) && command.includes('--remote'))
     .map(command => command.split(/[\s"']+/))
 }

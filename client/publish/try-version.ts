@@ -1,6 +1,7 @@
 // Tries a version with functions before it goes live. An edge requests its start page, and that of the live version.
 
 import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
+import { refuseMissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
@@ -86,6 +87,7 @@ async function tryVersion(
     const call = { authorization, params: { root }, timeoutMs, signal: monitor.signalOf(edge) }
     const answer = await callEdge(edge, publisherApi.tryVersion, call).catch(withoutFault)
     if (answer === undefined) continue
+    refuseMissingMigrations(label, answer.missingMigrations ?? [])
     if (works(answer.tried)) return true
     liveWorks ||= answer.live !== undefined && works(answer.live)
     failures.push(answer.tried)

@@ -3,6 +3,7 @@
 
 import type { DatabaseBindings, DatabaseOptions } from '../../base/databases/database-options.ts'
 import { messageBytesMax } from '../../base/databases/limits.ts'
+import { lacking, type MissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { type MigrationRule, migrationRuleOf, withoutSql } from '../../base/databases/operations.ts'
 import type { SqlRequest, SqlResult } from '../../base/databases/requests.ts'
 import { type DatabaseAccess, runOperation, sqlRequest } from '../../base/databases/requests.ts'
@@ -34,8 +35,8 @@ export function databaseBindings(
 
 function d1Binding(database: DatabaseOptions, options: BindingOptions): Binding {
   const { access, isPreview } = options
-  let migrated: Promise<void> | undefined
-  const migrate = (): Promise<void> =>
+  let migrated: Promise<unknown> | undefined
+  const migrate = (): Promise<unknown> =>
     (migrated ??= applyDue(database, migrationRuleOf(database, isPreview), options).catch(error => {
       migrated = undefined
       throw error
@@ -73,19 +74,42 @@ function d1Binding(database: DatabaseOptions, options: BindingOptions): Binding 
   }
 }
 
+/** Applies the migrations that the first queries would apply, and returns those that remain. */
+export async function migrateDatabases(
+  databases: DatabaseBindings = {},
+  options: BindingOptions,
+): Promise<MissingMigrations[]> {
+  const missing: MissingMigrations[] = []
+  for (const database of Object.values(databases).filter(({ migrations }) => migrations !== undefined)) {
+    const left = await applyDue(database, migrationRuleOf(database, options.isPreview), options).catch(
+      error => {
+        if (!isFault(error)) throw error
+        return { database: database.name, cause: error.message }
+      },
+    )
+    if (left !== undefined) missing.push(left)
+  }
+  return missing
+}
+
 async function applyDue(
   { name, migrations }: DatabaseOptions,
   rule: MigrationRule,
   { access, onLog }: BindingOptions,
-): Promise<void> {
+): Promise<MissingMigrations | undefined> {
   const plan = await runOperation(access, name, 'plan', { ...withoutSql(migrations!), rule })
   const { pending, isDue } = plan.isDue
     ? await runOperation(access, name, 'migrate', { ...migrations!, rule })
     : plan
-  if (pending.length === 0) return
-  const names = pending.join(', ').slice(0, 1000)
-  if (isDue) onLog({ level: 'log', text: `the database ${name} got the migrations ${names}` })
-  else onLog({ level: 'warn', text: `the database ${name} lacks the migrations ${names}: inxt db migrate` })
+  if (isDue)
+    onLog({
+      level: 'log',
+      text: `the database ${name} got the migrations ${pending.join(', ').slice(0, 1000)}`,
+    })
+  if (isDue || pending.length === 0) return undefined
+  const missing = lacking(name, pending)
+  onLog({ level: 'warn', text: `${missing.cause}: inxt db migrate` })
+  return missing
 }
 
 function failure(error: string, status = 200): BindingResponse {

@@ -99,7 +99,7 @@ export async function openFunctions(
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
       ...databaseRoutes(host, databasesOf),
-      ...trialRoute(host, { functions, pipeline, rereadSecrets: secrets.reread }),
+      ...trialRoute(host, { functions, pipeline, databasesOf, rereadSecrets: secrets.reread }),
     },
   }
 }

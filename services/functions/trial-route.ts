@@ -11,17 +11,23 @@ import { discard, noBody } from '../../edge/semantics/body.ts'
 import type { Field, Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import type { DatabasesOf } from '../key-value/sql/site-databases.ts'
+import { migrateDatabases } from './d1-binding.ts'
 import type { FunctionRunner } from './io/run-functions.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 interface TrialSources {
-  readonly functions: Pick<FunctionRunner, 'find' | 'request'>
+  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'optionsOf'>
+  readonly databasesOf: DatabasesOf
   readonly pipeline: () => Handler | undefined
   /** A secret that was set a moment ago must count. */
   readonly rereadSecrets: (label: string) => Promise<unknown>
 }
 
-export function trialRoute(host: Host, { functions, pipeline, rereadSecrets }: TrialSources): Routes {
+export function trialRoute(
+  host: Host,
+  { functions, pipeline, databasesOf, rereadSecrets }: TrialSources,
+): Routes {
   const { settings, sites, tenures, date } = host
 
   async function statusOf(label: string, root: string): Promise<number> {
@@ -66,6 +72,20 @@ export function trialRoute(host: Host, { functions, pipeline, rereadSecrets }: T
     }
   }
 
+  /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
+  async function migrate(label: string, root: string) {
+    const tenure = tenures.keyOf(label)
+    const options = await functions.optionsOf({ label, root }).catch(error => {
+      // The start page reports code that does not load.
+      if (!isFault(error, 'function/failed')) throw error
+    })
+    return migrateDatabases(options?.databases, {
+      access: databasesOf(tenure, false),
+      isPreview: false,
+      onLog: line => sites.logs.add(tenure, { at: date(), ...line }),
+    })
+  }
+
   return serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
     const label = grant.name
     requireAdmitted(host, label)
@@ -74,6 +94,14 @@ export function trialRoute(host: Host, { functions, pipeline, rereadSecrets }: T
     await rereadSecrets(label)
     // The live version is first, because the other one may use up the CPU time of the site.
     const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
+    const missingMigrations = await migrate(label, root)
+    // Commands of release 0.4.0 read only the status.
+    if (missingMigrations.length > 0)
+      return {
+        tried: { status: 503, cause: missingMigrations[0]!.cause },
+        ...(live && { live }),
+        missingMigrations,
+      }
     const tried = await pageOf(label, root)
     if (tried.status >= 500) {
       const text = `the trial of version ${root} ended with status ${tried.status}`

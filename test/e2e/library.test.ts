@@ -88,6 +88,20 @@ describe('the library', () => {
     assert.equal(await page(), 'second')
   })
 
+  test('neither a publication nor a promotion goes live without its migrations', async () => {
+    await inxt.migrateDatabase({ network, site, database: 'orders', folder: at('migrations') })
+    const migrations = { table: 'd1_migrations', files: [{ name: '2.sql', sql: 'CREATE TABLE items (a)' }] }
+    await writeWhole(
+      at('worker/_functions.json'),
+      JSON.stringify({ databases: { DB: { name: 'orders', migrations } } }),
+    )
+    const refusal = { code: 'publish/broken', message: /orders lacks the migrations 2\.sql/ }
+    await assert.rejects(inxt.publish(at('worker'), site, { network, skipTrial: true }), refusal)
+    const { cid } = await inxt.publishPreview(at('worker'), site, { network })
+    await assert.rejects(inxt.promote({ network, site, version: cid }), refusal)
+    assert.equal(await page(), 'second')
+  })
+
   test('a site follows the pins of a key until it stops', async () => {
     const { root } = await inxt.makePinningKey({ network, site })
     assert.equal((await inxt.readFollowing({ network, site })).edges[0]!.root, root)

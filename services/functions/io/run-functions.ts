@@ -185,6 +185,11 @@ export class FunctionRunner implements SiteFunctions {
     })
   }
 
+  /** Returns the options of a version, including the private ones. Faults: function/*. */
+  async optionsOf({ label, root }: FunctionVersion): Promise<Program['options']> {
+    return (await this.#programOf({ label, root, tenure: this.#sources.tenureOf(label) })).program.options
+  }
+
   /** Another edge would answer with the version that the host names. `isOnlyHere` prevents that. */
   async request(
     site: FunctionVersion,
@@ -349,7 +354,11 @@ export class FunctionRunner implements SiteFunctions {
   }
 
   /** Returns the program with its code, and the root under which the pipeline finds all its files. */
-  async #programOf({ label, tenure, root }: FunctionSite): Promise<{ program: Program; filesRoot: string }> {
+  async #programOf({
+    label,
+    tenure,
+    root,
+  }: Pick<FunctionSite, 'label' | 'tenure' | 'root'>): Promise<{ program: Program; filesRoot: string }> {
     const known = (await this.#tableOf(root, neverAborted))?.program
     if (known === undefined) throw new Fault('function/failed', `${label} has no functions`)
     if (known.options.private === undefined) return { program: known, filesRoot: root }

@@ -1,0 +1,27 @@
+// The refusal of a version whose databases lack some of its migrations.
+
+import * as v from 'valibot'
+import { Fault } from '../fault.ts'
+import type { Infer } from '../schema.ts'
+
+export const missingMigrations = v.object({ database: v.string(), cause: v.string() })
+export type MissingMigrations = Infer<typeof missingMigrations>
+
+export function lacking(database: string, names: readonly string[]): MissingMigrations {
+  return {
+    database,
+    cause: `the database ${database} lacks the migrations ${names.join(', ').slice(0, 1000)}`,
+  }
+}
+
+/** Fault publish/broken unless the list is empty. */
+export function refuseMissingMigrations(site: string, missing: readonly MissingMigrations[]): void {
+  if (missing.length === 0) return
+  const commands = missing.map(({ database }) => `\`inxt db migrate ${site} --database ${database}\``)
+  throw new Fault('publish/broken', missing.map(({ cause }) => cause).join('\n'), {
+    meaning: 'The new code expects these migrations, so the live version stays as it is.',
+    hint:
+      `Run ${commands.join(' and ')} in the project, and try again. ` +
+      'If another tool manages the schema, point migrations_dir at an empty folder.',
+  })
+}
