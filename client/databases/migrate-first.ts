@@ -115,11 +115,8 @@ async function migrateSite(
     },
   )
   if (!isFault(access)) return await run.apply(name, access, databases)
-  if (request.skipTrial && !isPreview)
-    throw new Fault(access.code, `the migrations cannot be checked: ${access.message}`, {
-      hint: 'Publish without --skip-trial, so that an edge checks them.',
-    })
-  onNote(`the migrations are left to the edges (${access.message})`)
+  const state = request.skipTrial ? 'were not checked, because the trial is skipped' : 'are left to the edges'
+  onNote(`the migrations ${state} (${access.message})`)
 }
 
 async function databasesWithMigrations({ folder, generated }: PublishRequest): Promise<DatabaseOptions[]> {

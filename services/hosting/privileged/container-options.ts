@@ -44,7 +44,7 @@ export function createOptions(definition: ContainerDefinition, place: Placement)
     `--hostname=${definition.hostName}`,
     ...(place.sharesLoopback ? [] : ['--network=none', '--no-hosts', lowPortsOption]),
     '--pull=never',
-    // Unlike Docker, Podman gives what --cap-add names to every user. Its defaults (container-podman.ts) go to root only.
+    // Podman gives what --cap-add names to every user. Its defaults (container-podman.ts) go to root only.
     ...grantedCapabilities
       .filter(name => !definition.capabilities.includes(name))
       .map(name => `--cap-drop=${name}`),
