@@ -238,6 +238,7 @@ export function addDnsKeys(key: Command): void {
     .option('--read-only', 'allow transfers only, for a secondary', false)
     .addOption(new Option('--local', 'give its secret to no edge').default(false).conflicts('edges'))
     .option(...edgesOption)
+    .option('--tsig-file <file>', 'use this TSIG key of another provider instead of a new secret')
     .option('--out <file>', 'file for the key (default: KEY.DOMAIN.key)')
     .action(async (domain, name, options) => (await keys()).keyAdd(domain, name, options))
 
@@ -289,7 +290,10 @@ function addTransfers(dns: Command): void {
   )
     .description('replace the records by the zone of a primary, and follow its changes')
     .argument(...address)
-    .requiredOption('--tsig-file <file>', 'key of `inxt key dns add` that the primary has')
+    .requiredOption(
+      '--tsig-file <file>',
+      'TSIG key of the primary, from its operator or from `inxt key dns add`',
+    )
     .option(...dropMxOption)
     .action(async (domain, server, options) => (await transfers()).primarySet(domain, server, options))
 

@@ -1,20 +1,25 @@
 // Keys that change some records of a domain, as a key file or by RFC 2136.
 
-import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { unwritten, writeNewSecret } from '../../base/io/file.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Grant } from '../../resolver/changes/change.ts'
-import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../resolver/changes/change-key.ts'
+import { tsigIdentityOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import { admissionOf, admit } from './admit-edges.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'
 import { adoptKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from './domain-keys.ts'
-import { type DomainRequest, type DomainSession, keyFileText, openDomain } from './domain-session.ts'
-import { recipientsOf, sealSecret } from './give-secrets.ts'
+import {
+  type DomainRequest,
+  type DomainSession,
+  keyFileText,
+  openDomain,
+  readTsigFile,
+} from './domain-session.ts'
+import { newGrant, requireNew } from './new-grant.ts'
 import { teamOf } from './open-zone.ts'
 import { zoneOpener } from './served-records.ts'
 
@@ -33,6 +38,8 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly isLocal?: boolean
   /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
   readonly edges?: string | undefined
+  /** A TSIG key of another provider, in BIND's format, to use instead of a new secret. */
+  readonly tsigFile?: string | undefined
   /** The file must be new. The default is `NAME.DOMAIN.key` in the working folder. */
   readonly file?: string | undefined
 }
@@ -55,8 +62,6 @@ export interface NewDnsKey extends RecordChange {
   readonly tsig: { readonly name: string; readonly algorithm: string }
 }
 
-const secretBytes = 32
-
 /** Makes a key, and writes its secret to a file. Faults: input/invalid, access/denied, net/unreachable. */
 export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey> {
   const { name, onWarning = () => {} } = request
@@ -68,20 +73,17 @@ export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey
   const { zone } = session
   await session.author()
   const scope = scopeOf(zone.log, request)
-  requireNew(zone.log, name)
+  const imported = request.tsigFile === undefined ? undefined : await readTsigFile(request.tsigFile)
   const edges = request.isLocal ? undefined : await admissionOf(session, request.edges, onWarning)
-  const recipients =
-    edges === undefined ? [] : await recipientsOf(await session.chain(), session.domain, edges)
+  const { grant, secret } = await newGrant(session, { name, ...scope }, edges, imported)
+  const tsig = tsigIdentityOf(grant, session.domain)
   const begin = await zoneOpener(session)
-  const secret = randomBytes(secretBytes)
-  tsigKeyOf({ name }, session.domain, secret)
-  const grant = { ...sealSecret(zone.log.id, keyAuthor(secret).by, secret, recipients), name, ...scope }
   const file = request.file ?? `${name}.${session.domain}.key`
-  await writeNewSecret(file, keyFileText(zone.log.id, name, secret)).catch(cause => {
+  await writeNewSecret(file, keyFileText(zone.log.id, tsig, secret)).catch(cause => {
     throw unwritten(file, cause)
   })
   const result = await changeZone(session, `add the key ${name}`, draft => {
-    requireNew(draft.log, name)
+    requireNew(draft.log, grant)
     begin(draft)
     admit(draft, edges)
     draft.extras.grant = grant
@@ -90,15 +92,7 @@ export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey
     if (error.code !== 'net/unreachable') await rm(file, { force: true })
     throw error
   })
-  const tsig = { name: `${name}.${session.domain}`, algorithm: keyAlgorithm }
   return { ...result, key: describe(grant), file, tsig }
-}
-
-function requireNew({ keys, id }: ChangeLog, name: string): void {
-  if (keys.some(key => key.name === name))
-    throw new Fault('input/invalid', `${id.domain} has a key ${name} already`, {
-      hint: 'Choose another name, or revoke it.',
-    })
 }
 
 function scopeOf(

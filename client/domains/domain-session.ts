@@ -9,7 +9,7 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { LogId } from '../../resolver/changes/change.ts'
-import { type Author, keyAuthor, keyStatement } from '../../resolver/changes/change-key.ts'
+import { type Author, keyAuthor, keyStatement, type TsigIdentity } from '../../resolver/changes/change-key.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
 import { addressesOf, type Network } from '../network-profile.ts'
@@ -95,8 +95,17 @@ export async function openDomain(request: DomainRequest): Promise<DomainSession>
 }
 
 /** Returns a file that BIND and `nsupdate` read too. The comment tells commands whose domain it is. */
-export function keyFileText({ domain, owner }: LogId, name: string, secret: Uint8Array): string {
-  return `# inxt: ${domain} of ${owner}\n${keyStatement(`${name}.${domain}`, secret)}`
+export function keyFileText({ domain, owner }: LogId, tsig: TsigIdentity, secret: Uint8Array): string {
+  return `# inxt: ${domain} of ${owner}\n${keyStatement(tsig.name, secret, tsig.algorithm)}`
+}
+
+/** Reads a key in BIND's format, from any provider. Faults: config/unreadable, config/invalid. */
+export async function readTsigFile(file: string): Promise<TsigKey> {
+  const keys = parseTsigKeys(await readTextFile(file), file)
+  if (keys.length === 1) return keys[0]!
+  throw new Fault('config/invalid', `${file} has ${keys.length} keys`, {
+    hint: 'Put the one to use into a file of its own.',
+  })
 }
 
 /** Faults: config/unreadable, config/invalid. */

@@ -8,11 +8,14 @@ import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { isMadeByEdges, type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../resolver/transfer/io/request-transfer.ts'
+import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import { admissionOf, admit } from './admit-edges.ts'
 import { askParent } from './ask-parent.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'
-import { type DomainRequest, type DomainSession, openDomain, readKeyFile } from './domain-session.ts'
+import { type DomainRequest, type DomainSession, openDomain, readTsigFile } from './domain-session.ts'
 import { admissionHint } from './give-secrets.ts'
 import { keyOctets, keysIn, requireStillValid } from './guard-domain.ts'
+import { newGrant, requireNew } from './new-grant.ts'
 import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
 
 export interface NameServerRequest extends DomainRequest {
@@ -21,7 +24,7 @@ export interface NameServerRequest extends DomainRequest {
 }
 
 export interface PrimaryRequest extends NameServerRequest {
-  /** The file of a key that may change all records. */
+  /** The file of a key that may change all records, or of a key that the primary's operator made. */
   readonly tsigFile: string
   /** The zone of the primary may lack MX records that the domain has now. */
   readonly dropMx?: boolean
@@ -108,23 +111,36 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
   await session.author()
   const { zone } = session
   const { apex } = zone.log
-  const { key } = await readKeyFile(request.tsigFile, session.domain)
+  const key = await readTsigFile(request.tsigFile)
   const { by } = keyAuthor(key.secret)
-  const { names, types, name } = requireShared(
-    zone.log,
-    zone.log.keys.find(({ id }) => id === by),
-    request.tsigFile,
-  )
+  const known = zone.log.keys.find(({ id }) => id === by)
+  const added = known === undefined ? await importKey(session, key, request.tsigFile) : undefined
+  const { names, types, name } = requireShared(zone.log, known ?? added?.grant, request.tsigFile)
   if (!names.includes('*') || !types.includes('*'))
     throw new Fault('input/invalid', `the key ${name} may not change all records, as a transfer does`)
   const sets = setsOfRecords(await requestTransfer(server, { apex, key }), apex)
   const parent = await requireValidWith(session, sets)
   if (!request.dropMx) await requireMailInZone(session.domain, await recordsOf(session), parent, sets)
   return await changeZone(session, `follow the primary ${server.address}`, draft => {
+    if (added !== undefined) {
+      requireNew(draft.log, added.grant)
+      admit(draft, added.edges)
+      draft.extras.grant = added.grant
+    }
     draft.extras.primary = { ...server, key: by }
     if (draft.log.settings.published) draft.extras.published = null
     runToEnd(draft.transfer(sets))
   })
+}
+
+async function importKey(session: DomainSession, key: TsigKey, file: string) {
+  const edges = await admissionOf(session, undefined, () => {})
+  if (edges === undefined)
+    throw new Fault('input/invalid', `${session.domain} admits no edges to the secret in ${file}`, {
+      hint: `Import the key first: inxt key dns add ${session.domain} primary --tsig-file ${file} --edges LIST`,
+    })
+  const rights = { name: `primary-${keyAuthor(key.secret).by.slice(0, 6)}`, names: ['*'], types: ['*'] }
+  return { edges, grant: (await newGrant(session, rights, edges, key)).grant }
 }
 
 /** Stops copying from the primary, and keeps its records. Faults: input/invalid, dns/bogus. */

@@ -2,10 +2,11 @@
 // Ed25519 key follows from it. So a bridge or an edge that checks a TSIG can sign the change in the name of that key.
 
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto'
+import { Fault } from '../../base/fault.ts'
 import { isSupported } from '../dnssec/algorithms.ts'
 import { type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
-import type { TsigKey } from '../transfer/tsig.ts'
-import { type Name, parseName } from '../wire/name.ts'
+import { type TsigKey, tsigAlgorithms } from '../transfer/tsig.ts'
+import { foldCase, type Name, parseName } from '../wire/name.ts'
 import type { Grant } from './change.ts'
 
 /** Signs changes, as the owner or as a key. */
@@ -50,14 +51,23 @@ function publicKeyOf(id: string): KeyObject | undefined {
 export const keyAlgorithm = 'hmac-sha256'
 
 /** Returns the statement of BIND's configuration for a TSIG key. */
-export function keyStatement(name: string, secret: Uint8Array): string {
+export function keyStatement(name: string, secret: Uint8Array, algorithm = keyAlgorithm): string {
   const base64 = Buffer.from(secret).toString('base64')
-  return `key "${name}" {\n\talgorithm ${keyAlgorithm};\n\tsecret "${base64}";\n};\n`
+  return `key "${name}" {\n\talgorithm ${algorithm};\n\tsecret "${base64}";\n};\n`
 }
 
-/** Throws Fault `name/invalid` if the name of the key does not fit below the domain. */
-export function tsigKeyOf({ name }: Pick<Grant, 'name'>, domain: string, secret: Uint8Array): TsigKey {
-  return { name: parseName(`${name}.${domain}`), algorithm: parseName(keyAlgorithm), secret }
+export type TsigIdentity = NonNullable<Grant['tsig']>
+
+export function tsigIdentityOf({ name, tsig }: Pick<Grant, 'name' | 'tsig'>, domain: string): TsigIdentity {
+  return tsig ?? { name: `${name}.${domain}`, algorithm: keyAlgorithm }
+}
+
+/** Fault name/invalid, also if the name of the key does not fit below the domain. */
+export function tsigKeyOf(identity: TsigIdentity, secret: Uint8Array): TsigKey {
+  const algorithm = parseName(identity.algorithm)
+  if (!tsigAlgorithms.has(algorithm))
+    throw new Fault('name/invalid', `${identity.algorithm} is not a TSIG algorithm`)
+  return { name: foldCase(parseName(identity.name)), algorithm, secret }
 }
 
 /** Returns the data of the DNSKEY record. It is also the id of the secret of a zone-signing key. */

@@ -85,6 +85,8 @@ const grant = v.object({
   /** A key without boxes is known to no edge. */
   boxes,
   certificate,
+  /** Name and algorithm of a key that another provider made. Other keys are NAME.DOMAIN with HMAC-SHA256. */
+  tsig: v.optional(v.object({ name: text(1024), algorithm: text(32) })),
 })
 
 const settings = {

@@ -10,7 +10,7 @@ import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { shuffle } from '../../base/random.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
-import { keyAuthor, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
+import { keyAuthor, tsigIdentityOf, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
@@ -83,8 +83,12 @@ export class ZoneSecrets {
     const keys = new Map<string, TsigKey>()
     for (const grant of log.keys) {
       const secret = this.#get(log, grant)
-      const fits = grant.name.length + log.id.domain.length < 253
-      if (secret !== undefined && fits) keys.set(grant.id, tsigKeyOf(grant, log.id.domain, secret))
+      try {
+        if (secret !== undefined) keys.set(grant.id, tsigKeyOf(tsigIdentityOf(grant, log.id.domain), secret))
+      } catch (error) {
+        // Commands refuse such a name, but the format of a change allows it.
+        if (!isFault(error)) throw error
+      }
     }
     return keys
   }

@@ -17,6 +17,7 @@ interface KeyOptions extends DnsOptions {
   readonly readOnly: boolean
   readonly local: boolean
   readonly edges?: string
+  readonly tsigFile?: string
   readonly out?: string
 }
 
@@ -29,6 +30,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
     isReadOnly: options.readOnly,
     isLocal: options.local,
     edges: options.edges,
+    tsigFile: options.tsigFile,
     file: options.out,
   })
   const terminal = resultTerminal(options)
