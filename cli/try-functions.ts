@@ -16,6 +16,7 @@ import { type FunctionProcess, startProcess } from '../services/functions/io/fun
 import { openSandboxIfPossible } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
 import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
+import { blockingFactor } from '../services/functions/pool-limits.ts'
 import type { SiteFiles } from '../services/site-files.ts'
 import { printNote, type Terminal } from './terminal.ts'
 
@@ -54,7 +55,7 @@ export async function tryFunctions(
       ['start', durationText(startMs), ''],
       ['CPU time of the start', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
       ['code', sizeText(codeBytes), sizeText(codeLimits.bytesMax)],
-      ['CPU time of a request', '', `${durationText(limit('functions.processorMs'))} on average`],
+      ['CPU time of a request', '', durationText(blockingFactor * limit('functions.processorMs'))],
       ['time until a response begins', '', durationText(limit('functions.answerMs'))],
       ['memory', '', `${limit('functions.memoryBytesMax') / mib} MB`],
     ],

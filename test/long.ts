@@ -16,6 +16,7 @@ const suites = [
   'file-stores',
   'domain-tools',
   'domain-moves',
+  'test:capacity',
   'volumes',
   'test:applications',
   'frameworks',

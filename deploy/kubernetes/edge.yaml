@@ -23,7 +23,7 @@ spec:
                 matchLabels: { app: inxt-edge }
               topologyKey: kubernetes.io/hostname
       # edge.shutdownDelayMs and http.drainMs, with a margin.
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 120
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true

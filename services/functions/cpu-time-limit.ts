@@ -1,41 +1,70 @@
-// Limits the CPU time of a process that answers many requests at once: it can be measured for the process only.
+// Tells a runaway process from a busy one. CPU time can be measured only for the process, not for each request.
 //
-// Each request adds its share, up to a reserve. Honest functions never use up the reserve; an endless loop does so
-// within a second or two, and then the process ends.
+// A busy process still answers requests, or the edge's probe. An endless loop blocks its only thread.
 
 export interface CpuLimits {
-  /** A request may use this much CPU time on average. */
-  readonly requestMs: number
-  /** A site may use at most this much CPU time at once. */
-  readonly reserveMs: number
+  /** CPU time that one request may use without yielding. */
+  readonly blockingMs: number
+  /** Timeout until a response begins. */
+  readonly answerMs: number
+  /** CPU time per second for streams and background work; Infinity without a limit. */
+  readonly streamMsPerS: number
 }
 
-export class CpuBudget {
+/** Less CPU time without an answer is not worth a probe. */
+const suspectMs = 50
+const blockedMs = 200
+/** As much as Cloudflare gives one request by default. */
+const streamBurstMs = 30_000
+
+export class CpuWatch {
   readonly #limits: CpuLimits
-  #leftMs: number
-  #usedMs: number
+  /** CPU time since the process last answered a request or a probe. */
+  #silentCpuMs = 0
+  #suspectForMs = 0
+  /** Most requests and background tasks among which `#silentCpuMs` was divided. */
+  #tasks = 1
+  /** CPU time above `streamMsPerS` since the last response. */
+  #streamMs = 0
 
-  /** `usedMs` is what the process used for its start. */
-  constructor(limits: CpuLimits, usedMs: number) {
+  constructor(limits: CpuLimits) {
     this.#limits = limits
-    this.#leftMs = limits.reserveMs
-    this.#usedMs = usedMs
   }
 
-  addRequest(): void {
-    this.#leftMs = Math.min(this.#limits.reserveMs, this.#leftMs + this.#limits.requestMs)
+  get needsProbe(): boolean {
+    return this.#silentCpuMs >= suspectMs
   }
 
-  /**
-   * `usedMs` is the total of the process. Returns what is new, and whether the limit is exceeded. Long responses and
-   * WebSockets get the share of a request for each second.
-   */
-  update(usedMs: number, elapsedMs: number): { readonly newMs: number; readonly isExceeded: boolean } {
-    const newMs = Math.max(0, usedMs - this.#usedMs)
-    const { requestMs, reserveMs } = this.#limits
-    this.#leftMs = Math.min(reserveMs, this.#leftMs + (requestMs * elapsedMs) / 1000)
-    this.#usedMs = Math.max(this.#usedMs, usedMs)
-    this.#leftMs -= newMs
-    return { newMs, isExceeded: this.#leftMs < 0 }
+  get isBlocked(): boolean {
+    return this.#suspectForMs >= blockedMs
+  }
+
+  probeAnswered(): void {
+    this.#silentCpuMs = 0
+    this.#suspectForMs = 0
+    this.#tasks = 1
+  }
+
+  requestAnswered(): void {
+    this.probeAnswered()
+    this.#streamMs = 0
+  }
+
+  /** Adds a measurement. Returns what the process did if it is a runaway. */
+  add(cpuMs: number, elapsedMs: number, tasks: number): string | undefined {
+    const { blockingMs, answerMs, streamMsPerS } = this.#limits
+    if (this.needsProbe) this.#suspectForMs += elapsedMs
+    this.#silentCpuMs += cpuMs
+    this.#tasks = Math.max(this.#tasks, tasks)
+    this.#streamMs = Math.max(0, this.#streamMs + cpuMs - (streamMsPerS * Math.max(1, elapsedMs)) / 1000)
+    if (this.#streamMs > Math.max(streamBurstMs, blockingMs))
+      return `kept using more than ${streamMsPerS} ms of CPU time per second without a new request`
+    if (!this.isBlocked) return undefined
+    if (this.#silentCpuMs > blockingMs * this.#tasks)
+      return `used more than ${blockingMs} ms of CPU time for one request without yielding`
+    // On a busy machine, a loop takes minutes to reach its limit. By now all its requests have timed out.
+    if (cpuMs > 0 && this.#suspectForMs > Math.max(answerMs, blockingMs))
+      return `used CPU time for ${answerMs} ms without answering`
+    return undefined
   }
 }

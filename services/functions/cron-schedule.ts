@@ -33,8 +33,10 @@ export function runSchedules(options: ScheduleOptions): () => void {
   const { clock, date, sites, cronsOf, claim, run, onError } = options
   const runDue = async (label: string, at: number): Promise<void> => {
     if (hasStopped) return
-    for (const cron of await cronsOf(label))
+    const runOne = async (cron: string): Promise<void> => {
       if (parseCron(cron).match(new Date(at)) && (await claim(label, cron, at))) await run(label, cron, at)
+    }
+    for (const cron of await cronsOf(label)) await runOne(cron).catch(error => onError(label, error))
   }
   let hasStopped = false
   let cancel = (): void => {}

@@ -1,6 +1,7 @@
 // The first module of a function's process, as source text. It calls the modules of the site that the edge names in
 // `request.cf`.
 
+import { backgroundModuleName } from './io/background-work.ts'
 import { namesModuleName } from './io/request-names.ts'
 import type { Program } from './load-program.ts'
 
@@ -10,7 +11,9 @@ export const errorField = 'inxt-function-error'
 export function entryModule(program: Program): string {
   const { worker } = program.routes
   const entry = worker === undefined ? folderEntry(program) : workerEntry(worker, program.options)
-  return `import { named } from '${namesModuleName}'\n${entry}`
+  return `import { named } from '${namesModuleName}'
+import { withProbe } from '${backgroundModuleName}'
+${entry}`
 }
 
 /**
@@ -42,7 +45,7 @@ function workerEntry(worker: string, { crons }: Program['options']): string {
   return `import * as worker from ${name}
 export * from ${name}${common}
 export default {
-  fetch: named(async (request, env, ctx) => {
+  fetch: withProbe(named(async (request, env, ctx) => {
     const schedule = ${crons.length > 0 ? 'request.cf?.schedule' : undefined}
     try {
       const main = handlersOf(worker.default, env, ctx)
@@ -53,7 +56,7 @@ export default {
     } catch (error) {
       return failed(error)
     }
-  }),
+  })),
 }
 `
 }
@@ -142,7 +145,7 @@ async function answer(request, env, ctx) {
   })
 }
 export default {
-  fetch: named((request, env, ctx) => answer(request, env, ctx).catch(failed)),
+  fetch: withProbe(named((request, env, ctx) => answer(request, env, ctx).catch(failed))),
 }
 `
 }

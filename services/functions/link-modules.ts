@@ -3,6 +3,7 @@
 // workerd cannot use TLS through a proxy, so the edge does it (io/tcp-tunnels.ts). These modules replace `startTls`,
 // and the two functions that connect with TLS at once.
 
+import { workersModuleName } from './io/background-work.ts'
 import type { Program } from './load-program.ts'
 import { depthField } from './site-calls.ts'
 
@@ -29,16 +30,26 @@ export function linkModules({ options, modules }: Program, entry: string, tlsMar
 }
 
 /** The name of a built-in module cannot be taken over, so its imports are changed. */
-export function withOwnSockets(path: string, code: Uint8Array): Uint8Array {
-  if (!/\.m?[jt]s$/.test(path) || !asBuffer(code).includes(builtInSockets)) return code
-  const own = `"${'../'.repeat(path.split('/').length - 1) || './'}${socketsModule}"`
-  const imports = /(?<=\b(?:from|import ?\()\s{0,20})["']cloudflare:sockets["']/g
+export function withOwnModules(path: string, code: Uint8Array): Uint8Array {
+  if (!/\.m?[jt]s$/.test(path)) return code
+  const top = '../'.repeat(path.split('/').length - 1) || './'
+  const withSockets = replaceImports(code, builtInSockets, top + socketsModule)
+  return replaceImports(withSockets, 'cloudflare:workers', top + workersModuleName)
+}
+
+function replaceImports(code: Uint8Array, builtIn: string, own: string): Uint8Array {
+  if (!asBuffer(code).includes(builtIn)) return code
+  // The quotes stay, because the text may be part of a string, such as an error message with an example.
+  const imports = new RegExp(
+    String.raw`(?<=\b(?:from|import ?\()\s{0,20}["'\x60])${builtIn}(?=["'\x60])`,
+    'g',
+  )
   const parts: Uint8Array[] = []
   const bytes = asBuffer(code)
   let copied = 0
   // Only the surroundings are decoded, because a module has up to 10 MB.
-  for (let at = bytes.indexOf(builtInSockets); at >= 0; at = bytes.indexOf(builtInSockets, copied)) {
-    const [from, to] = [Math.max(copied, at - 32), at + builtInSockets.length + 1]
+  for (let at = bytes.indexOf(builtIn); at >= 0; at = bytes.indexOf(builtIn, copied)) {
+    const [from, to] = [Math.max(copied, at - 32), at + builtIn.length + 1]
     const changed = bytes.toString('latin1', from, to).replace(imports, own)
     parts.push(bytes.subarray(copied, from), Buffer.from(changed, 'latin1'))
     copied = to

@@ -1,25 +1,27 @@
-// The memory limit of a function's process. The operator limits what the code of a site may use; the runtime needs some
-// memory beside that.
+// The memory limit of a function's process. Above it, new requests wait, because concurrent requests and garbage
+// exceed it for a moment in ordinary use. Only a process far above it is a runaway.
 
 import { Fault } from '../../base/fault.ts'
 
 export interface MemoryLimits {
   readonly memoryBytesMax: number
-  /** The runtime needs this much memory in addition. */
+  /** Memory of the runtime itself, which does not count. */
   readonly runtimeBytes: number
 }
 
-/** Returns a fault if a process of the site `label` uses more than its limit. */
-export function exceededMemory(label: string, usedBytes: number, limits: MemoryLimits): Fault | undefined {
-  return usedBytes > limits.memoryBytesMax + limits.runtimeBytes ? outOfMemory(label, limits) : undefined
+export const runawayFactor = 4
+
+/** Returns the use of a process as a multiple of its limit. */
+export function memoryLoad(usedBytes: number, limits: MemoryLimits): number {
+  return (usedBytes - limits.runtimeBytes) / limits.memoryBytesMax
 }
 
-/** Returns a fault if `text`, the last error of a process, says that V8's heap was full. */
-export function endedForMemory(label: string, text: string, limits: MemoryLimits): Fault | undefined {
-  return /heap/i.test(text) ? outOfMemory(label, limits) : undefined
+/** Whether `text`, the last error of a process, is V8's report of a full heap. */
+export function isHeapError(text: string): boolean {
+  return /heap/i.test(text)
 }
 
-function outOfMemory(label: string, { memoryBytesMax }: MemoryLimits): Fault {
+export function outOfMemory(label: string, { memoryBytesMax }: MemoryLimits): Fault {
   const mb = Math.round(memoryBytesMax / 1024 ** 2)
   return new Fault('function/limited', `${label} used more memory than its limit of ${mb} MB`)
 }

@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ProcessMemory } from '../process-memory.ts'
 import { TestClock } from '../testing-clock.ts'
+import type { FunctionSite } from './function-site.ts'
 import { noSecrets } from './options-file.ts'
-import { type FunctionSite, type PoolLimits, ProcessPool } from './process-pool.ts'
+import { type PoolLimits, ProcessPool } from './process-pool.ts'
 
 const usual: PoolLimits = {
   processesMax: 4,
@@ -12,27 +14,38 @@ const usual: PoolLimits = {
   idleMs: 60_000,
   memoryBytesMax: 100,
   runtimeBytes: 0,
-  requestMs: 10,
-  reserveMs: 200,
+  startBytes: 100,
+  blockingMs: 1000,
+  answerMs: 30_000,
+  streamMsPerS: Infinity,
+  hasShares: false,
 }
 
-function pool(limits: Partial<PoolLimits> = {}) {
+/** The machine's reserve is a fifth of `totalBytes`. */
+function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   const clock = new TestClock()
   const started: string[] = []
   const ended: string[] = []
   const priorities: string[] = []
-  const usage = { cpuMs: 0, memoryBytes: 1 }
+  const logged: string[] = []
+  const usage = { cpuMs: 0, memoryBytes: 100 }
+  const code = { yields: true, tasks: 0 }
   const used: number[] = []
+  const freeBytes = (): number => totalBytes - usage.memoryBytes * (started.length - ended.length)
   const processes = new ProcessPool({
     clock,
+    memory: new ProcessMemory(clock, () => ({ totalBytes, freeBytes: freeBytes() })),
     limits: { ...usual, ...limits },
     onUsage: (_, { cpuMs }) => void used.push(cpuMs),
+    onRefusal() {},
+    onLog: (_, text) => void logged.push(text),
     async start({ label, root }) {
       started.push(`${label} ${root}`)
       const end = Promise.withResolvers<string>()
       return {
         usage: () => ({ ...usage }),
         setBusy: isBusy => void priorities.push(isBusy ? 'low' : 'normal'),
+        probe: async () => (code.yields ? { count: code.tasks, requests: ['POST /order'] } : undefined),
         ended: end.promise,
         end() {
           ended.push(`${label} ${root}`)
@@ -42,7 +55,22 @@ function pool(limits: Partial<PoolLimits> = {}) {
     },
   })
   const acquire = async (site: FunctionSite, client = '192.0.2.1') => processes.acquire(site, client)
-  return { clock, started, ended, priorities, usage, used, acquire }
+  const stream = async (site: FunctionSite) => {
+    const lease = await acquire(site)
+    lease.answered()
+    return lease
+  }
+  const visit = async (site: FunctionSite) => (await stream(site)).release()
+  const compute = async (ms: number, share = 1): Promise<void> => {
+    for (let passed = 0; passed < ms; passed += 100) {
+      usage.cpuMs += 100 * share
+      await clock.pass(100)
+    }
+  }
+  const isRefused = (site: FunctionSite, why: RegExp) =>
+    Promise.all([assert.rejects(acquire(site), why), clock.pass(6000)])
+  const actions = { acquire, stream, visit, compute, isRefused, close: () => processes.close() }
+  return { clock, started, ended, priorities, logged, usage, code, used, ...actions }
 }
 
 const site = (label: string, owner = label, root = '1'): FunctionSite => ({
@@ -68,33 +96,103 @@ test('one process answers all requests of a version, and ends when idle or repla
   assert.deepEqual(ended, ['a 1', 'a 2'])
 })
 
-test('a process over its limit ends, the request learns why, and the site pauses longer each time', async () => {
-  const { clock, usage, acquire, used } = pool()
+test('among strangers a runaway ends, its request learns why, and the site pauses longer each time', async () => {
+  const { clock, code, acquire, visit, compute, used } = pool({ hasShares: true })
+  code.yields = false
   for (const pauseMs of [1000, 2000, 4000]) {
+    await clock.pass(600)
     const lease = await acquire(site('a'))
-    await clock.pass(100)
-    usage.cpuMs += 250
-    await clock.pass(200)
-    assert.match((await lease.failure()).message, /a used more than 200 ms of CPU time at once/)
+    await compute(1200)
+    assert.match((await lease.failure()).message, /a used more than 1000 ms of CPU time/)
     lease.release()
-    await assert.rejects(acquire(site('a')), { code: 'function/limited' })
-    ;(await acquire(site('b'))).release()
+    await visit(site(`other${pauseMs}`))
     await clock.pass(pauseMs - 500)
     await assert.rejects(acquire(site('a')), { code: 'function/limited' })
-    await clock.pass(600)
   }
-  assert(used.includes(250))
-  usage.cpuMs += 250
-  const last = await acquire(site('a'))
-  usage.cpuMs += 250
-  await clock.pass(200)
-  last.release()
-  ;(await acquire(site('a', 'a', 'corrected'))).release()
-  const lease = await acquire(site('c'))
-  usage.memoryBytes = 101
-  await clock.pass(1200)
-  assert.match((await lease.failure()).message, /more memory/)
+  assert(used.includes(100))
+  await visit(site('a', 'a', 'corrected'))
 })
+
+test('requests that arrive during an endless loop get the next process, also on a busy machine', async () => {
+  for (const share of [1, 0.02]) {
+    const { code, acquire, compute, logged } = pool()
+    code.yields = false
+    const loop = await acquire(site('a'))
+    await compute(400 / share, share)
+    const reader = acquire(site('a'))
+    await compute(share === 1 ? 800 : 14_000, share)
+    assert.notEqual((await reader).running, loop.running)
+    assert.match(logged.join('\n'), /CPU time.*\n.*waitUntil\(\) work were cut off/)
+  }
+})
+
+test('a burst of expensive requests ends nothing, even if all compute before the first answers', async () => {
+  const { code, acquire, compute, ended } = pool({ hasShares: true, streamMsPerS: 50 })
+  code.yields = false
+  for (let round = 0; round < 10; round++) {
+    const leases = await Promise.all(Array.from({ length: 6 }, () => acquire(site('a'))))
+    await compute(6 * 800)
+    for (const lease of leases) {
+      lease.answered()
+      lease.release()
+    }
+  }
+  assert.deepEqual(ended, [])
+})
+
+test('a stream may compute without end only where its CPU time has no limit', async () => {
+  for (const streamMsPerS of [Infinity, 50]) {
+    const { stream, compute, ended } = pool({ streamMsPerS })
+    await stream(site('a'))
+    await compute(40_000)
+    assert.equal(ended.length, streamMsPerS === 50 ? 1 : 0)
+  }
+})
+
+test('above the memory limit requests slow down and then get a new process; far above it, it ends', async () => {
+  const { clock, usage, acquire, visit, started, ended } = pool()
+  const reader = await acquire(site('a'))
+  usage.memoryBytes = 300
+  await clock.pass(100)
+  let admitted = 0
+  for (let i = 0; i < 4; i++) void acquire(site('a')).then(() => admitted++)
+  await clock.pass(250)
+  assert.equal(admitted, 2)
+  await clock.pass(11_000)
+  await visit(site('a'))
+  assert.deepEqual([admitted, started.length, ended], [4, 2, []])
+  usage.memoryBytes = 401
+  await clock.pass(100)
+  assert.match((await reader.failure()).message, /more memory/)
+})
+
+const endings: Record<string, (given: ReturnType<typeof pool>) => Promise<unknown>> = {
+  idleness: async () => {},
+  'a publication': ({ stream }) => stream(site('a', 'a', '2')),
+  'a new secret': ({ stream }) => stream({ ...site('a'), secrets: { version: '2', values: {} } }),
+  'another site': ({ stream }) => assert.rejects(stream(site('b')), /1 sites already/),
+  'a shutdown': ({ close }) => close(),
+}
+for (const [cause, begin] of Object.entries(endings))
+  test(`${cause} leaves background work 30 s, and the log names what is cut off`, async () => {
+    for (const finishes of [true, false]) {
+      const given = pool({ processesMax: 1, idleMs: 1000 })
+      const { clock, code, ended, logged, visit } = given
+      code.tasks = 2
+      await visit(site('a'))
+      const begun = begin(given)
+      await clock.pass(29_000)
+      assert.equal(ended.length, 0)
+      if (finishes) code.tasks = 0
+      await clock.pass(finishes ? 200 : 1200)
+      await begun
+      assert.deepEqual(ended, ['a 1'])
+      assert.deepEqual(
+        logged.filter(line => line.includes('cut off')),
+        finishes ? [] : ['2 waitUntil() tasks were cut off after more than 30 s: POST /order'],
+      )
+    }
+  })
 
 test('a busy process gives way to others, soon after the request that makes it busy', async () => {
   const { clock, usage, priorities, acquire } = pool()
@@ -110,9 +208,9 @@ test('a busy process gives way to others, soon after the request that makes it b
 })
 
 test('many short requests use a core without giving way', async () => {
-  const { clock, usage, priorities, acquire } = pool()
+  const { clock, usage, priorities, visit } = pool()
   for (let i = 0; i < 5; i++) {
-    for (let request = 0; request < 200; request++) (await acquire(site('a'))).release()
+    for (let request = 0; request < 200; request++) await visit(site('a'))
     usage.cpuMs += 95
     await clock.pass(100)
   }
@@ -129,23 +227,44 @@ test('CPU time that requests brought with them is no excess', async () => {
   assert.deepEqual(ended, [])
 })
 
-test('requests of a site and processes of an owner are limited; idle processes give way', async () => {
-  const { acquire, ended, clock } = pool()
-  const acquireAs = (client: string) => acquire(site('a', 'ann'), client)
-  const leases = await Promise.all(Array.from({ length: 6 }, () => acquireAs('192.0.2.1')))
-  const late = [acquireAs('192.0.2.1'), acquireAs('192.0.2.1')]
-  leases.shift()!.release()
-  leases.push(await late[0]!)
-  leases.push(await acquireAs('192.0.2.2'))
-  const refused = assert.rejects(late[1]!, /8 requests at once, which all clients share/)
-  await clock.pass(6000)
-  await refused
-  await assert.rejects(acquire(site('b', 'ann')), /of this owner/)
-  for (const lease of leases) lease.release()
-  ;(await acquire(site('b', 'ann'))).release()
-  await Promise.resolve()
-  assert.deepEqual(ended, ['a 1'])
-  for (const name of ['x', 'y', 'z']) await acquire(site(name))
-  await acquire(site('last'))
-  await assert.rejects(acquire(site('more')), /4 sites already/)
+test('clients share the slots of a site, and open streams take none', async () => {
+  const { acquire, stream, clock } = pool()
+  for (let i = 0; i < 100; i++) await stream(site('a'))
+  const leases = await Promise.all(Array.from({ length: 6 }, () => acquire(site('a'))))
+  const late = [acquire(site('a')), acquire(site('a'))]
+  leases[0]!.release()
+  await late[0]
+  await acquire(site('a'), '192.0.2.2')
+  await Promise.all([
+    assert.rejects(late[1]!, /8 requests at once, which all clients share/),
+    clock.pass(31_000),
+  ])
+  await assert.rejects(async () => {
+    for (let i = 0; i < 256; i++) (await acquire(site('b'))).answered()
+  }, /256 open requests/)
 })
+
+test('one member of a team may fill the memory; then only idle processes give way', async () => {
+  const { stream, isRefused, clock, ended } = pool({ processesMax: 1000 }, 3750)
+  const streams = await Promise.all(Array.from({ length: 30 }, (_, i) => stream(site(`s${i}`, 'ann'))))
+  await clock.pass(100)
+  await isRefused(site('more', 'ann'), /memory are in use/)
+  streams[7]!.release()
+  await Promise.all([stream(site('more', 'ann')), clock.pass(1000)])
+  await stream(site('s0', 'ann', 'next version'))
+  assert.deepEqual(ended, ['s7 1'])
+})
+
+for (const [resource, processesMax, totalBytes] of [
+  ['processes', 8, 100_000],
+  ['memory', 1000, 1000],
+] as const)
+  test(`among strangers, an owner leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
+    const { stream, visit, isRefused, clock } = pool({ hasShares: true, processesMax }, totalBytes)
+    const soon = (request: Promise<unknown>) => Promise.all([request, clock.pass(500)])
+    for (let i = 0; i < 20; i++) await soon(visit(site(`idle${i}`, 'ann')))
+    for (let i = 0; i < 6; i++) await soon(stream(site(`s${i}`, 'ann')))
+    await isRefused(site('more', 'ann'), /of this owner/)
+    for (const name of ['x', 'y']) await soon(stream(site(name)))
+    await isRefused(site('last'), /8 sites already|memory are in use/)
+  })

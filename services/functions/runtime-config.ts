@@ -5,8 +5,14 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import { entryModule } from './entry-module.ts'
+import {
+  backgroundModule,
+  backgroundModuleName,
+  workersModule,
+  workersModuleName,
+} from './io/background-work.ts'
 import { namesModule, namesModuleName, withNamesFlag } from './io/request-names.ts'
-import { linkModules, withOwnSockets } from './link-modules.ts'
+import { linkModules, withOwnModules } from './link-modules.ts'
 import type { Program } from './load-program.ts'
 
 /** This field names the member of `Bindings` that a request of the process belongs to. */
@@ -27,6 +33,8 @@ export interface RuntimeOptions {
   readonly compatibilityDate: string
 }
 
+/** V8 would derive it from the heap limit, which is far above the usual use. */
+const semiSpaceMb = 4
 const ownBindings = ['(name = "KV", kvNamespace = "kv")', '(name = "ASSETS", service = "assets")']
 
 export const databaseBinding = (name: string): `d1:${string}` => `d1:${name}`
@@ -55,7 +63,9 @@ export function runtimeInput(program: Program, options: RuntimeOptions): Runtime
   for (const [name, text] of linkModules(program, 'inxt-entry.js', options.tlsMarker)) add(name, utf8(text))
   add('inxt-entry.js', utf8(entryModule(program)))
   add(namesModuleName, utf8(namesModule))
-  for (const [path, bytes] of program.modules) add(path, withOwnSockets(path, bytes))
+  add(backgroundModuleName, utf8(backgroundModule))
+  add(workersModuleName, utf8(workersModule))
+  for (const [path, bytes] of program.modules) add(path, withOwnModules(path, bytes))
   return { config: utf8(configText(program, modules, options)), code: files }
 }
 
@@ -108,7 +118,7 @@ const config :Workerd.Config = (
     http = (forwardedProtoHeader = "X-Forwarded-Proto", cfBlobHeader = "${routeField}"),
     service = "site",
   )],
-  v8Flags = ["--max-heap-size=${heapMb}"],
+  v8Flags = ["--max-old-space-size=${heapMb}", "--max-semi-space-size=${semiSpaceMb}"],
   logging = (structuredLogging = true),
 );
 `

@@ -7,7 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
 import type { ServiceTarget } from '../../edge/sites/link-options.ts'
 import type { Binding } from './binding-messages.ts'
-import type { FunctionSite } from './process-pool.ts'
+import type { FunctionSite } from './function-site.ts'
 import { type Pipeline, sendToPipeline } from './site-assets.ts'
 
 export const callField = 'inxt-call'

@@ -26,7 +26,10 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
   after(() => stack.disposeAsync())
 
   /** Serves a folder and returns its URL. */
-  async function serve(folder: string): Promise<string> {
+  async function serve(
+    folder: string,
+    options: Partial<Parameters<typeof openFolder>[0]> = {},
+  ): Promise<string> {
     const meter = createMeter()
     const values = {
       'functions.memoryBytesMax': 2 ** 25,
@@ -34,7 +37,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       'origin.ports': '1-65535',
     }
     const settings = settingsFrom([{ source: 'test', values }])
-    const { handler } = await openFolder({ folder, settings, meter, log: silentLog, stack })
+    const { handler } = await openFolder({ folder, settings, meter, log: silentLog, stack, ...options })
     const server = await serveHttp({ address: '127.0.0.1', port: 0, ingress: handler, log: silentLog, meter })
     stack.defer(() => server.close(0))
     return `http://127.0.0.1:${server.port}`
@@ -217,6 +220,45 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     await until('a new process', 60_000, isFine)
   })
 
+  test('a server finishes the work of both forms of waitUntil before it stops', async () => {
+    const folder = await folderOf({
+      '_functions.json': '{}',
+      'functions/api/[form].js': `import { env, waitUntil } from 'cloudflare:workers'
+        export function onRequest(context) {
+          const { form } = context.params
+          const work = scheduler.wait(500).then(() => env.KV.put('a', form)).then(() => console.log(form))
+          ;(form === 'import' ? waitUntil : context.waitUntil)(work)
+          return new Response('accepted')
+        }`,
+    })
+    for (const form of ['context', 'import']) {
+      const lines: string[] = []
+      await using own = new AsyncDisposableStack()
+      const url = await serve(folder, { stack: own, onFunctionLog: ({ text }) => void lines.push(text) })
+      assert.equal(await textAt(`${url}/api/${form}`), '200 accepted')
+      await own.disposeAsync()
+      assert.deepEqual(lines, [form])
+    }
+  })
+
+  test('a burst above the limits of CPU time and memory is answered by one process', async () => {
+    const url = await siteOf({
+      '_functions.json': '{ "compatibilityFlags": ["nodejs_compat"] }',
+      '_worker.js': `import { scryptSync } from 'node:crypto'
+        let id
+        export default { async fetch() {
+          const table = new Uint8Array(8e6).fill(1)
+          await scheduler.wait(300)
+          scryptSync('password', table.subarray(0, 16), 64)
+          return new Response(id ??= crypto.randomUUID())
+        } }`,
+    })
+    const first = await textAt(url)
+    assert.match(first, /^200 /)
+    for (const text of await Promise.all(Array.from({ length: 12 }, () => textAt(url))))
+      assert.equal(text, first)
+  })
+
   /** A server of the test that nobody may reach. Returns its port and the number of connections so far. */
   async function privateServer(): Promise<{ port: number; connections: () => number }> {
     let connections = 0
@@ -233,7 +275,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       '_functions.json': '{}',
       'functions/fine.js': 'export default () => new Response("fine")',
     })
-    const url = await siteOf({
+    const folder = await folderOf({
       '_functions.json': '{ "compatibilityFlags": ["nodejs_compat"] }',
       'functions/files.js': `import { readFileSync } from 'node:fs'
         export default () => new Response(readFileSync('/config.capnp'))`,
@@ -253,12 +295,15 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
         pull(controller) { controller.enqueue(new Uint8Array(1e6)) },
       }))`,
     })
+    const url = await serve(folder)
     for (const path of ['files', 'socket', 'processes'])
       assert.match(await textAt(`${url}/${path}`), /^500 /, path)
     const { body } = await fetch(`${url}/endless`)
     const reader = body!.getReader()
     await reader.read()
-    const timers = textAt(`${url}/timers`)
+    // Timers yield, so the timeout of their request stops them.
+    const settings = settingsFrom([{ source: 'test', values: { 'functions.answerMs': 500 } }])
+    const timers = textAt(`${await serve(folder, { settings })}/timers`)
     assert.equal(await textAt(`${neighbour}/fine`), '200 fine')
     assert.match(await timers, /^503 /)
     assert.equal(connections(), 0)

@@ -10,6 +10,7 @@ import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
+import { backgroundMs } from '../../../services/functions/supervised-process.ts'
 import { dashboardOfEdge } from '../../dashboard/edge-dashboard.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
@@ -51,7 +52,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
     const why = await stopped
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']
-    const withinMs = handoverMsMax + leaveMs + node.settings['http.drainMs'] + closeMs
+    const withinMs = handoverMsMax + leaveMs + node.settings['http.drainMs'] + backgroundMs + closeMs
     log.info({ why, leaveMs, withinMs }, 'the edge shuts down; another signal skips the delay')
     realClock.after(withinMs, () => {
       log.error('the edge did not shut down in time: it ends now')

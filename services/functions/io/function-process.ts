@@ -33,8 +33,8 @@ export interface FunctionProcess {
   readonly origin: { readonly url: string; readonly socketPath?: string }
   /** Returns undefined if the process has ended. */
   usage(): ProcessUsage | undefined
-  /** A busy process has a lower priority than the edge itself and the functions of others. */
-  setBusy(isBusy: boolean): void
+  /** Sets its niceness relative to the edge (sched(7)). */
+  setNiceness(niceness: number): void
   /** Resolves when the process has ended for any reason, to its last error. */
   readonly ended: Promise<string>
   end(): void
@@ -59,8 +59,6 @@ const filterFile = 'system-calls'
 const configFile = 'config.capnp'
 const unmeasured: ProcessUsage = { cpuMs: 0, memoryBytes: 0 }
 const folderStart = 'inxt-function-'
-/** A process that uses much CPU time gets this niceness, relative to the edge (sched(7)). */
-const busyNiceness = 15
 const startMsMax = 60_000
 const checkMs = 100
 /** The last lines of an error explain it. */
@@ -112,6 +110,8 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
   const port = await whenListening(started, options.startCpuMs, note, ended)
   const pid = await started.pid
   setRelativePriority(pid, 0)
+  // If the machine runs out of memory, the kernel should kill this process, not the edge (proc_pid_oom_score_adj(5)).
+  await writeFile(`/proc/${pid}/oom_score_adj`, '1000').catch(() => {})
   // The file contains secrets, and the runtime has read it.
   await rm(join(folder, configFile), { force: true }).catch(() => {})
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
@@ -120,7 +120,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
       ? { url: 'http://function', socketPath: join(sockets, 'site') }
       : { url: `http://127.0.0.1:${port}` },
     usage: () => usageOf(pid) ?? (sandbox === undefined && isRunning() ? unmeasured : undefined),
-    setBusy: isBusy => setRelativePriority(pid, isBusy ? busyNiceness : 0),
+    setNiceness: niceness => setRelativePriority(pid, niceness),
     ended,
     end: () => void child.kill('SIGKILL'),
   }
@@ -140,6 +140,8 @@ async function spawnIn(sandbox: Sandbox, folder: string, config: Uint8Array): Pr
   await using filter = await open(join(folder, filterFile))
   const child = spawn(...bubblewrap(['--json-status-fd', '4', ...words]), {
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', filter.fd, 'pipe'],
+    // Ctrl-C signals the whole process group, and would end background work. The sandbox still dies with the edge.
+    detached: true,
   })
   // A process that ends before it has read this says why.
   const input = (child.stdio as readonly unknown[])[6] as Writable
@@ -247,7 +249,8 @@ async function awaitLimit(pid: Promise<number>, cpuMs: number, done: AbortSignal
 }
 
 /** Matches the stack lines of our own modules, and the folder in all other lines. */
-const notOfSite = /\n +at [^\n]*inxt-(entry|request-names|links|env|sockets)\.js[^\n]*|file:\/\/\/bundle\//g
+const notOfSite =
+  /\n +at [^\n]*inxt-(entry|background|request-names|links|env|sockets)\.js[^\n]*|file:\/\/\/bundle\//g
 
 /** workerd writes one JSON object a line; what V8 prints before it gives up is plain text. */
 function logLine(text: string): LogLine {

@@ -9,9 +9,11 @@ import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
+import { measureMemory } from '../../io/free-memory.ts'
 import { localFileOf, openLocalDatabases } from '../../key-value/io/local-databases.ts'
 import { openSqliteStore } from '../../key-value/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../key-value/replicated-values.ts'
+import { ProcessMemory } from '../../process-memory.ts'
 import { siteFiles } from '../../site-files.ts'
 import { noSecrets, type SecretValues } from '../options-file.ts'
 import { scheduleStore } from '../schedule-store.ts'
@@ -60,6 +62,8 @@ export async function openLocalFunctions(
       if (block !== undefined) return block
       throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
     }),
+    memory: new ProcessMemory(realClock, measureMemory),
+    isPrivateNetwork: true,
     ownerOf: () => self,
     tenureOf: label => label,
     objectsOf: openLocalObjects(context, values),

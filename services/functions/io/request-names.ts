@@ -16,12 +16,16 @@ export const namesModuleName = 'inxt-request-names.js'
 /** It must run before the modules of the site, which may keep the functions of `console`. */
 export const namesModule = `import { AsyncLocalStorage } from 'node:async_hooks'
 const current = new AsyncLocalStorage()
-function nameOf(request) {
+function describe(request) {
   const cron = request.cf?.schedule?.cron
   const text = cron ? 'schedule ' + cron : request.method + ' ' + new URL(request.url).pathname
+  return text.slice(0, ${lengthMax})
+}
+export const currentRequest = () => current.getStore() && describe(current.getStore().request)
+function nameOf(request) {
   const id = crypto.randomUUID().slice(0, 8)
   // The first argument of console.log is a format, in which % has a meaning. No path has < or >.
-  return '${mark}' + id + text.slice(0, ${lengthMax}).replaceAll('%', '<') + '>'
+  return '${mark}' + id + describe(request).replaceAll('%', '<') + '>'
 }
 for (const level of ['debug', 'error', 'info', 'log', 'warn']) {
   const print = console[level].bind(console)

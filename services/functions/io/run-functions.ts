@@ -26,26 +26,32 @@ import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
 import { databaseBindings } from '../d1-binding.ts'
 import { errorField } from '../entry-module.ts'
+import type { FunctionSite } from '../function-site.ts'
 import { keysBelow, keyValueBinding } from '../key-value-binding.ts'
 import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
+import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
 import { bucketBinding } from '../objects/bucket-binding.ts'
 import type { SecretValues } from '../options-file.ts'
 import { createOutbound } from '../outbound-fetch.ts'
+import { poolLimits } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
-import { type FunctionSite, ProcessPool } from '../process-pool.ts'
+import { ProcessPool } from '../process-pool.ts'
 import { requestProperties } from '../request-properties.ts'
 import { keysBinding, linkBinding, routeField } from '../runtime-config.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
 import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import { type CallOptions, callField, depthField, SiteCalls, withCallFields } from '../site-calls.ts'
+import type { PooledProcess } from '../supervised-process.ts'
+import { probeProcess } from './background-work.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
-import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
+import { type LogLine, removeLeftovers, startProcess } from './function-process.ts'
 import { installRuntime, openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 
-export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack'> {
+export interface FunctionSources
+  extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack' | 'memory' | 'isPrivateNetwork'> {
   readonly files: SiteFiles
   readonly ownerOf: (label: string) => string
   /** Returns the key of the present owner's data (services/tenures.ts). */
@@ -84,18 +90,17 @@ export interface FunctionUsage {
   readonly amount: number
 }
 
-type Process = FunctionProcess & { readonly client: Origin }
+type Process = PooledProcess & { readonly client: Origin }
 
 /** Limits for the loaded programs: their memory, and the number of versions, with or without functions. */
-const programBytesMax = 64 * 1024 * 1024
+const programBytesMin = 64 * 1024 * 1024
+const programMemoryShare = 0.1
 const versionsMax = 20_000
 const cachedBytesMax = 32 * 1024 * 1024
 /** A process ends within this time after its connection has broken. */
 const endedMs = 1000
-/** A site may use the CPU time of this many requests at once. */
-const reserveRequests = 20
-/** workerd takes 61 MB of resident memory without any code. */
-const runtimeBytes = 96 * 1024 * 1024
+/** Niceness of a process that fills a core, relative to the edge. */
+const busyNiceness = { team: 3, strangers: 15 }
 /** Programs written for Cloudflare read the visitor's address from this field. */
 const clientField = 'cf-connecting-ip'
 const countryField = 'cf-ipcountry'
@@ -106,10 +111,7 @@ const neverAborted = { signal: new AbortController().signal }
 
 export class FunctionRunner implements SiteFunctions {
   readonly #sources: FunctionSources
-  readonly #tables = new LRUCache<string, ProgramTable | 'none'>({
-    max: versionsMax,
-    maxSize: programBytesMax,
-  })
+  readonly #tables: LRUCache<string, ProgramTable | 'none'>
   readonly #responses = createResponseCache(cachedBytesMax)
   readonly #pipeline: Pipeline = { handler: undefined, now: Date.now }
   readonly #private: PrivateVersions
@@ -121,6 +123,10 @@ export class FunctionRunner implements SiteFunctions {
   constructor(sources: FunctionSources) {
     const { settings, stack, schedules, log, use, onLog, tenureOf } = sources
     this.#sources = sources
+    const teamBytes = sources.isPrivateNetwork
+      ? Math.round(programMemoryShare * sources.memory.usableBytes)
+      : 0
+    this.#tables = new LRUCache({ max: versionsMax, maxSize: Math.max(programBytesMin, teamBytes) })
     this.#private = new PrivateVersions(sources.files, sources.codeKeyOf)
     this.#calls = new SiteCalls({
       pipeline: this.#pipeline,
@@ -132,16 +138,11 @@ export class FunctionRunner implements SiteFunctions {
     this.#pool = new ProcessPool({
       start: site => this.#start(site),
       clock: { ...realClock, now: oncePerTurn(realClock.now) },
-      limits: {
-        processesMax: settings['functions.processesMax'],
-        requestsMax: settings['functions.requestsMax'],
-        idleMs: settings['functions.idleMs'],
-        memoryBytesMax: settings['functions.memoryBytesMax'],
-        runtimeBytes,
-        requestMs: settings['functions.processorMs'],
-        reserveMs: reserveRequests * settings['functions.processorMs'],
-      },
-      onLimit: (site, { message }) => onLog(tenureOf(site), { level: 'error', text: message }),
+      limits: poolLimits(settings, sources.isPrivateNetwork),
+      memory: sources.memory,
+      onRefusal: () => sources.meter.count('functions.failed'),
+      onLog: ({ tenure, isPreview }, text) =>
+        onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text }),
       onUsage(site, { cpuMs, byteHours }) {
         use({ site, unit: 'cpu-ms', amount: cpuMs })
         use({ site, unit: 'byte-hours', amount: byteHours })
@@ -288,6 +289,7 @@ export class FunctionRunner implements SiteFunctions {
       throw error
     }
     if (!('failure' in outcome)) {
+      lease.answered()
       if (outcome.whole === undefined) void outcome.ended.then(lease.release)
       else lease.release()
       return outcome
@@ -410,7 +412,7 @@ export class FunctionRunner implements SiteFunctions {
       program: withValues(program, site),
       sandbox,
       startCpuMs,
-      heapMb: Math.round(settings['functions.memoryBytesMax'] / 1024 ** 2),
+      heapMb: Math.round((runawayFactor * settings['functions.memoryBytesMax']) / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), counted(link)])),
@@ -443,7 +445,13 @@ export class FunctionRunner implements SiteFunctions {
       internet.close()
       await client.close()
     })
-    return { ...process, client }
+    const niceness = busyNiceness[this.#sources.isPrivateNetwork ? 'team' : 'strangers']
+    return {
+      ...process,
+      client,
+      probe: () => probeProcess(client, routeField),
+      setBusy: isBusy => process.setNiceness(isBusy ? niceness : 0),
+    }
   }
 }
 

@@ -1,0 +1,123 @@
+// `npm run test:capacity -- [--sites N] [--fits MB] [--overloaded MB] [--seconds N]`: one server with a memory limit
+// runs many active sites of one member. With the memory of `--fits` it must refuse nothing, and with that of
+// `--overloaded` it must refuse clearly. It never loses a confirmed write or a stream. 0 skips a size. It needs root.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { cp, mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { delay } from '../../base/io/clock.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
+import { commitOf } from '../../base/io/version.ts'
+import { isBuildCurrent } from '../../cli/current-build.mjs'
+import { installPackage } from '../bed/servers.ts'
+import { until } from '../e2e/devnet.ts'
+import { root } from '../groups.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
+import { MemoryGroup } from './memory-group.ts'
+import { Server } from './server.ts'
+import { Shop, shopFiles } from './shop.ts'
+
+const { values } = parseArgs({
+  options: {
+    sites: { type: 'string', default: '30' },
+    fits: { type: 'string', default: '4096' },
+    overloaded: { type: 'string', default: '1024' },
+    // Longer than processes may stay idle.
+    seconds: { type: 'string', default: '70' },
+  },
+})
+for (const [name, value] of Object.entries(values))
+  assert.match(value, /^\d+$/, `--${name} must be a whole number`)
+enterPrivateNetwork()
+assert.ok(process.getuid?.() === 0 && isNetworkPrivate(), 'The suite needs root and network namespaces.')
+const mib = 1024 ** 2
+const orderIntervalMs = 2000
+
+/** Opens all streams at once, as browsers do after a restart, and orders at every site. Returns the peak memory. */
+async function visit(shops: readonly Shop[], group: MemoryGroup): Promise<number> {
+  const endsAt = performance.now() + 1000 * Number(values.seconds)
+  let peakBytes = 0
+  await Promise.all(
+    shops.map(async shop => {
+      do {
+        if (!shop.hasStream) await shop.openStream()
+        await Promise.all([shop.order(), delay(orderIntervalMs)])
+        peakBytes = Math.max(peakBytes, group.usedBytes)
+      } while (performance.now() < endsAt)
+    }),
+  )
+  return peakBytes
+}
+
+async function expectClearRefusals(server: Server, shops: readonly Shop[]): Promise<void> {
+  const refused = shops.find(({ refusals }) => refusals.length > 0)
+  assert.ok(refused, 'the server was not overloaded: use more sites or less memory')
+  assert.ok(
+    shops.some(({ confirmed }) => confirmed.length > 0),
+    'no site was served',
+  )
+  for (const { name, refusals } of shops) {
+    const unclear = refusals.find(refusal => !/^503 .*memory/.test(refusal))
+    if (unclear) assert.fail(`${unclear}\n${await server.asMember(`logs ${name}`)}`)
+  }
+  assert.match(await server.asMember(`logs ${refused.name}`), /memory/)
+  await until('doctor names the refusals', 90_000, async () => {
+    const { stdout } = await server.run('operator', 'doctor')
+    assert.match(stdout, /memory[^\n]*refus|refus[^\n]*memory/i)
+    return true
+  })
+}
+
+async function check(server: Server, group: MemoryGroup, fits: boolean): Promise<void> {
+  await server.start(group)
+  await server.addMember()
+  const shops = Array.from({ length: Number(values.sites) }, (_, i) => new Shop(`shop${i + 1}`))
+  for (const { name } of shops) await server.asMember(`publish shop ${name} --yes`)
+  const peakBytes = await visit(shops, group)
+  const refused = shops.filter(({ refusals }) => refusals.length > 0)
+  console.log(
+    `  sites without a refusal: ${shops.length - refused.length} of ${shops.length}\n` +
+      `  confirmed orders: ${shops.flatMap(({ confirmed }) => confirmed).length}\n` +
+      `  peak memory without the page cache: ${Math.round(peakBytes / mib)} MB`,
+  )
+  await Promise.all(shops.map(shop => shop.closeStream()))
+  if (!fits) await expectClearRefusals(server, shops)
+  else if (refused[0])
+    assert.fail(`${refused[0].refusals[0]}\n${await server.asMember(`logs ${refused[0].name}`)}`)
+  await Promise.all(shops.slice(0, fits ? undefined : 1).map(shop => shop.order('later')))
+  await server.stop()
+  await server.start(group)
+  for (const shop of shops) assert.deepEqual(await shop.lostOrders(), [])
+  await server.stop()
+  if (fits)
+    assert.deepEqual(
+      shops.flatMap(({ refusals }) => refusals),
+      [],
+    )
+  assert.equal(group.outOfMemoryKills, 0)
+  console.log('  ✔ no stream was cut, the kernel killed nothing, and all orders are there after a restart')
+}
+
+if (!isBuildCurrent(commitOf(root)))
+  execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })
+await using temporary = await mkdtempDisposable(join(tmpdir(), 'inxt-capacity-'))
+const prefix = await installPackage(temporary.path)
+// Commands install these at their first use, but the test's network has no registry.
+for (const name of ['esbuild', thisPlatform.esbuildPackage, thisPlatform.workerdPackage])
+  await cp(join(root, 'node_modules', name!), join(prefix, 'node_modules', name!), { recursive: true })
+for (const size of ['fits', 'overloaded'] as const) {
+  if (Number(values[size]) === 0) continue
+  console.log(`${values.sites} sites with ${values[size]} MB`)
+  const folder = join(temporary.path, size)
+  await mkdir(join(folder, 'shop'), { recursive: true })
+  for (const [name, text] of Object.entries(shopFiles)) await writeFile(join(folder, 'shop', name), text)
+  await using group = new MemoryGroup(Number(values[size]) * mib)
+  const server = new Server(folder, prefix)
+  await check(server, group, size === 'fits').catch(async error => {
+    console.log(`  ✖ ${error.stack}\n\nThe end of the edge's log:\n${(await server.log()).slice(-3000)}`)
+    process.exitCode = 1
+  })
+}
