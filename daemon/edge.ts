@@ -28,6 +28,8 @@ import { openTenures } from '../services/io/tenure-file.ts'
 import { openPayments } from '../services/payments/payments.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
+import { RestoredCopy } from './backup/restored-copy.ts'
+import { watchCopy } from './backup/watch-copy.ts'
 import { openCertificates } from './certificates/certificates.ts'
 import { ChallengeTable } from './certificates/challenge-table.ts'
 import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
@@ -172,6 +174,7 @@ async function start(
   const notify = core.chain.builtIn && (await openNotify(context, core))
   const sites = await openSites(context, core, early, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
+  watchCopy(context, core)
   await openListeners(context, { core, early, naming, reports, sites }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
@@ -209,11 +212,12 @@ async function hasCaughtUp({ chain, network, access }: Core, { domains }: Naming
 
 /** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
 async function joinNetwork(context: ServiceContext) {
+  const copy = await RestoredCopy.open(context.folder)
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const proofs = createProofs(context, chain, await openHeaders(context, chain))
   await awaitNames(context, chain)
-  await refuseTwin(context, chain.follower.registry)
+  await refuseTwin(context, chain.follower.registry, copy)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
@@ -239,6 +243,7 @@ async function joinNetwork(context: ServiceContext) {
   const access = await openSiteAccess(context, chain, network)
   const countries = followCountries(context, overlay)
   return {
+    copy,
     events,
     chain,
     overlay,

@@ -247,9 +247,10 @@ function addBackup(edge: Command): void {
     'inxt edge backup /var/backups/inxt --schedule daily --keep 7',
   )
     .description('write the settings, keys and data of an edge to one archive, also while it runs')
-    .argument('[file]', 'archive to write, or a folder of archives')
+    .argument('[file]', 'archive to write, a folder of archives, or - for standard output')
+    .option('--pipe <command>', 'shell command that stores the archive from its standard input')
     .addOption(
-      new Option('--schedule <when>', 'repeat the backup into the folder with a timer of systemd').choices([
+      new Option('--schedule <when>', 'repeat the backup with a timer of systemd').choices([
         'hourly',
         'daily',
         'weekly',
@@ -266,7 +267,8 @@ function addBackup(edge: Command): void {
 
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
     .description('unpack a backup on a machine without an edge, and start the service')
-    .argument('<file>', 'archive that `inxt edge backup` wrote')
+    .argument('[file]', 'archive that `inxt edge backup` wrote, or - for standard input')
+    .option('--original-is-gone', 'confirm that this is no trial; without a file, for an earlier restore')
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
     .option(
       '--config <file>',

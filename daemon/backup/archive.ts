@@ -11,9 +11,9 @@
 // Release 0.3.0 wrote format 1, without the last three.
 
 import { createHash } from 'node:crypto'
-import { type FileHandle, mkdir, open } from 'node:fs/promises'
+import { mkdir, open, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { Readable, Writable } from 'node:stream'
+import { Readable, type Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import tar, { type Header } from 'tar-stream'
@@ -49,15 +49,29 @@ export interface ArchiveFile extends Pick<Header, 'name' | 'size' | 'mode' | 'mt
 
 export type AddFile = (file: ArchiveFile) => Promise<void>
 
+export type WritePart = (part: Uint8Array) => Promise<void>
+
+/** The name of standard input or output in place of an archive. */
+export const standardStream = '-'
+
+export function writerTo(stream: Writable): WritePart {
+  // The callback gets the same error.
+  stream.on('error', () => {})
+  return part =>
+    new Promise((resolve, reject) => stream.write(part, error => (error ? reject(error) : resolve())))
+}
+
+/** Whether an archive can be read only once. */
+export async function isStream(file: string): Promise<boolean> {
+  return file === standardStream || (await stat(file).catch(() => undefined))?.isFile() === false
+}
+
 export function fileOf(name: string, bytes: Uint8Array): ArchiveFile {
   return { name, size: bytes.length, mode: 0o600, mtime: new Date(), parts: [bytes] }
 }
 
 /** Passes the archive of the files that `fill` adds to `write`, part by part. */
-export async function writeArchive(
-  write: (part: Uint8Array) => Promise<void>,
-  fill: (add: AddFile) => Promise<void>,
-): Promise<void> {
+export async function writeArchive(write: WritePart, fill: (add: AddFile) => Promise<void>): Promise<void> {
   const pack = tar.pack()
   const sums: string[] = []
   // Most bytes are compressed already, and the edge needs the processor.
@@ -90,16 +104,29 @@ export async function writeArchive(
   }
 }
 
+type IsWanted = (name: string, bytes: number) => Promise<boolean>
+
 /**
- * Reads and checks a whole archive. With `into`, it also writes its files to that folder. Faults: state/broken,
+ * Reads and checks a whole archive. With `into`, it also writes the wanted files to that folder. Faults: state/broken,
  * config/unreadable, store/full, state/unwritten.
  */
-export async function readArchive(file: string, into?: string): Promise<Manifest> {
-  await using handle = await open(file).catch(cause => {
-    throw unreadable(`${file} is not a complete backup of an edge`, cause, hint)
-  })
+export async function readArchive(
+  path: string,
+  into?: string,
+  isWanted: IsWanted = async () => true,
+): Promise<Manifest> {
+  const isInput = path === standardStream || path === '/dev/stdin'
+  const file = isInput ? 'standard input' : path
+  if (isInput && process.stdin.isTTY)
+    throw new Fault('input/invalid', 'standard input is a terminal', { hint })
+  await using handle = isInput
+    ? undefined
+    : await open(file).catch(cause => {
+        throw unreadable(`${file} is not a complete backup of an edge`, cause, hint)
+      })
   try {
-    return await readEntries(handle, into)
+    const input = handle?.createReadStream({ autoClose: false, highWaterMark: 256 * 1024 }) ?? process.stdin
+    return await readEntries(input, into, isWanted)
   } catch (cause) {
     if (isFault(cause) && cause.code !== 'state/broken') throw cause
     const why = printableText((cause as Error).message.slice(0, 300))
@@ -113,11 +140,29 @@ export async function readArchive(file: string, into?: string): Promise<Manifest
 
 const hint = 'Name a file that `inxt edge backup` wrote, or copy it again. Nothing was changed.'
 
-async function readEntries(handle: FileHandle, into: string | undefined): Promise<Manifest> {
-  // Some browsers remove gzip from a download.
-  const isCompressed = (await handle.read(Buffer.alloc(2), 0, 2, 0)).buffer.readUInt16BE() === gzipMagic
+/** Tells gzip by its first bytes, because browsers and deduplicating stores remove it. */
+async function sniff(source: Readable): Promise<{ isCompressed: boolean; input: Readable }> {
+  const parts = source[Symbol.asyncIterator]()
+  let head = Buffer.alloc(0)
+  while (head.length < 2) {
+    const { done, value } = await parts.next()
+    if (done) break
+    head = Buffer.concat([head, value])
+  }
+  const all = async function* () {
+    yield head
+    yield* parts
+  }
+  return { isCompressed: head.length > 1 && head.readUInt16BE() === gzipMagic, input: Readable.from(all()) }
+}
+
+async function readEntries(
+  source: Readable,
+  into: string | undefined,
+  isWanted: IsWanted,
+): Promise<Manifest> {
+  const { isCompressed, input } = await sniff(source)
   const entries = tar.extract()
-  const input = handle.createReadStream({ start: 0, autoClose: false, highWaterMark: 256 * 1024 })
   const filters = isCompressed ? [createGunzip({ chunkSize: 256 * 1024 })] : []
   const read = pipeline([input, ...filters, entries as unknown as Writable])
   read.catch(() => {})
@@ -138,7 +183,8 @@ async function readEntries(handle: FileHandle, into: string | undefined): Promis
       name === sumsName ? fileLimits.large : name === manifestName ? fileLimits.json : undefined
     if (size > (bytesMax ?? size)) throw new Error(`${name} is too large`)
     const [hash, kept] = [createHash('sha256'), [] as Uint8Array[]]
-    await using output = into === undefined ? undefined : await create(join(into, name), entry.header)
+    const isWritten = into !== undefined && (await isWanted(name, size))
+    await using output = isWritten ? await create(join(into, name), entry.header) : undefined
     for await (const part of entry as AsyncIterable<Uint8Array>) {
       hash.update(part)
       if (bytesMax !== undefined) kept.push(part)

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { readArchive } from './archive.ts'
-import { readSchedule, resultOf, writeSchedule } from './schedule.ts'
+import { readOriginal } from './restore-mark.ts'
+import { readSchedule, resultOf, type Schedule, writeSchedule } from './schedule.ts'
 import { type Backup, type BackupSource, writeBackup } from './write-backup.ts'
 
 export interface BackupFolder {
@@ -31,7 +32,8 @@ export async function addBackup(
   { folder, peer, keep }: BackupFolder,
   source: BackupSource,
 ): Promise<AddedBackup> {
-  const prefix = `inxt-${peer.slice(-8)}-`
+  // A trial copy may have the folder of its original, and must not displace the archives there.
+  const prefix = `inxt-${peer.slice(-8)}-${(await readOriginal(source.data)) ? 'copy-' : ''}`
   const names = await readdir(folder).catch(cause => {
     throw unreadable(folder, cause, 'Name a folder that exists, or mount its disk.')
   })
@@ -91,15 +93,15 @@ async function exceptLastGood(files: readonly string[]): Promise<string[]> {
   return []
 }
 
-/** Runs a backup into `folder`, and notes the result for the edge if that is the folder of its schedule. */
+/** Runs a backup, and notes the result for the edge if it goes where the scheduled ones go. */
 export async function recordingResult<T extends Backup>(
   data: string,
-  folder: string,
+  { folder, pipe }: Pick<Schedule, 'folder' | 'pipe'>,
   backUp: () => Promise<T>,
 ): Promise<T> {
   const record = async (failure: string | undefined, lost: readonly string[] = []): Promise<void> => {
     const schedule = await readSchedule(data).catch(withoutFault)
-    if (schedule?.folder !== folder) return
+    if (schedule?.folder !== folder || schedule.pipe !== pipe) return
     const result = failure === undefined ? resultOf(lost, Date.now(), schedule) : { failure }
     await writeSchedule(data, { ...schedule, ...result })
   }

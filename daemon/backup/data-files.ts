@@ -87,6 +87,7 @@ const leftOut = [
   'registry.bin.part',
   'chain/state.sqlite',
   'chain/from-backup',
+  'backup-destinations.json',
   'blocks/half',
   'blocks/verified',
   'blocks/flushed',

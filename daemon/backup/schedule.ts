@@ -16,7 +16,10 @@ const graceMs = 2 * hourMs
 
 const schema = v.object({
   version: v.literal(1),
+  /** `-` with `pipe`. */
   folder: v.string(),
+  /** Shell command that stores each archive. */
+  pipe: v.optional(v.string()),
   period: v.picklist(Object.keys(periodsMs) as Period[]),
   keep: wholeNumber,
   hasContent: v.boolean(),

@@ -22,9 +22,19 @@ import { blockBytesMax } from '../../content/dag/block.ts'
 import { parseCid, verifies } from '../../content/dag/cid.ts'
 import { spareBytes } from '../../content/io/disk-space.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
-import { type AddFile, fileOf, type Manifest, manifestName, readArchive, writeArchive } from './archive.ts'
+import {
+  type AddFile,
+  fileOf,
+  type Manifest,
+  manifestName,
+  readArchive,
+  standardStream,
+  type WritePart,
+  writeArchive,
+} from './archive.ts'
 import { isBackedUp } from './data-files.ts'
 import { type MissingParts, missingParts } from './missing-parts.ts'
+import { openScratchFolder } from './scratch-folder.ts'
 import { addVolumes } from './volume-parts.ts'
 
 /** All paths are absolute. */
@@ -79,7 +89,7 @@ export async function writeBackup(
     await using output = await fs.open(draft, 'wx', 0o600)
     await writeArchive(
       part => requireRoom(part.length).then(() => output.writeFile(part)),
-      add => addAll(add, source, join(stage, 'copies'), requireRoom),
+      async add => void (await addAll(add, source, join(stage, 'copies'), requireRoom)),
     )
     await output.sync()
     const { volumes, without, lost } = await readArchive(draft)
@@ -89,10 +99,38 @@ export async function writeBackup(
     await syncFolder(folder)
     return { file: target, bytes, volumes: volumes.map(({ tenure }) => labelOfTenure(tenure)), without, lost }
   } catch (error) {
-    if (!isSystemError(error)) throw error
-    const isRead = error.code === 'EACCES' && error.path !== undefined && isInside(source.data, error.path)
-    throw isRead ? unreadable(error.path!, error, 'Run the command with sudo.') : unwritten(file, error)
+    throw explained(error, file, source)
   }
+}
+
+/** After a failure, the stream lacks its end, so that no restore accepts it. */
+export async function streamBackup(write: WritePart, source: BackupSource): Promise<Backup> {
+  using scratch = await openScratchFolder()
+  let bytes = 0
+  let manifest: Manifest | undefined
+  await writeArchive(
+    part => {
+      bytes += part.length
+      return write(part)
+    },
+    async add => {
+      manifest = await addAll(add, source, join(scratch.path, 'copies'), scratch.requireRoom)
+    },
+  ).catch(error => Promise.reject(explained(error, 'the backup', source)))
+  const { volumes, without, lost } = manifest!
+  return {
+    file: standardStream,
+    bytes,
+    volumes: volumes.map(({ tenure }) => labelOfTenure(tenure)),
+    without,
+    lost,
+  }
+}
+
+function explained(error: unknown, file: string, { data }: BackupSource): unknown {
+  if (!isSystemError(error)) return error
+  const isRead = error.code === 'EACCES' && error.path !== undefined && isInside(data, error.path)
+  return isRead ? unreadable(error.path!, error, 'Run the command with sudo.') : unwritten(file, error)
 }
 
 async function requirePlace(file: string, data: string): Promise<void> {
@@ -102,7 +140,9 @@ async function requirePlace(file: string, data: string): Promise<void> {
     })
   }
   if ((await fs.lstat(file).catch(unlessMissing))?.isFile() === false)
-    throw new Fault('input/invalid', `${file} is not a regular file.`, { hint: 'Name a file or a folder.' })
+    throw new Fault('input/invalid', `${file} is not a regular file.`, {
+      hint: 'Name a file, a folder, or - for standard output.',
+    })
 }
 
 /** A backup that was killed has left its draft. One of another server in a shared folder keeps changing. */
@@ -124,7 +164,12 @@ async function guardDisk(file: string, data: string): Promise<RequireRoom> {
   }
 }
 
-async function addAll(add: AddFile, source: BackupSource, copies: string, room: RequireRoom): Promise<void> {
+async function addAll(
+  add: AddFile,
+  source: BackupSource,
+  copies: string,
+  room: RequireRoom,
+): Promise<Manifest> {
   const { data, settings, hasContent } = source
   await fs.mkdir(copies)
   await fs.copyFile(source.config, join(copies, 'edge.json'))
@@ -153,6 +198,7 @@ async function addAll(add: AddFile, source: BackupSource, copies: string, room: 
     if (entry.isDirectory()) await add({ ...fileOf(name, new Uint8Array()), type: 'directory', mode: 0o700 })
     else await addFile(add, name, path).then(() => fs.rm(path))
   }
+  return manifest
 }
 
 /** `added` has the blocks that the archive contains already. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
-import { restoreMarkIn } from '../io/folder-format.ts'
+import { restoreMarkIn } from '../backup/restore-mark.ts'
 import { awaitNetworkAfterRestore } from './after-restore.ts'
 
 async function restored(t: TestContext) {

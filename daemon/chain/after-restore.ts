@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import type { Log } from '../../base/io/log.ts'
 import { poll } from '../../base/io/poll.ts'
-import { restoreMarkIn } from '../io/folder-format.ts'
+import { readOriginal, restoreMarkIn } from '../backup/restore-mark.ts'
 
 const usualWaitMs = 30_000
 const pollMs = 200
@@ -21,5 +21,6 @@ export async function awaitNetworkAfterRestore(
   log.info({ waitMs }, 'restored from a backup: looking for the other edges before serving')
   if (!(await poll({ withinMs: waitMs, pauseMs: pollMs }, hasCaughtUp)))
     log.warn('not caught up with another edge: serving what this edge has')
+  if ((await readOriginal(folder)) !== undefined) return
   await rm(mark, { force: true }).catch(err => log.warn({ err }, 'the next start will wait again'))
 }

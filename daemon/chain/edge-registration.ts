@@ -136,6 +136,16 @@ async function updateEntry(
         )
       }
       await delay(retryMs, stopped.signal)
+      // A copy that was cut off reaches the chain and its original at the same time.
+      const { registry } = chain.follower
+      const entry = entryElsewhere(context.settings, registry, identity.publicKey)
+      while (
+        entry &&
+        entry.address !== endpoint.address &&
+        !stopped.signal.aborted &&
+        (await findRunning(entry, registry))
+      )
+        await delay(watchMs, stopped.signal)
     }
   })()
   await within(keepAliveClock, startMs, registered)

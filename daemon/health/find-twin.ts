@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
@@ -52,8 +52,28 @@ export async function findRunning(
   return isSeen ? 'is seen' : undefined
 }
 
+/** Returns the address at which an identity answers: its last one, or one to which the `others` saw it move. */
+export async function findAnswering(
+  peer: string,
+  last: EdgeEndpoint,
+  others: readonly EdgeEndpoint[],
+): Promise<string | undefined> {
+  const ask = ({ address, httpPort }: EdgeEndpoint) =>
+    callEdge({ address, httpPort }, edgeApi.status, { timeoutMs }).catch(withoutFault)
+  const [own, ...views] = await Promise.all([last, ...sample(realRandom, others, witnessesMax)].map(ask))
+  if (own?.peer === peer) return own.address
+  const moved = views
+    .flatMap(view => view?.members ?? [])
+    .find(one => one.peer === peer && one.host !== last.address)
+  return moved && (await ask({ ...last, address: moved.host }))?.peer === peer ? moved.host : undefined
+}
+
 /** Must run before this edge gossips. Throws Fault state/copied. */
-export async function refuseTwin({ settings, folder, log }: EdgeContext, registry: Registry): Promise<void> {
+export async function refuseTwin(
+  { settings, folder, log }: EdgeContext,
+  registry: Registry,
+  copy: { refuse(): Promise<void> },
+): Promise<void> {
   const identity = await readIdentity(join(folder, 'identity.pem'))
   const entry = identity && entryElsewhere(settings, registry, identity.publicKey)
   if (entry === undefined) return
@@ -62,8 +82,10 @@ export async function refuseTwin({ settings, folder, log }: EdgeContext, registr
     const found = await findRunning(entry, registry)
     return found === undefined ? 'gone' : found === 'answers' && found
   })
-  if (outcome !== 'gone')
+  if (outcome !== 'gone') {
+    await copy.refuse()
     throw new Fault('state/copied', `an edge with the identity of ${folder} is running at ${from}`)
+  }
   log.warn(
     { from, to },
     'this edge has moved: nothing runs at its registered address, so it takes over the entry',

@@ -10,9 +10,6 @@ import { programVersion } from '../../base/io/version.ts'
 /** Folders of commit 97878b6 have no mark, and the same format. */
 export const folderFormat = 1
 
-/** This empty file exists from `inxt edge restore` until the edge of a private network serves. */
-export const restoreMarkIn = (folder: string): string => join(folder, 'chain', 'from-backup')
-
 /**
  * Writes the mark if it is missing. A folder of a newer version is also used, since a start should never fail
  * for the format of a file: what cannot be read is fetched again.

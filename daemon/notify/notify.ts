@@ -9,6 +9,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
+import type { RestoredCopy } from '../backup/restored-copy.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Health } from '../health/health.ts'
@@ -21,6 +22,7 @@ import { Notifier, type NotifierOptions, reportSchema, roundMs } from './notifie
 import { webhookRequest } from './webhook-request.ts'
 
 interface Parts {
+  readonly copy: Pick<RestoredCopy, 'isUnconfirmed'>
   readonly network: Network
   readonly statements: StatementPart
   readonly access: SiteAccess
@@ -58,8 +60,11 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
     ask: edge => ask(edge.peer, {}).catch(withoutFault),
     state: () => ({
       problems: health.problems.list(),
-      // A removed edge has the URLs too.
-      isRunning: isRunning && network.registered().some(edge => edge.peer === peer),
+      // A removed edge has the URLs too, and so has the copy of a backup or a disk.
+      isRunning:
+        isRunning &&
+        !parts.copy.isUnconfirmed &&
+        network.registered().some(edge => edge.peer === peer && edge.address === settings['edge.address']),
       serves: network.self() !== undefined,
     }),
     onWaiting: why => health.problems.set('webhook', why && `the webhook takes no message, because ${why}`),

@@ -14,12 +14,14 @@ import { commandLine, programWords, quoted, run, type ServicePaths } from './sys
 const unitFolder = '/etc/systemd/system'
 const timer = 'inxt-backup.timer'
 const units = ['inxt-backup.service', timer] as const
+const online = 'Wants=network-online.target\nAfter=network-online.target'
 
-export type Plan = Pick<Schedule, 'folder' | 'period' | 'keep' | 'hasContent'> & ServicePaths
+export type Plan = Pick<Schedule, 'folder' | 'pipe' | 'period' | 'keep' | 'hasContent'> & ServicePaths
 
-function backupWords({ folder, keep, hasContent, data, config }: Plan): string[] {
+function backupWords({ folder, pipe, keep, hasContent, data, config }: Plan): string[] {
   const paths = data === service.data && config === service.config ? [] : ['--data', data, '--config', config]
-  return ['edge', 'backup', folder, '--keep', `${keep}`, ...(hasContent ? [] : ['--no-content']), ...paths]
+  const destination = pipe === undefined ? [folder, '--keep', `${keep}`] : ['--pipe', pipe]
+  return ['edge', 'backup', ...destination, ...(hasContent ? [] : ['--no-content']), ...paths]
 }
 
 /** Returns the command that makes a backup now and installs the timer. */
@@ -28,15 +30,21 @@ export function scheduleCommand(plan: Plan): string {
   return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
 }
 
+/** Notifications quote this command, so it hides that of --pipe, which may contain a password. */
+export const publicCommand = (plan: Plan): string =>
+  scheduleCommand({ ...plan, pipe: plan.pipe && 'COMMAND' })
+
 export function timerUnits(program: readonly string[], plan: Plan): Record<(typeof units)[number], string> {
   const head = '# `inxt edge backup --schedule` writes this file, and `--schedule off` removes it.\n\n[Unit]'
   return {
     'inxt-backup.service': `${head}
 Description=Backup of the INXT edge
-RequiresMountsFor=${quoted(plan.folder)}
+${plan.pipe === undefined ? `RequiresMountsFor=${quoted(plan.folder)}` : online}
 
 [Service]
 Type=oneshot
+# Sets HOME, where the command of --pipe may have its settings and cache.
+User=root
 ExecStart=${commandLine([...program, ...backupWords(plan)])}
 Nice=15
 IOSchedulingPriority=7
@@ -60,7 +68,7 @@ WantedBy=timers.target
 export function requireTimers(): void {
   if (!existsSync('/run/systemd/system')) {
     throw new Fault('config/invalid', 'A schedule needs systemd, which does not run on this machine.', {
-      hint: 'Let cron run this command with --keep, and without --schedule.',
+      hint: 'Let cron run this command with --keep or --pipe, and without --schedule.',
     })
   }
   if (process.getuid?.() !== 0)
@@ -78,9 +86,9 @@ export async function installBackupTimer(plan: Plan, last: BackupResult): Promis
   run('systemctl', 'daemon-reload')
   run('systemctl', 'enable', '--now', timer)
   await flushFileSystem(unitFolder)
-  const { folder, period, keep, hasContent } = plan
-  const command = scheduleCommand(plan)
-  await writeSchedule(plan.data, { folder, period, keep, hasContent, command, ...last })
+  const { folder, pipe, period, keep, hasContent } = plan
+  const command = publicCommand(plan)
+  await writeSchedule(plan.data, { folder, pipe, period, keep, hasContent, command, ...last })
 }
 
 export async function removeBackupTimer(data: string): Promise<void> {

@@ -1,20 +1,24 @@
-// `inxt edge backup`: writes one archive, adds one to a folder, or changes the schedule.
+// `inxt edge backup`: writes one archive, adds one to a folder, streams one, or changes the schedule.
 
-import { stat } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { fstatSync } from 'node:fs'
+import { realpath, stat } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
+import { standardStream, writerTo } from '../../../daemon/backup/archive.ts'
 import {
   type AddedBackup,
   addBackup,
   incompleteEnd,
   recordingResult,
 } from '../../../daemon/backup/backup-folder.ts'
+import { isOffDisk, recordDestination, requireMounted } from '../../../daemon/backup/destinations.ts'
+import { pipeIntoCommand } from '../../../daemon/backup/pipe-into-command.ts'
 import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
-import { type BackupSource, writeBackup } from '../../../daemon/backup/write-backup.ts'
+import { type BackupSource, streamBackup, writeBackup } from '../../../daemon/backup/write-backup.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
@@ -23,6 +27,7 @@ import { service, withUsualPaths } from './settings-file.ts'
 interface BackupOptions extends EdgeOptions {
   content: boolean
   keep?: number | undefined
+  pipe?: string | undefined
   schedule?: Period | 'off'
 }
 
@@ -33,8 +38,10 @@ export async function edgeBackup(
   given: BackupOptions & { json: boolean },
 ): Promise<void> {
   const options = withUsualPaths(given)
-  const { schedule: period, keep = period && usualKeep } = options
-  const { line, paint } = createTerminal()
+  const { schedule: period, pipe, keep = period && usualKeep } = options
+  const isOutput = pipe === undefined && (typed === standardStream || typed === '/dev/stdout')
+  const report = isOutput ? process.stderr : process.stdout
+  const { line, paint } = createTerminal(report)
   if (period === 'off') {
     requireTimers()
     const { data } = await sourceOf(options)
@@ -43,19 +50,25 @@ export async function edgeBackup(
       ? printJson({ schedule: null })
       : line('\n  No backups are scheduled. The archives stay.\n')
   }
-  if (typed === undefined || typed === '' || keep === 0) {
-    const what = keep === 0 ? '--keep must be at least 1.' : 'The file or folder of the backup is missing.'
-    throw new Fault('input/invalid', what, {
-      hint: 'For example: `sudo inxt edge backup inxt-backup.tar.gz`.',
+  const mistake = mistakeIn(typed, options, isOutput)
+  if (mistake !== undefined) {
+    throw new Fault('input/invalid', mistake, {
+      hint: 'For example: `sudo inxt edge backup inxt-backup.tar.gz`, or `sudo inxt edge backup --pipe COMMAND`.',
     })
   }
-  const folder = resolve(typed)
-  if (period !== undefined) {
-    requireTimers()
+  const isStreamed = isOutput || pipe !== undefined
+  const folder = isStreamed ? standardStream : resolve(typed!)
+  if (period !== undefined) requireTimers()
+  if (period !== undefined && !isStreamed) {
+    await requireMounted((await sourceOf(options)).data, folder)
     await makeFolder(folder, 0o700).catch(cause => Promise.reject(unwritten(folder, cause)))
   }
-  const backup = await backUp(typed, { ...options, keep })
-  const schedule = period && { folder, period, keep: keep! }
+  const backup = await (pipe !== undefined
+    ? backUpIntoCommand(pipe, options)
+    : isOutput
+      ? backUpToOutput(options)
+      : backUp(typed!, { ...options, keep }))
+  const schedule = period && { folder, pipe, period, keep: isStreamed ? 0 : keep! }
   if (schedule !== undefined) {
     const source = await sourceOf(options)
     const before = await readSchedule(source.data).catch(withoutFault)
@@ -63,16 +76,68 @@ export async function edgeBackup(
   }
   const isComplete = backup.lost.length === 0
   if (!isComplete) process.exitCode = 1
-  if (options.json) return printJson({ ...backup, schedule })
+  if (options.json) return printJson({ ...backup, schedule }, report)
   const { file, bytes, volumes, without, deleted } = backup
-  const verdict = isComplete ? 'and has passed its check' : `but it is ${paint('red', 'incomplete')}`
-  line(`\n  The backup is in ${paint('cyan', file)} (${sizeText(bytes)}), ${verdict}.`)
+  const place = isStreamed
+    ? `went to ${isOutput ? 'standard output' : 'the command'}`
+    : `is in ${paint('cyan', file)}`
+  const passed = isStreamed ? '' : ', and has passed its check'
+  line(
+    `\n  The backup ${place} (${sizeText(bytes)})${isComplete ? passed : `, but it is ${paint('red', 'incomplete')}`}.`,
+  )
   if (volumes.length > 0) line(`  It contains the volumes of ${volumes.join(', ')}.`)
   for (const part of without) line(`  It does not contain ${printableText(part)}.`)
   if (!isComplete) line(`  ${lostHint} Then make another backup.`)
   for (const old of deleted) line(`  Deleted ${old}.`)
-  if (schedule !== undefined) line(`  Another one follows ${period}, and the newest ${keep} are kept.`)
+  if (schedule !== undefined)
+    line(`  Another one follows ${period}${isStreamed ? '' : `, and the newest ${keep} are kept`}.`)
+  if (!isStreamed && !(await isOffDisk(dirname(file), (await sourceOf(options)).data)))
+    line(`  It is ${paint('yellow', 'not on another disk')} than the data, and would be lost with it.`)
   line('  It contains the keys of this edge. Keep it secret, and on another machine.\n')
+}
+
+function mistakeIn(typed: string | undefined, { pipe, keep, schedule }: BackupOptions, isOutput: boolean) {
+  if (keep === 0) return '--keep must be at least 1.'
+  if (keep !== undefined && (isOutput || pipe !== undefined)) return '--keep needs a folder.'
+  if (pipe?.trim() === '') return 'The command of --pipe is empty.'
+  if (pipe !== undefined)
+    return typed && typed !== standardStream ? `--pipe contradicts the file ${typed}.` : undefined
+  if (isOutput && schedule !== undefined) return '--schedule needs a folder or --pipe.'
+  if (isOutput && process.stdout.isTTY) return 'Standard output is a terminal.'
+  return typed ? undefined : 'The file or folder of the backup is missing.'
+}
+
+async function backUpToOutput(options: BackupOptions): Promise<AddedBackup> {
+  const source = await sourceOf(options)
+  const output = fstatSync(process.stdout.fd)
+  const folder = output.isFile() ? await realpath('/dev/stdout').then(dirname, () => source.data) : undefined
+  if (folder !== undefined) await requireMounted(source.data, folder)
+  // An error of process.stdout would end the command without a message.
+  process.stdout.removeAllListeners('error')
+  const backup = await streamBackup(writerTo(process.stdout), source)
+  if (!output.isCharacterDevice()) await recordDestination(source.data, folder, backup.lost.length === 0)
+  return { ...backup, deleted: [] }
+}
+
+/** The command cannot tell an incomplete backup from the others, and would delete good ones in its favour. */
+export async function backUpIntoCommand(pipe: string, options: BackupOptions): Promise<AddedBackup> {
+  return recordingResult(
+    options.data ?? (await sourceOf(options)).data,
+    { folder: standardStream, pipe },
+    async () => {
+      const source = await sourceOf(options)
+      const backup = await pipeIntoCommand(pipe, async write => {
+        const written = await streamBackup(write, source)
+        if (written.lost.length === 0) return written
+        throw new Fault('content/missing', `the backup does not contain ${written.lost.join(', and ')}`, {
+          meaning: 'The command of --pipe was killed, so that it replaces no complete backup.',
+          hint: `${lostHint} A backup into a file saves the rest.`,
+        })
+      })
+      await recordDestination(source.data, undefined, true)
+      return { ...backup, deleted: [] }
+    },
+  )
 }
 
 /** `typed` names an archive, or a folder of archives. */
@@ -81,18 +146,36 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   const { keep } = options
   const present = await stat(path).catch(() => undefined)
   if (keep === undefined && !typed.endsWith('/') && !present?.isDirectory()) {
+    // The name may be that of a folder on a disk that is not mounted.
+    if (present === undefined) await requireMounted((await sourceOf(options)).data, path)
     // The earlier archive may have the only copy of what this one lacks.
     const ifIncomplete = present === undefined ? path : path.replace(/\.tar\.gz$/, '') + incompleteEnd
-    return { ...(await writeBackup(path, await sourceOf(options), ifIncomplete)), deleted: [] }
+    return intoFolder(dirname(path), options, async source => ({
+      ...(await writeBackup(path, source, ifIncomplete)),
+      deleted: [],
+    }))
   }
   // Settings that cannot be read are a failed backup too.
-  return recordingResult(options.data ?? (await sourceOf(options)).data, path, async () => {
-    const source = await sourceOf(options)
-    return addBackup({ folder: path, peer: source.peer, keep }, source)
-  })
+  return recordingResult(options.data ?? (await sourceOf(options)).data, { folder: path }, () =>
+    intoFolder(path, options, source => addBackup({ folder: path, peer: source.peer, keep }, source)),
+  )
 }
 
-async function sourceOf(options: BackupOptions): Promise<BackupSource & { readonly peer: string }> {
+type Source = BackupSource & { readonly peer: string }
+
+async function intoFolder(
+  folder: string,
+  options: BackupOptions,
+  write: (source: Source) => Promise<AddedBackup>,
+): Promise<AddedBackup> {
+  const source = await sourceOf(options)
+  await requireMounted(source.data, folder)
+  const backup = await write(source)
+  await recordDestination(source.data, folder, backup.lost.length === 0)
+  return backup
+}
+
+async function sourceOf(options: BackupOptions): Promise<Source> {
   const { settings, data: typedData } = await edgeSettings(options)
   const data = resolve(typedData)
   const { id: peer } = await identityIn(data)

@@ -8,10 +8,12 @@ import { checkNetwork } from '../../../client/checks/check-network.ts'
 import { affecting, asWarning, causedBy, isAmong } from '../../../client/checks/verdict.ts'
 import { readIdentity } from '../../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
+import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { findEdges } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { endpointsFrom, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { checkBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
 
@@ -22,7 +24,7 @@ const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
 
 export async function checkServer(options: ServerOptions): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack()
-  const { machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
+  const { data, machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
   const [ofMachine, services, network] = await Promise.all([
     machine.run(),
     checkServices(),
@@ -34,7 +36,10 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
     const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
     const lostAddress = own.find(({ name, state }) => name === 'address' && state === 'failed')
-    return lostAddress === undefined ? checks : causedBy(lostAddress, checks)
+    const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
+    const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
+    const backups = await checkBackups(data, isOnlyServer, Date.now())
+    return [...(lostAddress === undefined ? checks : causedBy(lostAddress, checks)), ...backups]
   }
   return [
     ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
@@ -80,5 +85,5 @@ async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
     others: network.edges.filter(edge => edge.address !== address),
   })
   const checkServices = () => checkEdgeServices(settings, data, isFault(chain) ? undefined : chain.addresses)
-  return { machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
+  return { data, machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
 }

@@ -13,6 +13,7 @@ import { amountText } from '../../../base/text/token-amount.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -27,6 +28,7 @@ import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { printerFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { requireNoCopy, requireOriginalGone } from './find-original.ts'
 import { ownEndpoint, withUsualPaths } from './settings-file.ts'
 
 interface LeaveOptions extends EdgeOptions {
@@ -52,6 +54,8 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (addresses.builtIn !== undefined) {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
+    const entry = (await edgesOn(chain.rpc, addresses)).find(edge => edge.peerKey === peerKey)
+    await requireNoCopy(data, settings['edge.address'], entry?.addresses[0])
     await requireNotSequencer(chain, wallet)
     if (!options.discardCopies)
       await requireOtherCopies(chain, { peerKey, own: ownEndpoint(settings) }, printerFor(options))
@@ -60,6 +64,9 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     // Containers would outlive the edge.
     return await (await import('./hosting-service.ts')).removeHostingService(resolve(data))
   }
+  // A backup is the way to the stake of a lost server.
+  const original = await readOriginal(data)
+  if (original !== undefined) await requireOriginalGone(data, original)
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))

@@ -24,14 +24,19 @@ export async function isServiceOf(data: string): Promise<boolean> {
   return unit === undefined ? data === service.data : unit.includes(` --data ${quoted(data)} `)
 }
 
-/** Stops the edge and its timers, and returns the deleted paths. Faults: config/invalid, tool/missing. */
-export async function removeUnits(): Promise<string[]> {
+/** Stops the edge and its timers for good, and returns their names. Faults: config/invalid, tool/missing. */
+export async function disableUnits(): Promise<string[]> {
   const names = await ownNamesIn(unitFolder)
   // A timer or a socket would start a stopped service again.
   for (const kind of ['timer', 'socket', 'service'])
     for (const unit of names.filter(name => name.endsWith(`.${kind}`) && !name.includes('@.')))
       run('systemctl', 'disable', '--now', unit)
-  const units = names.map(name => join(unitFolder, name))
+  return names
+}
+
+/** Returns the deleted paths. Faults as `disableUnits`. */
+export async function removeUnits(): Promise<string[]> {
+  const units = (await disableUnits()).map(name => join(unitFolder, name))
   for (const path of units) await rm(path, { recursive: true, force: true })
   if (units.length > 0) run('systemctl', 'daemon-reload')
   const profiles = (await ownNamesIn(profileFolder)).map(name => join(profileFolder, name))

@@ -17,24 +17,27 @@ import {
   writeWhole,
 } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
+import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
-import { type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
+import { isStream, type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
+import { confirmationHint, readOriginal, writeRestoreMark } from '../../../daemon/backup/restore-mark.ts'
+import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
 import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
-import { restoreMarkIn } from '../../../daemon/io/folder-format.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { ownerFile, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import { installBackupTimer, scheduleCommand } from './backup-timer.ts'
+import { installBackupTimer, publicCommand, scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
+import { requireOriginalGone } from './find-original.ts'
 import {
   installHostingPackages,
   installHostingService,
@@ -42,6 +45,7 @@ import {
   usesPodman,
 } from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
+import { disableUnits } from './remove-service.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, service, writeSettings } from './settings-file.ts'
 import { prepareService, type ServicePaths, startService } from './systemd-service.ts'
@@ -52,6 +56,7 @@ interface RestoreOptions {
   address?: string
   listen?: string
   ipv6?: string
+  originalIsGone?: boolean
 }
 
 interface Restored {
@@ -75,9 +80,10 @@ interface Restored {
 }
 
 export async function edgeRestore(
-  file: string,
+  file: string | undefined,
   options: RestoreOptions & { start: boolean; json: boolean },
 ): Promise<void> {
+  if (file === undefined) return confirmCopy(options)
   const restored = await restoreBackup(file, options)
   const { data, config, createdAt, changes } = restored
   const isService = isServiceFolder(data)
@@ -94,7 +100,7 @@ export async function edgeRestore(
     if (network?.addresses?.builtIn !== undefined)
       await rememberNetwork({ ...network, addresses: network.addresses })
   }
-  const isStarted = isService && options.start && (await startService(restored, true))
+  const isStarted = isService && options.start && (await startRestored(restored))
   // The timer of a backup that is only tried out would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const command = schedule === undefined ? restored.scheduleCommand : undefined
@@ -111,14 +117,55 @@ export async function edgeRestore(
   if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} go on.`)
   if (command !== undefined)
     line(
-      `  The schedule of backups is off. When its folder is there, run: ${paint('cyan', printableText(command))}`,
+      `  The schedule of backups is off. When its destination is there, run: ${paint('cyan', printableText(command))}`,
     )
+  if (
+    existsSync(join(data, 'chain', 'role.json')) &&
+    'edge.address' in changes &&
+    (await readOriginal(data))
+  ) {
+    line('  It sends no heartbeat or notification until other edges or the parent zone name its new address.')
+    line(`  ${confirmationHint(data)}`)
+  }
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   const isUsual = isService && config === service.config
   const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
   line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)
   for (const text of otherEdgesLines(restored, isUsual)) line(text && `  ${printableText(text)}`)
+}
+
+/** The edge may learn from others that its original runs. systemd would then keep starting it. */
+async function startRestored(paths: ServicePaths): Promise<boolean> {
+  try {
+    return await startService(paths, true)
+  } catch (error) {
+    const original = await readOriginal(paths.data)
+    if (!original?.wasRunning) throw error
+    await disableUnits()
+    throw refusedCopy(paths.data, original)
+  }
+}
+
+/** Lets a folder that was restored earlier act for its original. */
+async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise<void> {
+  if (!options.originalIsGone)
+    throw new Fault('input/invalid', 'The file of the backup is missing.', {
+      hint: 'For example: `sudo inxt edge restore inxt-backup.tar.gz`.',
+    })
+  const data = resolve(options.data)
+  await identityIn(data)
+  const original = await readOriginal(data)
+  const isRunning = (await lockOwner(data)) !== undefined
+  if (original !== undefined) {
+    const { config = data === service.data ? service.config : join(data, 'edge.json') } = options
+    const own = (await readSettingsFile(config)).settings['edge.address']
+    await requireOriginalGone(data, original, isRunning ? own : undefined)
+    await writeRestoreMark(data, undefined)
+  }
+  if (options.json) return printJson({ data, isStarted: isRunning })
+  const next = isRunning ? '' : ' Start it, in a private network with `sudo inxt edge join`.'
+  createTerminal().line(`\n  The edge in ${data} replaces its original.${next}\n`)
 }
 
 /** `isUsual` says whether the edge is the service, whose files the commands find without options. */
@@ -142,17 +189,14 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const data = resolve(options.data)
   const config = resolve(options.config ?? (data === service.data ? service.config : join(data, 'edge.json')))
   await requireNoEdge(data, config)
-  if ((await readArchive(resolve(file))).volumes.length > 0) {
-    if (isServiceFolder(data)) await installHostingPackages()
-    await requireVolumeTools()
-  }
+  if (!(await isStream(file))) await readArchive(file)
   const stage = join(data, stageName)
   try {
     await fs.rm(stage, { recursive: true, force: true })
     await makeFolder(data)
     await fs.chmod(data, 0o700)
     await fs.mkdir(stage)
-    return await unpack(resolve(file), stage, { ...options, data, config })
+    return await unpack(file, stage, { ...options, data, config })
   } catch (error) {
     throw isSystemError(error) ? unwritten(data, error) : error
   } finally {
@@ -193,6 +237,12 @@ async function unpack(
   const manifest = await readArchive(file, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
+  const original = { address: settings['edge.address'], httpPort: settings['http.port'], wasRunning: false }
+  await requireOriginalGone(join(stage, 'data'), original)
+  if (manifest.volumes.length > 0) {
+    if (isServiceFolder(data)) await installHostingPackages()
+    await requireVolumeTools()
+  }
   const changes: Record<string, string> = await placeNamedFiles(settings, manifest, stage, data)
   const placed = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
   const server = await deriveForMember(join(stage, 'data'), { data, config, text: placed }, options)
@@ -200,7 +250,7 @@ async function unpack(
   Object.assign(changes, addresses)
   const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
-  if (existsSync(join(stage, 'data', 'chain'))) await fs.writeFile(restoreMarkIn(join(stage, 'data')), '')
+  await writeRestoreMark(join(stage, 'data'), options.originalIsGone ? undefined : original)
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })
   await flushTree(stage)
@@ -231,7 +281,7 @@ export async function resumeSchedule(
   const schedule = await readSchedule(data).catch(withoutFault)
   if (schedule === undefined) return undefined
   const { folder, period, keep, hasContent } = schedule
-  // The archive chooses this text, which goes into a unit of systemd.
+  // The archive chooses this text, which goes into a unit of systemd. A command is never taken from it.
   if (!isAbsolute(folder) || /\p{Cc}/u.test(folder)) return undefined
   if (!(await fs.stat(folder).catch(() => undefined))?.isDirectory()) return undefined
   try {
@@ -249,9 +299,13 @@ export async function resumeSchedule(
 async function suspendSchedule(folder: string, paths: ServicePaths): Promise<string | undefined> {
   const schedule = await readSchedule(folder).catch(withoutFault)
   if (schedule === undefined) return undefined
-  const command = scheduleCommand({ ...schedule, ...paths })
-  await writeSchedule(folder, { ...schedule, command, failure: 'this restored server has no timer yet' })
-  return command
+  const plan = { ...schedule, ...paths }
+  await writeSchedule(folder, {
+    ...schedule,
+    command: publicCommand(plan),
+    failure: 'this restored server has no timer yet',
+  })
+  return scheduleCommand(plan)
 }
 
 async function placeDropIns(stage: string): Promise<string[]> {

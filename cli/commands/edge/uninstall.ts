@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
@@ -12,6 +12,7 @@ import { listMembers } from '../../../client/team/members.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
+import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -26,6 +27,7 @@ import { canAsk } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
 import { removeOwnEdge } from '../network/remove.ts'
+import { findOriginal, requireNoCopy } from './find-original.ts'
 import { removeHostingService } from './hosting-service.ts'
 import { requireNotSequencer } from './leave.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
@@ -71,7 +73,9 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   await requireConsent(options.yes)
   // A set-up that stopped early has left nothing that could be an only copy.
   const isUnused = addresses === undefined && !valuables.some(name => existsSync(join(data, name)))
-  const records = isUnused ? undefined : await leaveOrAsk({ data, settings, addresses }, options)
+  const edge = { data, settings, addresses }
+  const copyOf = isUnused ? undefined : await confirmedCopyOf(edge, options)
+  const records = isUnused || copyOf !== undefined ? undefined : await leaveOrAsk(edge, options)
   const terminal = resultTerminal(options)
   const units = await terminal.step('the edge has stopped', async () => {
     const paths = isService ? await removeUnits() : []
@@ -88,9 +92,11 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
     return others
   })
   if (options.json)
-    return printJson({ data, config, units, kept, hasLeft: records !== undefined, ...records })
+    return printJson({ data, config, units, kept, copyOf, hasLeft: records !== undefined, ...records })
   if (kept.length > 0) terminal.line(`\n  These are not the edge's, and stay in ${data}: ${kept.join(', ')}`)
   if (records !== undefined) printRecordChanges(terminal, addresses!.suffix, records)
+  else if (copyOf !== undefined)
+    terminal.line(`\n  This was a copy of the edge at ${copyOf}, which stays in the network.`)
   else if (addresses?.builtIn !== undefined) {
     terminal.line(
       `\n  If the network has other edges, run \`sudo inxt network remove ${settings['edge.address']}\` on one.` +
@@ -98,6 +104,30 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
     )
   }
   terminal.line()
+}
+
+/** Returns the address of the original if the folder is a copy, and may be deleted. Fault input/declined. */
+async function confirmedCopyOf(
+  { data, settings }: OwnEdge,
+  options: UninstallOptions,
+): Promise<string | undefined> {
+  const original = await readOriginal(data)
+  const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
+  // The clone of a disk has no mark, but its identity answers although nothing runs here.
+  const isStopped = (await lockOwner(data)) === undefined
+  const running = isStopped ? await findOriginal(data, original ?? own).catch(withoutFault) : undefined
+  const address = running ?? original?.address
+  if (address !== undefined) {
+    const doubt = new Fault(
+      'state/copied',
+      `${data} is a copy of the edge at ${address}, and may have the only copy of data or keys`,
+      {
+        hint: 'Deleting it does not change the network.',
+      },
+    )
+    await requireDiscarding(doubt, options)
+  }
+  return address
 }
 
 /** Returns undefined if the edge could not leave, and the operator gives up what only this server has. */
@@ -147,7 +177,13 @@ async function leave(
   }
   const peerKey = peerKeyOf((await identityIn(data)).key)
   await using chain = await openChainFor(edgeAccount(data, settings))
-  const others = (await edgesOn(chain.rpc, addresses)).filter(edge => edge.peerKey !== peerKey)
+  const edges = await edgesOn(chain.rpc, addresses)
+  await requireNoCopy(
+    data,
+    settings['edge.address'],
+    edges.find(edge => edge.peerKey === peerKey)?.addresses[0],
+  )
+  const others = edges.filter(edge => edge.peerKey !== peerKey)
   if (others.length === 0) {
     const what = `this is the only edge of ${addresses.suffix}, with all its sites, records, secrets and stores`
     throw new Fault('content/missing', what, { hint: 'Make a backup with `sudo inxt edge backup FILE`.' })

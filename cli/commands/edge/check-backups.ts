@@ -1,0 +1,35 @@
+// The checks of `inxt doctor` for the backups of a server in a private network.
+
+import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import { readDestinations } from '../../../daemon/backup/destinations.ts'
+import { confirmationHint, readOriginal } from '../../../daemon/backup/restore-mark.ts'
+import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
+
+const dayMs = 86_400_000
+/** A weekly backup is never this old. */
+const oldDays = 8
+
+export async function checkBackups(data: string, isOnlyServer: boolean, now: number): Promise<CheckResult[]> {
+  return [...(await checkCopy(data)), ...(isOnlyServer ? [await checkOffDisk(data, now)] : [])]
+}
+
+async function checkCopy(data: string): Promise<CheckResult[]> {
+  const original = await readOriginal(data)
+  if (original === undefined) return []
+  const [refusal, , hint = ''] = refusedCopy(data, original).lines()
+  if (original.wasRunning) return [warning('restore', refusal, hint)]
+  const what = `this restored server has not replaced ${original.address} yet, so it sends no heartbeat or notification`
+  return [warning('restore', what, confirmationHint(data))]
+}
+
+async function checkOffDisk(data: string, now: number): Promise<CheckResult> {
+  const { offDiskAt } = await readDestinations(data)
+  const hint =
+    'Run `sudo inxt edge backup --schedule daily` with a folder on another disk, or with --pipe COMMAND.'
+  if (offDiskAt === undefined)
+    return warning('backup', 'this is the only server, and it has no backup off its disk', hint)
+  const days = Math.floor((now - offDiskAt) / dayMs)
+  return days < oldDays
+    ? ok('backup', `a backup has left this disk in the last ${days < 1 ? '24 hours' : `${days + 1} days`}`)
+    : warning('backup', `this is the only server, and its last backup off its disk is ${days} days old`, hint)
+}

@@ -1,0 +1,51 @@
+// Connects a restored copy (restored-copy.ts) to the registry, the other edges and the parent zone.
+
+import { isFault } from '../../base/fault.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import type { ChainPart } from '../chain/chain.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import { entryElsewhere, findRunning } from '../health/find-twin.ts'
+import type { Network } from '../live-network.ts'
+import type { RestoredCopy, Standing } from './restored-copy.ts'
+
+const reviewMs = 1000
+
+interface Parts {
+  readonly copy: RestoredCopy
+  readonly chain: ChainPart
+  readonly network: Network
+}
+
+export function watchCopy({ settings, log, stack }: EdgeContext, { copy, chain, network }: Parts): void {
+  if (!copy.isUnconfirmed) return
+  const { peer, publicKey } = network.overlay
+  const { registry } = chain.follower
+  const isOther = (edge: { readonly peer: string }): boolean => edge.peer !== peer
+  const standing = (): Standing => {
+    const entry = entryElsewhere(settings, registry, publicKey)
+    return {
+      address: settings['edge.address'],
+      isRegisteredHere: entry === undefined,
+      others: network.members().some(isOther)
+        ? 'alive'
+        : network.registered().some(isOther)
+          ? 'silent'
+          : 'none',
+      isDelegated: async () => (await chain.builtIn?.isOnlyEdge()) ?? true,
+      isOriginalRunning: async () =>
+        entry?.address !== settings['edge.address'] && (await findRunning(entry!, registry)) === 'answers',
+    }
+  }
+  const onError = (err: unknown): void => {
+    if (!isFault(err, 'state/copied')) return void log.error({ err }, 'checking the restored copy failed')
+    log.error({ hint: err.hint }, err.message)
+    // An orderly shutdown would tell the other edges that the original leaves.
+    process.exit(1)
+  }
+  const stop = startInterval(
+    reviewMs,
+    async () => (copy.isUnconfirmed ? copy.review(standing()) : stop()),
+    onError,
+  )
+  stack.defer(stop)
+}
