@@ -1,4 +1,6 @@
 // The logs of all stores of an edge, in one SQLite file.
+//
+// Deleting a large log takes seconds. So its entries are first marked as dropped, and then deleted in small steps.
 
 import { existsSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
@@ -6,6 +8,7 @@ import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
 import { parseJson } from '../../../base/schema.ts'
 import type { Position } from '../../lease.ts'
+import { isWritten } from '../leader/replica.ts'
 import {
   type CopyState,
   compareIds,
@@ -25,24 +28,33 @@ const schema = `
   CREATE TABLE IF NOT EXISTS entry1 (
     space TEXT NOT NULL, place INTEGER NOT NULL, epoch INTEGER NOT NULL, kind TEXT NOT NULL, bytes BLOB NOT NULL
   );
+  CREATE TABLE IF NOT EXISTS dropped1 (space TEXT PRIMARY KEY, up_to INTEGER NOT NULL) WITHOUT ROWID;
   CREATE UNIQUE INDEX IF NOT EXISTS entry1_place ON entry1 (space, place);
   CREATE INDEX IF NOT EXISTS entry1_marks ON entry1 (space, kind, place) WHERE kind IN ('members', 'snapshot');
 `
 /** A row and its index take about this much in addition to the bytes of an entry. */
 const rowBytes = 128
 const entriesMax = 1000
+const sweptBytesMax = 1024 * 1024
 
 const statements = {
   stores: 'SELECT * FROM store1',
   save: 'INSERT OR REPLACE INTO store1 VALUES (?, ?, ?)',
   insert: 'INSERT INTO entry1 VALUES (?, ?, ?, ?, ?)',
   remove: 'DELETE FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?',
-  read: `SELECT epoch, kind, bytes FROM entry1 WHERE space = ? AND place >= ? ORDER BY place LIMIT ${entriesMax}`,
+  read: `SELECT epoch, kind, bytes FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?
+         ORDER BY place LIMIT ${entriesMax}`,
+  sizes: `SELECT place, length(bytes) AS bytes FROM entry1 WHERE space = ? AND place <= ?
+          ORDER BY place LIMIT ${entriesMax}`,
+  dropped: 'SELECT up_to FROM dropped1 WHERE space = ?',
+  drop: 'INSERT OR REPLACE INTO dropped1 VALUES (?, ?)',
+  swept: 'DELETE FROM dropped1 WHERE space = ?',
+  kind: 'SELECT kind FROM entry1 WHERE space = ? AND place = ?',
   epoch: 'SELECT epoch FROM entry1 WHERE space = ? AND place = ?',
   bounds: `SELECT min(place) AS first, max(place) AS last, total(length(bytes) + ${rowBytes}) AS bytes
-           FROM entry1 WHERE space = ?`,
+           FROM entry1 WHERE space = ? AND place > ?`,
   mark: `SELECT place, bytes FROM entry1 WHERE space = ? AND kind IN ('members', 'snapshot') AND kind = ?
-         ORDER BY place DESC LIMIT 1`,
+         AND place > ? ORDER BY place DESC LIMIT 1`,
 }
 
 interface File {
@@ -67,7 +79,8 @@ export async function openSqliteLogs(
   const logs = new Map<string, SqliteLog>()
   for (const { space, pointer, state } of file.sql.stores.all()) {
     const [savedPointer, savedState] = [pointer, state].map(json => JSON.parse(`${json}`) ?? undefined)
-    logs.set(`${space}`, new SqliteLog(file, `${space}`, savedPointer, savedState))
+    const dropped = Number(file.sql.dropped.get(`${space}`)?.['up_to'] ?? 0)
+    logs.set(`${space}`, new SqliteLog(file, `${space}`, savedPointer, savedState, dropped))
   }
   return {
     spaces: () => [...logs].flatMap(([space, { pointer, state }]) => (pointer || state ? [space] : [])),
@@ -133,12 +146,16 @@ class SqliteLog implements StoreLog {
   #known: Summary | undefined
   /** For each follower, the leader reads what it has just written and the position before. */
   #recent: { readonly from: number; readonly entry: Entry; readonly before: Position | undefined } | undefined
+  /** Last dropped entry whose row may still exist; 0 if all are deleted. */
+  #dropped = 0
+  #isSweeping = false
 
-  constructor(file: File, space: string, pointer?: Pointer, state?: CopyState) {
+  constructor(file: File, space: string, pointer?: Pointer, state?: CopyState, dropped = 0) {
     this.#file = file
     this.#space = space
     this.pointer = pointer
     this.state = state
+    if (dropped > 0) this.#sweepLater(dropped)
   }
 
   get first(): number {
@@ -178,11 +195,16 @@ class SqliteLog implements StoreLog {
     return index === last.index ? last.epoch : Number(this.#file.sql.epoch.get(this.#space, index)!['epoch'])
   }
 
-  read(from: number): Entry[] {
+  kindAt(index: number): Entry['kind'] | undefined {
+    if (index <= this.#dropped) return undefined
+    return this.#file.sql.kind.get(this.#space, index)?.['kind'] as Entry['kind'] | undefined
+  }
+
+  read(from: number, to = Number.MAX_SAFE_INTEGER): Entry[] {
     if (from === this.#recent?.from) return [this.#recent.entry]
     const entries: Entry[] = []
     let bytes = 0
-    for (const row of this.#file.sql.read.iterate(this.#space, from)) {
+    for (const row of this.#file.sql.read.iterate(this.#space, Math.max(from, this.#dropped + 1), to)) {
       const entry = row as unknown as Entry
       entries.push(entry)
       if ((bytes += entry.bytes.length) >= entryBytesMax) break
@@ -193,15 +215,19 @@ class SqliteLog implements StoreLog {
   write(from: number, entries: readonly Entry[], isStart = false): void {
     const { sql } = this.#file
     const summary = this.#summary
-    const isAppended = !isStart && from === summary.last.index + 1
+    const begins = isStart || from <= this.#dropped
+    const isAppended = !begins && from === summary.last.index + 1
     // A malformed entry must not reach the file.
     const marks = Object.assign({}, ...entries.map(({ kind, bytes }, i) => markOf(kind, from + i, bytes)))
+    let dropped = this.#dropped
     const insert = (): void => {
-      if (!isAppended) sql.remove.run(this.#space, isStart ? 0 : from, Number.MAX_SAFE_INTEGER)
+      if (!isAppended) sql.remove.run(this.#space, from, Number.MAX_SAFE_INTEGER)
+      if (begins) dropped = this.#drop(from - 1)
       for (const [i, { epoch, kind, bytes }] of entries.entries())
         sql.insert.run(this.#space, from + i, epoch, kind, bytes)
     }
     this.#write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
+    this.#sweepLater(dropped)
     const [index, entry] = [from + entries.length - 1, entries.at(-1)!]
     const bytes = entries.reduce((sum, { bytes }) => sum + bytes.length + rowBytes, summary.bytes)
     this.#known = isAppended
@@ -211,16 +237,47 @@ class SqliteLog implements StoreLog {
   }
 
   dropUpTo(index: number): void {
-    this.#write(() => this.#file.sql.remove.run(this.#space, 0, index))
+    let dropped = Math.max(index, this.#dropped)
+    this.#write(() => (dropped = this.#drop(dropped)))
+    this.#sweepLater(dropped)
     this.#known = undefined
   }
 
   erase(): void {
+    let dropped = Number.MAX_SAFE_INTEGER
     this.#write(() => {
-      this.#file.sql.remove.run(this.#space, 0, Number.MAX_SAFE_INTEGER)
+      dropped = this.#drop(dropped)
       this.#save(this.pointer, undefined)
     })
+    this.#sweepLater(dropped)
     this.#known = this.#recent = this.state = undefined
+  }
+
+  /** Deletes the first entries up to `index`, within a transaction. Returns `index` if more remain, and else 0. */
+  #drop(index: number): number {
+    const { sql } = this.#file
+    let [upTo, bytes, count] = [index, 0, 0]
+    for (const row of sql.sizes.iterate(this.#space, index))
+      if ((bytes += Number(row['bytes'])) >= sweptBytesMax || ++count === entriesMax) {
+        upTo = Number(row['place'])
+        break
+      }
+    sql.remove.run(this.#space, 0, upTo)
+    if (upTo < index) sql.drop.run(this.#space, index)
+    else sql.swept.run(this.#space)
+    return upTo < index ? index : 0
+  }
+
+  #sweepLater(dropped: number): void {
+    this.#dropped = dropped
+    if (dropped === 0 || this.#isSweeping) return
+    this.#isSweeping = true
+    setImmediate(() => {
+      this.#isSweeping = false
+      let left = this.#dropped
+      // If the disk refuses, the next write continues.
+      if (isWritten(() => this.#file.write(() => (left = this.#drop(left))))) this.#sweepLater(left)
+    })
   }
 
   #write(...args: Parameters<File['write']>): void {
@@ -236,9 +293,9 @@ class SqliteLog implements StoreLog {
   get #summary(): Summary {
     if (this.#known !== undefined) return this.#known
     const { sql } = this.#file
-    const { first, last, bytes } = sql.bounds.get(this.#space)!
+    const { first, last, bytes } = sql.bounds.get(this.#space, this.#dropped)!
     const [members, snapshot] = (['members', 'snapshot'] as const).map(kind => {
-      const row = sql.mark.get(this.#space, kind)
+      const row = sql.mark.get(this.#space, kind, this.#dropped)
       return row && markOf(kind, Number(row['place']), row['bytes'] as Uint8Array)
     })
     const epoch = Number(sql.epoch.get(this.#space, last ?? 0)?.['epoch'] ?? 0)

@@ -1,6 +1,7 @@
 // What runs the commands of a store at its leader: a Valkey or Redis process, or the embedded store.
 
 import type { Duplex } from 'node:stream'
+import type { Leading, Parts } from './append-entries.ts'
 import { embeddedFormat } from './store-log.ts'
 import type { KeyRequest, KeyResult } from './store-messages.ts'
 
@@ -12,8 +13,8 @@ export interface Engine {
   run(request: KeyRequest): Promise<KeyResult>
   /** Returns what has changed since the last call, as whole transactions. Calls must not overlap. */
   changes(): Promise<Uint8Array>
-  /** Works like `changes`, and also copies the values as they are after these changes. */
-  snapshot(): Promise<{ readonly changes: Uint8Array; readonly parts: Promise<Uint8Array[]> }>
+  /** Works like `changes`, and also copies the values as they are after these changes, or after the entry `at`. */
+  snapshot(): Promise<{ readonly changes: Uint8Array; readonly parts: Promise<Parts>; readonly at?: number }>
   close(): void
 }
 
@@ -21,6 +22,8 @@ export interface EngineOptions {
   readonly space: string
   /** It is a snapshot followed by changes. */
   readonly content: Iterable<Uint8Array>
+  /** Access for an engine that streams its changes into the log itself. Missing if the store is only read. */
+  readonly leading?: Leading
   /** Values may have changed without a reply, for example by expiry. */
   onChange(): void
   onEnd(why: string): void

@@ -2,6 +2,7 @@
 // The only member of a store commits all of its log, so that log has the present values.
 
 import { withoutFault } from '../../../base/fault.ts'
+import { isDatabaseSpace } from '../value-spaces.ts'
 import { canRead, type Engine } from './engine.ts'
 import type { StoreContext } from './store-context.ts'
 import { contentOf } from './store-log.ts'
@@ -55,7 +56,9 @@ export class FullDiskReads {
       // A value that a power cut could still undo must not be read.
       await logs.flush()
       if (!canRead(await engines.format(), format) || this.#positionOf(space) !== position) return undefined
-      return engines.open(format, { space, content: [...contentOf(log)], onChange() {}, onEnd: end })
+      // Databases are too large for a copy in memory, and their engine reads the log itself.
+      const content = isDatabaseSpace(space) ? contentOf(log) : [...contentOf(log)]
+      return engines.open(format, { space, content, onChange() {}, onEnd: end })
     }
     const loaded: Loaded = { position, engine: open().catch(withoutFault) }
     this.#end(space, this.#loaded.get(space))

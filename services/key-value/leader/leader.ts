@@ -2,12 +2,13 @@
 // the engine for the first client, and gives the lease up when nobody uses the store.
 
 import { within } from '../../../base/concurrency/within.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { isFault, withoutFault } from '../../../base/fault.ts'
 import { commandsOfAll } from '../embedded/engine-commands.ts'
 import { isInternalSpace } from '../value-spaces.ts'
+import { appendSnapshot, type Leading, leaderChanged } from './append-entries.ts'
 import { nextStep } from './choose-members.ts'
 import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
-import { appendSnapshot, type Leading, RunningEngine } from './running-engine.ts'
+import { RunningEngine } from './running-engine.ts'
 import { membersWanted, pause, type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, contentOf, type Entry, embeddedFormat, jsonBytes, type StoreLog } from './store-log.ts'
 
@@ -35,6 +36,8 @@ const pollMs = 20
 export class Leader implements Leading {
   readonly log: StoreLog
   readonly epoch: number
+  openChange: Leading['openChange']
+  #endChange = (): void => {}
   readonly #options: LeaderOptions
   readonly #context: StoreContext
   readonly #replica: Replica
@@ -73,7 +76,14 @@ export class Leader implements Leading {
   }
 
   append = (entries: readonly Omit<Entry, 'epoch'>[]): void => {
-    if (!this.#hasEnded) this.#options.carryOut(this.#replica.append(entries, this.#context.clock.now()))
+    if (this.#hasEnded) return
+    if (entries.at(-1)?.kind !== 'more') this.#closeChange()
+    else
+      this.openChange ??= {
+        after: this.log.last.index,
+        ended: new Promise(resolve => (this.#endChange = resolve)),
+      }
+    this.#options.carryOut(this.#replica.append(entries, this.#context.clock.now()))
   }
 
   isConfirmed = (index: number): boolean =>
@@ -105,6 +115,7 @@ export class Leader implements Leading {
 
   close(): void {
     this.#hasEnded = true
+    this.#closeChange()
     this.#stopEngine()
     for (const { resolve } of this.#waiting) resolve(false)
   }
@@ -116,7 +127,7 @@ export class Leader implements Leading {
       const format = this.#sharedFormat
       await appendSnapshot(this, { at: log.last.index, format }, await commandsOfAll(contentOf(log)))
     }
-    const over = new Fault('net/unreachable', 'the leader of the store has changed')
+    const over = leaderChanged()
     if (this.#hasEnded) throw over
     const { format } = log.snapshot!
     let running: RunningEngine | undefined
@@ -129,6 +140,7 @@ export class Leader implements Leading {
     const engine = await this.#context.engines.open(format, {
       space,
       content: contentOf(log),
+      leading: this,
       onChange,
       onEnd,
     })
@@ -137,6 +149,11 @@ export class Leader implements Leading {
     if (!this.#hasEnded) return running
     this.#stopEngine()
     throw over
+  }
+
+  #closeChange(): void {
+    this.openChange = undefined
+    this.#endChange()
   }
 
   #stopEngine(): void {
@@ -212,6 +229,7 @@ export class Leader implements Leading {
       for (const member of unfit) this.#unfitSince.set(member, this.#unfitSince.get(member) ?? clock.now())
       const added = await this.#catchUp(add)
       if (this.#hasEnded) break
+      if (this.openChange) return false
       if (!this.#replica.isSettled) continue
       if (added !== undefined) this.#setMembers([...members, added])
       else if (remove !== undefined && remove !== self)

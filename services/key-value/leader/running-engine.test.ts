@@ -3,8 +3,9 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { realClock } from '../../../base/io/clock.ts'
 import { TestClock } from '../../testing-clock.ts'
+import type { Leading } from './append-entries.ts'
 import type { Engine } from './engine.ts'
-import { type Leading, RunningEngine } from './running-engine.ts'
+import { RunningEngine } from './running-engine.ts'
 import type { StoreContext } from './store-context.ts'
 
 test('a replaced engine confirms its running writes, and leaves new ones to the next engine', async () => {

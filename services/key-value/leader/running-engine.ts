@@ -3,23 +3,13 @@
 // have seen a change that is not committed yet.
 
 import { Duplex } from 'node:stream'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { isFault } from '../../../base/fault.ts'
 import { RedisScanner } from '../redis-scanner.ts'
+import { appendSnapshot, type Leading, leaderChanged, type Parts } from './append-entries.ts'
 import type { Engine } from './engine.ts'
 import type { StoreContext } from './store-context.ts'
-import { type Entry, inPieces, jsonBytes, type StoreLog } from './store-log.ts'
+import { inPieces } from './store-log.ts'
 import type { KeyRequest, KeyResult } from './store-messages.ts'
-
-/** The leader of one epoch offers this. */
-export interface Leading {
-  readonly log: StoreLog
-  /** Does nothing once the epoch is over. */
-  append(entries: readonly Omit<Entry, 'epoch'>[]): void
-  /** Whether the entry is committed, and the lease is held now. */
-  isConfirmed(index: number): boolean
-  /** Resolves to false if the epoch ends before the entry is confirmed. */
-  until(index: number): Promise<boolean>
-}
 
 /** While clients are served, a snapshot is taken when the changes exceed both this size and the last snapshot. */
 const changesBytesMax = 16 * 1024 * 1024
@@ -35,8 +25,6 @@ const gatherMs = 10
  * long as the last commit took, but at most this long. A single client never waits for it.
  */
 const returnMsMax = 5
-/** Changes of clients are sent between the parts of a snapshot, after this many. */
-const partsAtOnce = 2
 
 /** These replies wait for the same entry. */
 interface Group {
@@ -92,7 +80,7 @@ export class RunningEngine {
   run(request: KeyRequest): Promise<KeyResult> | undefined {
     if (this.#hasEnded || this.#isDraining) return undefined
     const { promise, resolve, reject } = Promise.withResolvers<KeyResult>()
-    const fail = (): void => reject(new Fault('net/unreachable', 'the leader of the store has changed'))
+    const fail = (): void => reject(leaderChanged())
     const confirm = (settle: () => void): void =>
       this.afterCommit(() => {
         this.#users.delete(fail)
@@ -228,14 +216,15 @@ export class RunningEngine {
       this.#changeIndex = log.last.index + pieces.length
       append(pieces.map((bytes, i) => ({ kind: i === pieces.length - 1 ? 'change' : 'more', bytes })))
     }
-    if (snapshot !== undefined) this.#store(log.last.index, snapshot.parts).catch(error => this.#fail(error))
+    if (snapshot !== undefined)
+      this.#store(snapshot.at ?? log.last.index, snapshot.parts).catch(error => this.#fail(error))
     this.#uncommittedBytes += changes.length
     this.#held.push({ index: this.#changeIndex, bytes: changes.length, ...group })
     this.#isFlushing = false
     this.release()
   }
 
-  async #store(at: number, parts: Promise<Uint8Array[]>): Promise<void> {
+  async #store(at: number, parts: Promise<Parts>): Promise<void> {
     await appendSnapshot(this.#leading, { at, format: this.#format }, await parts, () => this.#hasEnded)
     this.#snapshot = 'none'
   }
@@ -250,27 +239,4 @@ export class RunningEngine {
     if (!isFault(error)) this.#context.log.error({ err: error }, 'a store failed because of a bug')
     this.#onEnd((error as Error).message)
   }
-}
-
-/** Appends the values as they were after the entry `at`. Resolves to false if it was interrupted. */
-export async function appendSnapshot(
-  { log, append, until }: Leading,
-  { at, format }: { readonly at: number; readonly format: number },
-  parts: readonly Uint8Array[],
-  hasEnded = (): boolean => false,
-): Promise<boolean> {
-  const from = log.last.index + 1
-  const pieces = parts.flatMap(inPieces)
-  for (let i = 0; i < pieces.length && !hasEnded(); i += partsAtOnce) {
-    append(pieces.slice(i, i + partsAtOnce).map(bytes => ({ kind: 'part', bytes })))
-    if (!(await until(log.last.index))) return false
-  }
-  if (hasEnded()) return false
-  const bytes = parts.reduce((sum, { length }) => sum + length, 0)
-  // The earlier list of members is dropped with the entries before the snapshot.
-  append([
-    { kind: 'members', bytes: jsonBytes(log.members!.list) },
-    { kind: 'snapshot', bytes: jsonBytes({ at, from, format, bytes }) },
-  ])
-  return until(log.last.index)
 }

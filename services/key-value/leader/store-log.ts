@@ -21,6 +21,7 @@ export interface Entry {
 }
 
 export const entryBytesMax = 256 * 1024
+const changesAtOnce = 200
 /** The embedded store has this format. Any other is the version of an engine's RDB files. */
 export const embeddedFormat = 0
 
@@ -73,8 +74,9 @@ export interface StoreLog {
   setPointer(pointer: Pointer | undefined): void
   setState(state: CopyState): void
   epochAt(index: number): number | undefined
+  kindAt(index: number): Entry['kind'] | undefined
   /** Returns the entries from `from` on: at least one if there is one, and about `entryBytesMax` at most. */
-  read(from: number): Entry[]
+  read(from: number, to?: number): Entry[]
   /** Replaces the entries from `from` on. With `isStart`, the log begins there. */
   write(from: number, entries: readonly Entry[], isStart?: boolean): void
   dropUpTo(index: number): void
@@ -105,24 +107,31 @@ export function inPieces(bytes: Uint8Array): Uint8Array[] {
   )
 }
 
-/** Yields the last snapshot of a complete log, and then the changes since. */
-export function* contentOf(log: StoreLog): Generator<Uint8Array> {
+/** Yields the last snapshot of a complete log, and then the changes since, up to the entry `to`. */
+export function* contentOf(log: StoreLog, to?: number): Generator<Uint8Array> {
   const { at, from, index } = log.snapshot!
   for (const { kind, bytes } of entriesOf(log, from, index)) if (kind === 'part') yield bytes
-  let unfinished: Uint8Array[] = []
-  for (const { kind, bytes } of entriesOf(log, at + 1, log.last.index)) {
-    if (kind === 'more') unfinished.push(bytes)
-    else {
-      if (kind === 'change') yield* [...unfinished, bytes]
-      // A leader that died in the middle of a change has left pieces before the next epoch.
-      unfinished = []
+  yield* changesOf(log, at + 1, to ?? log.last.index)
+}
+
+/** Yields the pieces of the changes that are complete within a range of entries. */
+export function* changesOf(log: StoreLog, from: number, to: number): Generator<Uint8Array> {
+  for (let index = from; index <= to; ) {
+    // A leader that died in the middle of a change has left pieces before the next epoch.
+    let [end, next] = [index - 1, index]
+    for (; next <= to && end < index + changesAtOnce; next++) {
+      const kind = log.kindAt(next)
+      if (kind === 'change') end = next
+      else if (kind !== 'more') break
     }
+    for (const { bytes } of entriesOf(log, index, end)) yield bytes
+    index = Math.max(next, index + 1)
   }
 }
 
 function* entriesOf(log: StoreLog, from: number, to: number): Generator<Entry> {
   for (let index = from; index <= to; ) {
-    const entries = log.read(index).slice(0, to - index + 1)
+    const entries = log.read(index, to)
     if (entries.length === 0) return
     index += entries.length
     yield* entries
