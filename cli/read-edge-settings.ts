@@ -1,9 +1,13 @@
 // Reads the settings of one edge for every command about it: from the preset, then the file, then the command line.
 
 import { join } from 'node:path'
-import { Fault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
+import { measureMachine } from '../base/io/measure-machine.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
+import { privateDefaults } from '../config/private-defaults.ts'
+import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
+import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import type { AccountOptions } from './open-chain.ts'
 import type { PrintOptions } from './print-transactions.ts'
 
@@ -22,7 +26,7 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       hint: 'Name a folder for its identity, content and state. `inxt serve` runs a single server without one.',
     })
   }
-  const given = await readSettings(options)
+  const given = await readSettings(options, settings => networkDefaults(settings, data))
   if (given.settings['chain.addresses'] === '') {
     throw new Fault(
       'config/invalid',
@@ -33,6 +37,12 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
     )
   }
   return { data, ...given }
+}
+
+async function networkDefaults(settings: Settings, data: string): Promise<Partial<Settings>> {
+  // The commands that need this file report its faults.
+  const addresses = await readAddresses(settings['chain.addresses']).catch(withoutFault)
+  return addresses && isPrivateNetwork(addresses) ? privateDefaults(await measureMachine(data)) : {}
 }
 
 /** Chain and wallet as the running edge uses them. */

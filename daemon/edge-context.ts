@@ -4,6 +4,7 @@
 import { Fault } from '../base/fault.ts'
 import type { Log } from '../base/io/log.ts'
 import { isIpAddress } from '../base/ip-address.ts'
+import type { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { UsageStore } from './usage/io/usage-store.ts'
@@ -23,6 +24,7 @@ export interface EdgeContext {
 
 /** The parts that work for the visitors or the owners of sites also report usage. */
 export interface ServiceContext extends EdgeContext {
+  readonly limits: LimitMonitor
   readonly usage: UsageStore
   /** It has a file of its own, so that the paths of visitors never displace what is billed. */
   readonly trafficDetails: UsageStore

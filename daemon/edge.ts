@@ -8,7 +8,9 @@
 // registered on chain when its listeners are open.
 
 import { toHex } from '../base/bytes.ts'
+import { realClock } from '../base/io/clock.ts'
 import { makeFolder } from '../base/io/file.ts'
+import { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
@@ -126,7 +128,18 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
     const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter })
     stack.defer(() => trafficDetails.close())
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
-    const context = { ...options, settings, onReload, beforeLeaving, meter, usage, trafficDetails, stack }
+    const limits = new LimitMonitor(realClock.now)
+    const context = {
+      ...options,
+      limits,
+      settings,
+      onReload,
+      beforeLeaving,
+      meter,
+      usage,
+      trafficDetails,
+      stack,
+    }
     await openAdmin(context, lifecycle, dashboard)
     const { peer, ...leaving } = await start(context, lifecycle, checkSuffix)
     lifecycle.phase = 'serving'

@@ -8,6 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Clock } from '../base/io/clock.ts'
 import type { Log } from '../base/io/log.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
+import type { LimitReports } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Random } from '../base/random.ts'
 import type { UsageLog } from '../base/usage.ts'
@@ -58,6 +59,8 @@ export interface BaseHost {
   readonly addresses: { readonly announced: readonly string[]; readonly listening: readonly string[] }
   readonly log: Log
   readonly meter: Meter
+  /** Tells the operator of limits that are nearly used up or refuse requests. */
+  readonly limits: LimitReports
   readonly usage: UsageLog
   /** Admission control for child processes. */
   readonly memory: ProcessMemory

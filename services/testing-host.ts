@@ -5,6 +5,7 @@ import { toHex } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { silentLog } from '../base/io/log.ts'
+import { noLimitReports } from '../base/limits/limit-monitor.ts'
 import { createMeter } from '../base/meter.ts'
 import { seededRandom } from '../base/random.ts'
 import { parseJson } from '../base/schema.ts'
@@ -36,6 +37,7 @@ export interface TestEdgeOptions {
   readonly peers?: Partial<Peers>
   /** A service that opens files by itself needs it. */
   readonly folder?: string
+  readonly limits?: Host['limits']
   readonly usage?: Host['usage']
   /** Replaces the table of names, for an edge that lags behind the chain. */
   readonly owners?: ReadonlyMap<string, string>
@@ -116,6 +118,7 @@ export class TestNetwork {
       isPrivateNetwork: this.trustsEdges,
       log: Object.assign(Object.create(silentLog), { error: onBug }),
       meter: createMeter(),
+      limits: options.limits ?? noLimitReports,
       memory: new ProcessMemory(clock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
       clock,
       date: clock.now,

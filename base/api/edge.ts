@@ -60,6 +60,7 @@ export const problemKinds = [
   'stale',
   'edge',
   'space',
+  'limit',
   'certificate',
   'signature',
   'delegation',

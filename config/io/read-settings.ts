@@ -21,12 +21,19 @@ export interface GivenSettings {
   readonly renamed: readonly RenamedSetting[]
 }
 
-/** Throws Fault config/unreadable or config/invalid. */
-export async function readSettings({ preset, config, set }: SettingsSources): Promise<GivenSettings> {
+/**
+ * `defaultsFor` returns defaults that depend on the given settings; every source overrides them. Throws Fault
+ * config/unreadable or config/invalid.
+ */
+export async function readSettings(
+  { preset, config, set }: SettingsSources,
+  defaultsFor?: (given: Settings) => Promise<Partial<Settings>>,
+): Promise<GivenSettings> {
   const layers: Layer[] = []
   if (preset !== undefined) layers.push(presetLayer(preset))
   if (config !== undefined) layers.push(await readLayer(config))
   layers.push(assignmentLayer(set))
+  if (defaultsFor) layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers)) })
   return { settings: settingsFrom(layers), renamed: renamedIn(layers) }
 }
 

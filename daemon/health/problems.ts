@@ -57,6 +57,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the disk has enough free space again',
     isWarning: true,
   },
+  limit: {
+    effect: 'requests beyond a limit are refused, and stored data is kept',
+    hint: 'docs/reference/limits.md explains each limit.',
+    end: 'all limits have room again',
+    isWarning: true,
+  },
   certificate: {
     effect: 'browsers refuse a host without a valid certificate',
     hint: '`inxt status` shows why its orders fail.',

@@ -2,6 +2,7 @@
 // and files that they concern.
 
 import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
+import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
 import { effectOf } from './problems.ts'
 
 /** The texts of these kinds contain names. */
@@ -23,9 +24,13 @@ function cleaned<T extends Pick<TrialResult, 'what' | 'hint'>>(one: T): T {
   return { ...one, what: withoutPaths(one.what), ...(one.hint && { hint: withoutPaths(one.hint) }) }
 }
 
+function limitCause({ subjects = [] }: EdgeProblem): string {
+  return `a limit is nearly or fully used (${[...new Set(subjects.map(limitOfSubject))].join(', ')})`
+}
+
 function publicProblem(problem: EdgeProblem): EdgeProblem {
   const kind = problem.kind as ProblemKind
-  const cause = causes[kind]
+  const cause = kind === 'limit' ? limitCause(problem) : causes[kind]
   if (cause === undefined) return cleaned(problem)
   return { kind, what: `${cause}: ${effectOf(kind)}`, hint: detailsHint, isFailing: problem.isFailing }
 }

@@ -11,7 +11,7 @@ import { runInSlices } from '../../base/io/yield.ts'
 import { withAddresses } from '../../services/domains/claimed-domains.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { FailingSites, isForReaders } from './failing-sites.ts'
 import type { Problems } from './problems.ts'
@@ -38,13 +38,14 @@ export interface WatchSources {
 const lookMs = 10_000
 /** This applies to the checks whose work grows with the number of sites. */
 const slowLookMs = 30_000
+const limitLookMs = 5000
 const renewalLookMs = 3000
 const suffixMs = { right: 300_000, wrong: 60_000 }
 /** A shorter absence is a restart. */
 const awayMs = 20_000
 
 export class Watch {
-  readonly #context: EdgeContext
+  readonly #context: ServiceContext
   readonly #sources: WatchSources
   readonly #sites = new FailingSites()
   #awaySince = new Map<string, number>()
@@ -54,7 +55,7 @@ export class Watch {
   #ends: NonNullable<EdgeStatus['ends']> = { certificates: [], signatures: [] }
   #disk: EdgeStatus['disk']
 
-  constructor(context: EdgeContext, sources: WatchSources) {
+  constructor(context: ServiceContext, sources: WatchSources) {
     this.#context = context
     this.#sources = sources
   }
@@ -70,7 +71,7 @@ export class Watch {
 
   /** `wrongDomains` returns the domains whose delegation was reported as wrong, by any edge. */
   start(wrongDomains: () => readonly string[]): void {
-    const { stack, log } = this.#context
+    const { stack, log, limits } = this.#context
     const onError = (err: unknown): void => log.error({ err }, 'looking for problems failed')
     const every = (pauseMs: number | (() => number), check: () => Promise<void>): void => {
       stack.defer(startInterval(pauseMs, check, onError))
@@ -78,12 +79,13 @@ export class Watch {
     this.#checkEnds()
     this.#checkSpace().catch(onError)
     every(lookMs, () => this.#checkSpace())
-    const { problems } = this.#sources
+    const { problems, isPrivate } = this.#sources
+    every(limitLookMs, async () => problems.setAll('limit', limits.findings({ withSites: isPrivate })))
     // `inxt doctor` fails while one has expired, so it must see a renewal soon.
     const endsMs = (): number =>
       problems.has('certificate') || problems.has('signature') ? renewalLookMs : slowLookMs
     every(endsMs, async () => this.#checkEnds())
-    if (!this.#sources.isPrivate) return
+    if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     every(slowLookMs, async () => this.#checkSites())
     every(slowLookMs, () => this.#checkDomains(wrongDomains()))

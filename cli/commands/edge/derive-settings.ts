@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
+import { measureMachine } from '../../../base/io/measure-machine.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
@@ -24,7 +25,7 @@ import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
-import { measureCapacity, usualOffer } from './hosting-offer.ts'
+import { usualOffer } from './hosting-offer.ts'
 import { inspectMachine } from './own-addresses.ts'
 import { ownEndpoint } from './settings-file.ts'
 
@@ -106,7 +107,7 @@ export async function deriveSettings(
   const machine = await inspectMachine(others)
   const { values, last, warnings } = await chooseAddresses({ given, written, last: member?.last }, machine)
   const offer = options.hosting
-    ? usualOffer(await measureCapacity(options.foreground ? data : serviceFolder))
+    ? usualOffer(await measureMachine(options.foreground ? data : serviceFolder))
     : {}
   const defaults = Object.entries({ ...usualSettings(data, given, network), ...offer }).filter(
     ([name, value]) => value !== '' && !spans.has(name),

@@ -1,39 +1,26 @@
 // Chooses what a server offers to applications, and asks its edge whether the offer stands.
 
-import { existsSync } from 'node:fs'
-import { statfs } from 'node:fs/promises'
-import { availableParallelism, totalmem } from 'node:os'
-import { dirname } from 'node:path'
 import { hostingApi, type MachinesResponse } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import type { Machine } from '../../../base/io/measure-machine.ts'
 import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
 import { runsNone } from '../../../services/hosting/placement.ts'
 import { ownEndpoint } from './settings-file.ts'
 
-export interface Capacity {
-  readonly cores: number
-  readonly memoryBytes: number
-  readonly freeDiskBytes: number
-}
-
 export type Offer = MachinesResponse['machines'][number]
 
 export const volumesHint = 'Volumes need btrfs-progs, a kernel with btrfs, and /dev/loop-control.'
 const offerMs = 120_000
 
-/** The volumes will be in `folder`, which may not exist yet. */
-export async function measureCapacity(folder: string): Promise<Capacity> {
-  if (!existsSync(folder)) return measureCapacity(dirname(folder))
-  const { bavail, bsize } = await statfs(folder)
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
-  return { cores: availableParallelism(), memoryBytes, freeDiskBytes: bavail * bsize }
-}
-
 /** Returns all that the edge and the system do not need. */
-export function usualOffer({ cores, memoryBytes, freeDiskBytes }: Capacity): Partial<Settings> {
+export function usualOffer({
+  cores,
+  memoryBytes,
+  freeDiskBytes,
+}: Omit<Machine, 'diskBytes'>): Partial<Settings> {
   const within = (min: number, value: number, max: number, unit: number): number =>
     Math.min(max, Math.max(min, Math.floor(value / unit) * unit))
   // Volumes with their copies take three shares, and the other files one.

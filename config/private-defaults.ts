@@ -1,0 +1,48 @@
+// The defaults of a private network, where one team has the whole machine (decision 63).
+//
+// They are computed at each start and never written to a file, so they follow a machine that is resized.
+
+import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
+import { gib, mib } from './setting-definition.ts'
+
+export interface MachineSize {
+  /** Physical memory, or the limit of the control group if that is lower. */
+  readonly memoryBytes: number
+  /** Size of the data folder's file system. Its free space would shrink the limits as the edge fills it. */
+  readonly diskBytes: number
+}
+
+type NumberName = { [K in SettingName]: Settings[K] extends number ? K : never }[SettingName]
+
+interface Rule {
+  /** The rule in words, for the reference of settings. */
+  readonly text: string
+  readonly of: (machine: MachineSize) => number
+}
+
+export const privateRules: { readonly [K in NumberName]?: Rule } = {
+  'store.bytesMax': {
+    text: '60 % of the disk, up to 256 times the memory',
+    // The index of blocks is in memory.
+    of: ({ diskBytes, memoryBytes }) => Math.min(0.6 * diskBytes, 256 * memoryBytes),
+  },
+  'functions.diskBytesMax': { text: 'a quarter of the disk', of: ({ diskBytes }) => diskBytes / 4 },
+  'functions.storeBytesMax': {
+    text: '1/16 of the memory, up to 512 MiB',
+    of: ({ memoryBytes }) => Math.min(memoryBytes / 16, gib / 2),
+  },
+  'redis.processesMax': {
+    text: 'one for each 16 MiB of memory',
+    of: ({ memoryBytes }) => memoryBytes / (16 * mib),
+  },
+}
+
+/** No result is below the general default, so data that fitted before an upgrade still fits. */
+export function privateDefaults(machine: MachineSize): Partial<Settings> {
+  const entries = Object.entries(privateRules).map(([name, rule]) => {
+    const { default: general, max, unit } = settingDefinitions[name as NumberName]
+    const step = unit === 'bytes' ? mib : 1
+    return [name, Math.min(max, Math.max(general, Math.floor(rule.of(machine) / step) * step))]
+  })
+  return Object.fromEntries(entries)
+}
