@@ -73,7 +73,7 @@ import { openNotify } from './notify/notify.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
 import { openPrivacy } from './privacy/privacy.ts'
-import { observePorts } from './reachability/io/check-other-edges.ts'
+import { probeOtherEdges } from './reachability/io/check-other-edges.ts'
 import { createBlockSigner, type SignBlock } from './reputation/block-signer.ts'
 import { createEvidenceFolder } from './reputation/io/evidence-folder.ts'
 import { followDraws } from './reputation/read-draw.ts'
@@ -285,6 +285,10 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
     const name = core.network.name(label)
     return name !== undefined && payments.isRefused(name)
   }
+  const withdraw = (): void => core.health.setUnpaidSites(payments.refusedSites().filter(isUnpaid))
+  payments.onChange(withdraw)
+  core.events.on('chain', withdraw)
+  withdraw()
   return { host, payments, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
 }
 
@@ -356,7 +360,7 @@ function reportStatus(
   naming: Naming,
   checkSuffix: CheckSuffix | undefined,
 ) {
-  const reachability = observePorts(context, network, reputation.reports)
+  const reachability = probeOtherEdges(context, { network, reputation, content, problems: health.problems })
   const watch = new Watch(context, {
     isPrivate: chain.builtIn !== undefined,
     network,
@@ -388,7 +392,7 @@ function reportStatus(
 async function openSites(context: ServiceContext, core: Core, early: Early, naming: Naming) {
   const { events, network, content, access } = core
   const { payments, discovery } = early
-  const admittedTo = openAdmission(context, network, content, core.countries, payments.prices)
+  const admission = openAdmission(context, core, payments.prices)
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
@@ -406,7 +410,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     ownerZones: naming.ownerZones,
     certificates: naming.certificates,
     isUnpaid: early.isUnpaid,
-    admittedTo,
+    admittedTo: admission.admittedTo,
     origins,
     tenures,
     countryOfClient,
@@ -414,7 +418,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
   const services = await openServices(host, { payments, discovery, domains: naming.domainZones })
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
-  return { admittedTo, origins, services, tenures, countryOfClient, logs: host.sites.logs }
+  return { admission, origins, services, tenures, countryOfClient, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
@@ -436,7 +440,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
   const { core, early, naming, reports, sites } = parts
   const { chain, network, content, clients } = core
   const { domains, domainZones } = naming
-  const { services, admittedTo } = sites
+  const { services, admission } = sites
   const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
   const gateway =
     context.settings['gateway.domain'] === ''
@@ -447,7 +451,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     network,
     clients,
     names: naming.names,
-    admittedTo,
+    named: admission.named,
     zones,
     withRefusalHook: domains.withRefusalHook,
     isElsewhere: domains.isElsewhere,
@@ -477,11 +481,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,
     routes: {
-      selection: selectionRoutes(context, network, clients, {
-        respond,
-        admittedTo,
-        reputationOf: core.reputation.of,
-      }),
+      selection: selectionRoutes(context, core, admission, respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes,
       notifications: routes,

@@ -29,14 +29,14 @@ export interface Network {
   /** Returns the edges that serve now. The array is the same until something changes. */
   liveEdges(): readonly LiveEdge[]
   /**
-   * All registered edges that are alive, also those whose ports clients cannot reach. Returns the same array until
+   * All registered edges that are alive, also those that fail their probes. Returns the same array until
    * something changes.
    */
   members(): readonly LiveEdge[]
   /** Returns all edges of the registry, and the same array until something changes. */
   registered(): readonly LiveEdge[]
   /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
-  exclude(reason: 'ports' | 'reputation', peers: ReadonlySet<PeerId>): void
+  exclude(reason: 'probes' | 'reputation', peers: ReadonlySet<PeerId>): void
   /** Records what edges have given up, this one included. Call `changed` after changing it. */
   readonly withdrawals: Withdrawals
   self(): LiveEdge | undefined

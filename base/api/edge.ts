@@ -7,6 +7,10 @@ import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 /** Replaces `/inxt` at the host of a site, for the routes that pages may call (edge/pipeline/public-routes.ts). */
 export const publicPath = '/.well-known/inxt'
 
+/** The path of `edgeApi.probe` at the host of a site. Its requests do not count as the site's traffic. */
+export const probePath = `${publicPath}/probe`
+export const probePaddingBytes = 32 * 1024
+
 const texts = v.array(v.string())
 const roundTrip = v.nullable(v.number())
 
@@ -68,6 +72,9 @@ export const problemKinds = [
   'sandbox',
   'errors',
   'webhook',
+  'probes',
+  'pages',
+  'slow',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
@@ -235,6 +242,10 @@ const candidate = v.object({
   peer: v.string(),
   isChosen: v.boolean(),
   reason: about(v.string(), 'Why the edge was chosen or left out, such as `nearest` or `overloaded`.'),
+  share: about(
+    v.optional(v.number()),
+    'The part of its usual answers that the edge gets for this site: 1 if healthy, 0 if DNS leaves it out.',
+  ),
   rttMs: about(roundTrip, 'The round trip between client and edge.'),
   isMeasured: v.boolean(),
   load: about(v.nullable(v.number()), 'It is 1 if the edge is fully loaded.'),
@@ -294,9 +305,33 @@ export const edgeApi = defineRoutes({
         hasFullDisk: v.boolean(),
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
+        unpaidSites: about(
+          v.optional(withdrawn),
+          'The incomplete sites that it refuses because they are not paid for.',
+        ),
         deniedRoots: about(withdrawn, 'The roots that it does not store.'),
         hasHttp3: about(v.optional(v.boolean()), 'Its front for HTTP/3 is running.'),
       }),
+    }),
+  },
+  probe: {
+    method: 'GET',
+    path: '/inxt/probe',
+    summary: 'Says what a reader of a site would get. Other edges request it at the host of that site.',
+    caller: 'anybody',
+    isBelowSites: true,
+    rate: { perS: 50, burst: 200 },
+    query: v.object({
+      site: about(v.optional(v.pipe(v.string(), v.maxLength(63))), 'The label of the site.'),
+      padding: about(
+        v.optional(v.string()),
+        'With any value, the response has 32 KiB, to measure the speed.',
+      ),
+    }),
+    response: v.object({
+      state: about(v.string(), '`served`, `stale`, `unreadable`, `unpaid`, `denied`, `empty` or `unknown`.'),
+      sequence: about(wholeNumber, 'The number of the change of the name that is served, or 0.'),
+      padding: v.optional(v.string()),
     }),
   },
   edges: {

@@ -15,7 +15,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import type { AdmittedTo } from '../selection/admitted-edges.ts'
+import type { NamedEdges } from '../selection/named-edges.ts'
 import type { EdgeSelector } from '../selection/select-edges.ts'
 import { hasDnslink, withLinksForOldCommands } from './dnslink.ts'
 import { answeringFrom, ratesOf } from './responder-options.ts'
@@ -28,14 +28,14 @@ export interface DnsSources extends Pick<ClaimedDomainsOptions, 'logOf' | 'keysO
   readonly names: Names
   /** Returns the zones of owners and of domains, as the same array until one changes. */
   readonly zones: () => readonly Zone[]
-  readonly admittedTo: AdmittedTo
+  readonly named: NamedEdges
   /** Wraps `respond` so that it also reports refused queries. */
   readonly withRefusalHook: (respond: Respond) => Respond
 }
 
 /** Answers for all names that this edge serves. Opens no port. */
 export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsSources): Promise<Respond> {
-  const { network, clients, names, zones, withRefusalHook, admittedTo, logOf, keysOf, isElsewhere } = sources
+  const { network, clients, names, zones, withRefusalHook, named, logOf, keysOf, isElsewhere } = sources
   const { settings, meter, log } = edgeContext
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
   const addresses = memoize(network.liveEdges, live => {
@@ -55,10 +55,11 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   const edges: EdgeSelection & Servers = {
     near(site, client, countMax, hasIpv6, only) {
       if (hasIpv6 && isIpv4Only()) return []
-      const admitted = only ? within(admittedTo(site) ?? network.liveEdges(), only) : admittedTo(site)
-      const near = admitted
-        ? clients.nearestOf(admitted, client, countMax, hasIpv6)
-        : clients.nearestEdges(client, countMax, hasIpv6)
+      const among = named.forAnswer(site, only, hasIpv6)
+      const near =
+        among === network.liveEdges()
+          ? clients.nearestEdges(client, countMax, hasIpv6)
+          : clients.nearestOf(among, client, countMax, hasIpv6)
       return near.map(addresses())
     },
     scopeBits: clients.scopeBits,
@@ -108,20 +109,6 @@ export async function openDns(
   const { settings, log } = context
   const logged = withQueryLog(respond, () => settings['dns.logPer1000'], log)
   await openTransports(context, logged, rttMeasured, protocols.wrap(logged))
-}
-
-const filtered = new WeakMap<ReadonlySet<string>, WeakMap<readonly LiveEdge[], readonly LiveEdge[]>>()
-
-/** The result is the same array for the same arguments. */
-function within(edges: readonly LiveEdge[], addresses: ReadonlySet<string>): readonly LiveEdge[] {
-  if (!filtered.has(addresses)) filtered.set(addresses, new WeakMap())
-  const known = filtered.get(addresses)!
-  if (!known.has(edges))
-    known.set(
-      edges,
-      edges.filter(({ address }) => addresses.has(address)),
-    )
-  return known.get(edges)!
 }
 
 /** `others` and the zone that is always there. */

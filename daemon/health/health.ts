@@ -52,6 +52,7 @@ export class Health {
   #announcedAt = 0
   #isAnnounced = true
   #hasHttp3 = false
+  #unpaidSites: readonly string[] = []
   #published: Withdrawal
 
   private constructor({ folder, log }: EdgeContext, parts: Parts) {
@@ -106,6 +107,11 @@ export class Health {
 
   setHttp3(isRunning: boolean): void {
     this.#hasHttp3 = isRunning
+    this.#publish()
+  }
+
+  setUnpaidSites(labels: readonly string[]): void {
+    this.#unpaidSites = labels.slice(0, withdrawnMax)
     this.#publish()
   }
 
@@ -180,7 +186,8 @@ export class Health {
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
-      incompleteSites: incomplete.sort().slice(0, withdrawnMax),
+      incompleteSites: [...incomplete, ...this.#unpaidSites].sort().slice(0, withdrawnMax),
+      unpaidSites: this.#unpaidSites,
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
     }
   }

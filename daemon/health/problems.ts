@@ -99,6 +99,23 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the sites answer without errors again',
     isWarning: true,
   },
+  probes: {
+    effect: 'DNS names this edge only for sites that have no other',
+    hint: 'Check the proxy or load balancer in front of the edge, and its load. The edge returns by itself.',
+    end: 'other edges get answers from this edge again',
+  },
+  pages: {
+    effect: 'DNS does not name this edge for such a site',
+    hint: 'Check the endpoints in chain.rpc, the disk, and any proxy in front of the edge. It returns by itself.',
+    end: 'other edges get the current version of all sites here again',
+    isWarning: true,
+  },
+  slow: {
+    effect: 'DNS names this edge less often',
+    hint: 'Check the bandwidth and the load of this machine. Its share returns by itself.',
+    end: 'other edges get fast answers again',
+    isWarning: true,
+  },
   webhook: {
     effect: 'notifications wait',
     hint: 'Check the receiver, or set another URL with `inxt network notify set`.',

@@ -47,6 +47,7 @@ import { dagsOver, limitedBlocks } from './gateway-dags.ts'
 import { HttpListeners } from './http-listeners.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
 import { openOrigins } from './origins.ts'
+import { probeRoute } from './probe-route.ts'
 import { withLimitLog } from './refused-requests-log.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
 import type { CidSubdomains } from './roots-with-subdomain.ts'
@@ -123,14 +124,15 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
+  const stored = contentFor(context, content)
   const routes = combineRoutes({
     'the edge': ownRoutes,
     'the registry': registryRoutes,
     'the port check': createPortCheck(),
+    probes: probeRoute(sites, stored, content),
     ...sources.routes,
     'a service': services.routes,
   })
-  const stored = contentFor(context, content)
   const served = services.functions?.withGuardedFiles?.(stored) ?? stored
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())

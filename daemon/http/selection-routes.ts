@@ -5,23 +5,41 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
+import type { Respond } from '../../resolver/authoritative/responder.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import { explainAnswer, type WhyOptions } from '../selection/explain-answer.ts'
+import type { Reputation } from '../reputation/reputation.ts'
+import type { Admission } from '../selection/admitted-edges.ts'
+import { explainAnswer } from '../selection/explain-answer.ts'
 import type { EdgeSelector } from '../selection/select-edges.ts'
+
+interface Parts {
+  readonly network: Network
+  readonly clients: EdgeSelector
+  readonly reputation: Reputation
+}
 
 export function selectionRoutes(
   { settings }: EdgeContext,
-  { liveEdges: serving, members, follower, withdrawals }: Network,
-  clients: EdgeSelector,
-  answering: Pick<WhyOptions, 'respond' | 'admittedTo' | 'reputationOf'>,
+  { network, clients, reputation }: Parts,
+  { named, awaitPolicy }: Admission,
+  respond: Respond,
 ): Routes {
-  const registered = (): LiveEdge[] => follower.registry.edges().map(withPeer)
-  const suffix = settings['edge.suffix']
-  const sources = { ...answering, suffix, clients, serving, members, registered, withdrawals }
+  const sources = {
+    ...network,
+    suffix: settings['edge.suffix'],
+    respond,
+    clients,
+    serving: network.liveEdges,
+    namedFor: (label: string) => named.of(label),
+    reputationOf: reputation.of,
+    faultsOf: reputation.faultsOf,
+  }
   return {
     ...serve(peerApi.load, () => clients.loads.answer()),
-    ...serve(edgeApi.why, ({ query, client }) => explainAnswer(sources, query.name, query.client ?? client)),
+    ...serve(edgeApi.why, async ({ query, client }) => {
+      await awaitPolicy(query.name.split('.')[0]!)
+      return explainAnswer(sources, query.name, query.client ?? client)
+    }),
   }
 }

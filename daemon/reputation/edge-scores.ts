@@ -1,11 +1,13 @@
-// Computes scores and exclusions from the reports of all edges.
+// Computes scores and exclusions from the reports of all edges, and what a score means for DNS answers.
 
 import { realClock } from '../../base/io/clock.ts'
 import { type Draw, drawOrder } from '../../overlay/daily-draw.ts'
+import { type Faults, failsReaders } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { AuditRounds } from '../../overlay/reputation/audit-rounds.ts'
 import { type CombinedReport, combineReports, type Report } from '../../overlay/reputation/combine-reports.ts'
 import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
+import type { Standings } from '../selection/named-edges.ts'
 
 /** This share of the edges is vetted by the daily draw, in addition to this edge. */
 const vettedShare = 0.01
@@ -13,6 +15,31 @@ const vettedMin = 3
 /** The score of an edge that nobody knows. */
 export const neutralScore = 0.6
 const unknown: CombinedReport = { score: neutralScore, wrongReports: 0, unansweredReports: 0 }
+
+const slowFactor = 0.15
+
+/** Returns the score with the verdict of the probes, which ends as soon as the edge recovers. */
+export function scoreWith(score: number, faults: Faults): number {
+  if (failsReaders(faults)) return 0
+  return faults.isSlow ? slowFactor * score : score
+}
+
+/** Returns the part of its usual DNS answers that an edge gets. Reports alone never make it 0. */
+export function shareOf(score: number): number {
+  return Math.min(10, Math.max(1, Math.round((10 * score) / neutralScore))) / 10
+}
+
+export function standingsOf(
+  edges: readonly PeerId[],
+  verdicts: ReadonlyMap<PeerId, Faults>,
+  scoreOf: (edge: PeerId) => number,
+): Standings {
+  const failingFor = new Map<string, Set<PeerId>>()
+  for (const [peer, { sites }] of verdicts)
+    for (const label of sites) failingFor.set(label, (failingFor.get(label) ?? new Set<PeerId>()).add(peer))
+  const shares = edges.map(edge => [edge, shareOf(scoreOf(edge))] as const)
+  return { failingFor, shares: new Map(shares.filter(([, share]) => share < 1)) }
+}
 
 export interface Assessment {
   update(edges: readonly PeerId[], reports: readonly Report[], now: number): void

@@ -3,17 +3,21 @@
 // Edges publish their experience as signed records, and each edge computes the result from all of them
 // (docs/internals/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
 
+import { isDeepStrictEqual } from 'node:util'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
+import { type Faults, failsReaders, noFaults } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { AuditRounds, auditorsOf } from '../../overlay/reputation/audit-rounds.ts'
-import type { CombinedReport } from '../../overlay/reputation/combine-reports.ts'
+import type { CombinedReport, Report } from '../../overlay/reputation/combine-reports.ts'
 import { createOwnResults } from '../../overlay/reputation/own-audit-results.ts'
 import { type Evidence, type EvidenceKind, LocalEvidence } from '../../overlay/reputation/own-experience.ts'
+import { closedPortsIn, type Report as PortReport } from '../../overlay/reputation/port-observers.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { type Assessment, createAssessment } from './edge-scores.ts'
+import type { Standings } from '../selection/named-edges.ts'
+import { type Assessment, createAssessment, scoreWith, standingsOf } from './edge-scores.ts'
 import { createReports, type Reports } from './publish-reports.ts'
 import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
@@ -27,7 +31,9 @@ export interface EdgeReputation {
    * What this edge experienced, and how many other edges report wrong data or missing answers. `at` is a time in
    * milliseconds since 1970.
    */
-  readonly evidence: readonly Evidence<EvidenceKind | 'reported-wrong-data' | 'reported-no-answer'>[]
+  readonly evidence: readonly Evidence<
+    EvidenceKind | 'reported-wrong-data' | 'reported-no-answer' | 'failed-probes' | 'slow-probes'
+  >[]
 }
 
 export interface Reputation {
@@ -37,6 +43,13 @@ export interface Reputation {
   observe(edge: PeerId, kind: EvidenceKind): void
   /** A stream of this edge did not match the request, which proves nothing: the edge is audited. */
   suspect(edge: PeerId): void
+  /** Replaces the verdicts of the probes (overlay/health/verdicts.ts). */
+  setVerdicts(verdicts: ReadonlyMap<PeerId, Faults>): void
+  faultsOf(edge: PeerId): Faults
+  /** Returns what verdicts and scores mean for DNS answers, as the same object until that changes. */
+  standings(): Standings
+  /** Returns the closed ports in the records of other edges, by the edge that they concern. */
+  recordedPorts(): ReadonlyMap<PeerId, readonly PortReport[]>
   readonly reports: Reports
   readonly draws: Draws
   /**
@@ -82,6 +95,8 @@ export function openReputation(
   }
   const peersNow = (): PeerId[] => network.members().map(({ peer }) => peer)
   const applyExclusions = (): void => network.exclude('reputation', assessment.excluded())
+  const { refresh, ...verdicts } = followVerdicts(network, assessment)
+  let recordedPorts = portsIn([])
 
   const update = async (): Promise<void> => {
     const now = realClock.now()
@@ -100,6 +115,8 @@ export function openReputation(
         'other edges received wrong data from this edge, so DNS does not name it: check disk and memory',
       )
     applyExclusions()
+    refresh()
+    recordedPorts = portsIn(received)
     for (const peer of knownPeers()) await reports.update(peer, reportOf(peer, edges, now))
   }
   const pauseMs = (): number => (results.isPending() ? auditUpdateMs : updateMs)
@@ -111,7 +128,9 @@ export function openReputation(
     void reports.update(edge, reportOf(edge, peersNow(), now))
   }
   return {
-    of: edge => reputationOf(edge, evidence, assessment),
+    ...verdicts,
+    recordedPorts: () => recordedPorts,
+    of: edge => reputationOf(edge, evidence, assessment, verdicts.faultsOf(edge)),
     observe(edge, kind) {
       const now = realClock.now()
       const wasWrong = evidence.hasSentWrongData(edge, now)
@@ -142,20 +161,59 @@ export function openReputation(
   }
 }
 
-function reputationOf(edge: PeerId, evidence: LocalEvidence, assessment: Assessment): EdgeReputation {
+function followVerdicts(network: Network, assessment: Assessment) {
+  let verdicts: ReadonlyMap<PeerId, Faults> = new Map()
+  const faultsOf = (edge: PeerId): Faults => verdicts.get(edge) ?? noFaults
+  const scoreOf = (edge: PeerId): number => scoreWith(assessment.reportOf(edge).score, faultsOf(edge))
+  let standings = standingsOf([], verdicts, scoreOf)
+  const refresh = (): void => {
+    const next = standingsOf(
+      network.liveEdges().map(({ peer }) => peer),
+      verdicts,
+      scoreOf,
+    )
+    if (!isDeepStrictEqual(next, standings)) standings = next
+  }
+  const setVerdicts: Reputation['setVerdicts'] = next => {
+    if (isDeepStrictEqual(next, verdicts)) return
+    verdicts = next
+    network.exclude('probes', new Set([...next.keys()].filter(edge => failsReaders(faultsOf(edge)))))
+    refresh()
+  }
+  return { faultsOf, refresh, setVerdicts, standings: () => standings }
+}
+
+function portsIn(reports: readonly Report[]): ReturnType<Reputation['recordedPorts']> {
+  const found = reports
+    .filter(({ closedPorts }) => closedPorts > 0)
+    .map(({ publisher, about, closedPorts }) => ({ publisher, about, closed: closedPortsIn(closedPorts) }))
+  return Map.groupBy(found, ({ about }) => about)
+}
+
+function reputationOf(
+  edge: PeerId,
+  evidence: LocalEvidence,
+  assessment: Assessment,
+  faults: Faults,
+): EdgeReputation {
   const combined = assessment.reportOf(edge)
-  const all = [...evidence.of(edge, realClock.now()), ...reportedEvidence(combined, assessment.updatedAt())]
+  const all = [
+    ...evidence.of(edge, realClock.now()),
+    ...reportedEvidence(combined, faults, assessment.updatedAt()),
+  ]
   return {
-    score: combined.score,
+    score: scoreWith(combined.score, faults),
     excluded: assessment.isExcluded(edge),
     evidence: all.map(({ at, ...rest }) => ({ ...rest, at: dateOf(at) })),
   }
 }
 
-function reportedEvidence({ wrongReports, unansweredReports }: CombinedReport, at: number) {
+function reportedEvidence({ wrongReports, unansweredReports }: CombinedReport, faults: Faults, at: number) {
   const all = [
     { kind: 'reported-wrong-data', count: wrongReports, at },
     { kind: 'reported-no-answer', count: unansweredReports, at },
+    { kind: 'failed-probes', count: faults.closed.length + faults.failing.length + faults.sites.length, at },
+    { kind: 'slow-probes', count: Number(faults.isSlow), at },
   ] as const
   return all.filter(({ count }) => count > 0)
 }

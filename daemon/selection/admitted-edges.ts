@@ -2,13 +2,16 @@
 // withdrawn from the site (overlay/health/withdrawals.ts).
 
 import { LRUCache } from 'lru-cache'
+import { poll } from '../../base/io/poll.ts'
 import { memoize } from '../../base/memoize.ts'
 import { admittedEdges, type EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
+import type { Reputation } from '../reputation/reputation.ts'
 import { createSitePolicies } from './edge-policies.ts'
+import { NamedEdges } from './named-edges.ts'
 
 /** The edges of this many sites are remembered. Each list takes 32 KiB with 4,096 edges. */
 const sitesMax = 200
@@ -21,24 +24,56 @@ export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 /** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
 export type EdgePrices = () => ReadonlyMap<string, Readonly<Partial<Record<string, bigint>>>>
 
-export function openAdmission(
-  context: EdgeContext,
-  network: Network,
-  content: ContentPart,
-  countries: () => ReadonlyMap<string, string>,
-  prices: EdgePrices,
-): AdmittedTo {
-  const policyOf = createSitePolicies(context, contentFor(context, content))
-  const admittedBy = createAdmission(network.liveEdges, countries, prices)
-  return label => {
+export interface Admission {
+  /** The edges that may run the programs of a site. Unlike `named`, they do not depend on probes of the site. */
+  readonly admittedTo: AdmittedTo
+  readonly named: NamedEdges
+  /** Waits up to a second until the `_edges` of the site's present version is read. */
+  readonly awaitPolicy: (label: string) => Promise<void>
+}
+
+interface Parts {
+  readonly network: Network
+  readonly content: ContentPart
+  readonly reputation: Pick<Reputation, 'standings'>
+  readonly countries: () => ReadonlyMap<string, string>
+}
+
+export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePrices): Admission {
+  const { network, content, countries, reputation } = parts
+  const policies = createSitePolicies(context, contentFor(context, content))
+  const policyOf = (label: string): EdgePolicy | undefined => {
     const name = network.name(label)
     const root = name && network.rootOf(name)
-    const policy = name === undefined || root === undefined ? undefined : policyOf(name.label, root)
+    return name === undefined || root === undefined ? undefined : policies.policyOf(name.label, root)
+  }
+  const admittedBy = createAdmission(network.liveEdges, countries, prices)
+  const admittedTo: AdmittedTo = label => {
+    const policy = policyOf(label)
     const admitted = policy && admittedBy(policy)
     if (!network.withdrawals.concerns(label)) return admitted
     const isCutOff = 2 * network.members().length <= network.follower.registry.edges().length
     return network.withdrawals.serving(label, admitted ?? network.liveEdges(), isCutOff)
   }
+  const admission = policyFilter(countries, prices)
+  return {
+    admittedTo,
+    named: new NamedEdges({ ...network, standings: reputation.standings, policyOf, admission }),
+    async awaitPolicy(label) {
+      policyOf(label)
+      await poll({ withinMs: 1000, pauseMs: 10 }, async () => !policies.isReading(label))
+    },
+  }
+}
+
+/** The filter is the same function until countries or prices change. */
+export function policyFilter(countries: Parts['countries'], prices: EdgePrices = () => noPrices) {
+  const countryOf = ({ peer }: LiveEdge) => countries().get(peer)
+  const pricesOf = ({ peerKey }: LiveEdge) => prices().get(peerKey)
+  const create = () => (policy: EdgePolicy, edges: readonly LiveEdge[]) =>
+    admittedEdges(policy, edges, countryOf, pricesOf)
+  const filters = memoize(prices, () => memoize(countries, create))
+  return () => filters()()
 }
 
 /** The admitted edges are the same array until the edges, their countries or their prices change. */
@@ -48,13 +83,11 @@ export function createAdmission(
   prices: EdgePrices = () => noPrices,
 ): (policy: EdgePolicy) => readonly LiveEdge[] {
   const empty = () => new LRUCache<EdgePolicy, readonly LiveEdge[]>({ max: sitesMax })
-  const bySite = memoize(prices, () => memoize(countries, () => memoize(liveEdges, empty)))
-  const countryOf = ({ peer }: LiveEdge): string | undefined => countries().get(peer)
-  const pricesOf = ({ peerKey }: LiveEdge): Partial<Record<string, bigint>> | undefined =>
-    prices().get(peerKey)
+  const filter = policyFilter(countries, prices)
+  const bySite = memoize(filter, () => memoize(liveEdges, empty))
   return policy => {
-    const known = bySite()()()
-    const admitted = known.get(policy) ?? admittedEdges(policy, liveEdges(), countryOf, pricesOf)
+    const known = bySite()()
+    const admitted = known.get(policy) ?? filter()(policy, liveEdges())
     known.set(policy, admitted)
     return admitted
   }

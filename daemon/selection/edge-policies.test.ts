@@ -8,7 +8,7 @@ const files: Record<string, string> = { one: 'allow DE', two: 'allow AT', bad: '
 
 test('the policy of a version is read in the background; until then that of the previous one counts', async () => {
   const reads: string[] = []
-  const policyOf = createSitePolicies(
+  const { policyOf } = createSitePolicies(
     { log: createLog({ name: 'test', level: 'silent' }) },
     {
       async resolve(root) {

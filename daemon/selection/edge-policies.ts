@@ -23,11 +23,17 @@ interface Known {
   readonly policy: EdgePolicy | undefined
 }
 
-/** Returns a function from a label and its present root to the policy; undefined without one. */
+interface SitePolicies {
+  /** Returns undefined for a site without a policy. */
+  policyOf(label: string, root: string): EdgePolicy | undefined
+  /** Whether `policyOf` has begun to read a file for the site. */
+  isReading(label: string): boolean
+}
+
 export function createSitePolicies(
   { log }: Pick<EdgeContext, 'log'>,
   content: Pick<Content, 'resolve' | 'read'>,
-): (label: string, root: string) => EdgePolicy | undefined {
+): SitePolicies {
   const sites = new LRUCache<string, Known>({ max: sitesMax })
   const reading = new Set<string>()
   const read = async (root: string): Promise<EdgePolicy | undefined> => {
@@ -52,10 +58,11 @@ export function createSitePolicies(
       reading.delete(label)
     }
   }
-  return (label, root) => {
+  const policyOf: SitePolicies['policyOf'] = (label, root) => {
     // Noting the use takes longer than the look-up, and matters only when sites are evicted.
     const known = sites.size < sitesMax ? sites.peek(label) : sites.get(label)
     if (known?.root !== root) void load(label, root)
     return known?.policy
   }
+  return { policyOf, isReading: label => reading.has(label) }
 }

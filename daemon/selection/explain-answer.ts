@@ -7,6 +7,7 @@
 import type { WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import type { Faults } from '../../overlay/health/verdicts.ts'
 import type { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -17,8 +18,8 @@ import { optionCodes, optRecord } from '../../resolver/wire/edns.ts'
 import { decodeMessage, encodeMessage, rcodeOf } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import type { LiveEdge } from '../live-edges.ts'
+import { shareOf } from '../reputation/edge-scores.ts'
 import type { EdgeReputation } from '../reputation/reputation.ts'
-import type { AdmittedTo } from './admitted-edges.ts'
 import type { ClientDescription, EdgeSelector } from './select-edges.ts'
 
 /** Why an edge was chosen or left out. */
@@ -37,6 +38,12 @@ type SelectionReason =
   | 'cannot serve all of the site'
   | 'excluded for its reputation'
   | 'ports closed'
+  | 'fails its probes'
+  | 'fails or is stale for the site'
+  | 'not paid by the owner'
+  | 'wrong clock'
+  | 'behind the chain'
+  | 'smaller share for its reputation'
   | 'not alive'
 
 type Candidate = WhyResponse['candidates'][number]
@@ -50,7 +57,8 @@ export interface WhyOptions {
   readonly serving: () => readonly LiveEdge[]
   readonly members: () => readonly LiveEdge[]
   readonly registered: () => readonly LiveEdge[]
-  readonly admittedTo: AdmittedTo
+  readonly namedFor: (label: string) => readonly LiveEdge[]
+  readonly faultsOf: (peer: PeerId) => Faults
   readonly withdrawals: Pick<Withdrawals, 'of'>
   readonly reputationOf: (peer: PeerId) => EdgeReputation
 }
@@ -77,9 +85,9 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
     .slice(0, candidatesMax)
     .sort((a, b) => distance(a) - distance(b))
   const label = host.slice(0, -1 - options.suffix.length)
-  const admitted = options.admittedTo(label)
+  const admitted = new Set(options.namedFor(label).map(({ peer }) => peer))
   const reasonServing = (edge: LiveEdge): SelectionReason =>
-    admitted !== undefined && !admitted.includes(edge)
+    !admitted.has(edge.peer)
       ? reasonNotAdmitted(edge, label, options)
       : reasonOf(edge, description, options, serving.filter(isNamed))
   const peers = new Set(serving.map(({ peer }) => peer))
@@ -94,6 +102,7 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
       peer: edge.peer,
       isChosen,
       reason,
+      share: admitted.has(edge.peer) ? shareOf(reputation.score) : 0,
       reputation,
       rttMs: rttMs && round(rttMs, 10),
       isMeasured,
@@ -102,7 +111,11 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
   }
   const reasonLeftOut = ({ peer }: LiveEdge): SelectionReason => {
     if (!alive.has(peer)) return 'not alive'
-    return options.reputationOf(peer).excluded ? 'excluded for its reputation' : 'ports closed'
+    if (options.reputationOf(peer).excluded) return 'excluded for its reputation'
+    const { closed, failing } = options.faultsOf(peer)
+    if (closed.length > 0) return 'ports closed'
+    if (failing.length > 0) return 'fails its probes'
+    return options.withdrawals.of(peer)?.hasWrongClock ? 'wrong clock' : 'behind the chain'
   }
   return {
     name: host,
@@ -116,10 +129,16 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
   }
 }
 
-function reasonNotAdmitted({ peer }: LiveEdge, label: string, { withdrawals }: WhyOptions): SelectionReason {
+function reasonNotAdmitted(
+  { peer }: LiveEdge,
+  label: string,
+  { withdrawals, faultsOf }: WhyOptions,
+): SelectionReason {
   const withdrawal = withdrawals.of(peer)
   if (withdrawal?.deniedSites.includes(label)) return 'refused by its operator'
+  if (withdrawal?.unpaidSites?.includes(label)) return 'not paid by the owner'
   if (withdrawal?.incompleteSites.includes(label)) return 'cannot serve all of the site'
+  if (faultsOf(peer).sites.includes(label)) return 'fails or is stale for the site'
   return 'not admitted by the owner'
 }
 
@@ -135,7 +154,7 @@ function round(value: number, parts: number): number {
 function reasonOf(
   edge: LiveEdge,
   { choice }: ClientDescription,
-  { clients }: WhyOptions,
+  { clients, reputationOf }: WhyOptions,
   named: readonly LiveEdge[],
 ): SelectionReason {
   const { preferred } = choice
@@ -146,6 +165,7 @@ function reasonOf(
   }
   if ((clients.loads.loadOf(edge.peer)?.load ?? 0) > overloaded) return 'overloaded'
   if (!isPreferred) return 'farther'
+  if (shareOf(reputationOf(edge.peer).score) < 1) return 'smaller share for its reputation'
   // An answer has edges of later bands only after all of the first one, unless the owner did not sign them.
   return named.some(other => !preferred.includes(other)) ? 'not signed by the owner' : 'takes turns'
 }

@@ -4,28 +4,32 @@
 // for such a site as often as they like.
 
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { type Bands, bandsOf } from '../../resolver/selection/distance-bands.ts'
+import { bandsOf } from '../../resolver/selection/distance-bands.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { type ClientKey, nearestBands } from './rank-edges.ts'
+import {
+  type ClientKey,
+  type EdgeRanking,
+  fallbackCount,
+  nearestBands,
+  rankBands,
+  regionCount,
+  unplaced,
+} from './rank-edges.ts'
 
 const reuseMs = 1000
 
 interface Known {
-  readonly bands: Bands<LiveEdge>
+  readonly ranking: EdgeRanking
   readonly untilAt: number
 }
 
 /** `edges` is the same array until one changes. */
-export type AdmittedBands = (
-  edges: readonly LiveEdge[],
-  client: ClientKey,
-  hasIpv6: boolean,
-) => Bands<LiveEdge>
+type RankAdmitted = (edges: readonly LiveEdge[], client: ClientKey, hasIpv6: boolean) => EdgeRanking
 
-export function createAdmittedBands(
+export function createAdmittedRanker(
   distanceMs: (client: ClientKey, peer: PeerId) => number | undefined,
   now: () => number,
-): AdmittedBands {
+): RankAdmitted {
   const all = new WeakMap<readonly LiveEdge[], WeakMap<ClientKey, Known>>()
   const withIpv6: typeof all = new WeakMap()
   return (edges, client, hasIpv6) => {
@@ -33,10 +37,19 @@ export function createAdmittedBands(
     const clients = sites.get(edges) ?? new WeakMap<ClientKey, Known>()
     sites.set(edges, clients)
     const known = clients.get(client)
-    if (known !== undefined && now() < known.untilAt) return known.bands
+    if (known !== undefined && now() < known.untilAt) return known.ranking
     const usable = hasIpv6 ? edges.filter(({ ipv6 }) => ipv6 !== '') : edges
-    const bands = nearestBands(bandsOf(usable, ({ peer }) => distanceMs(client, peer)))
-    clients.set(client, { bands, untilAt: now() + reuseMs })
-    return bands
+    const distances = new Map(usable.map(({ peer }) => [peer, distanceMs(client, peer)]))
+    const bands = nearestBands(bandsOf(usable, ({ peer }) => distances.get(peer)))
+    const ranking =
+      client === unplaced
+        ? rankBands(
+            'here',
+            bands,
+            regionCount(bands, peer => distances.get(peer)),
+          )
+        : rankBands('location', bands, Math.max(fallbackCount, bands[0]?.length ?? 0))
+    clients.set(client, { ranking, untilAt: now() + reuseMs })
+    return ranking
   }
 }

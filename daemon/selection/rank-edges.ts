@@ -29,7 +29,9 @@ export interface EdgeRanking {
  * For a client with a known location only the nearest band is returned, because resolvers shuffle answers; but at
  * least this many edges, so that there is a second one if the first does not respond.
  */
-const fallbackCount = 2
+export const fallbackCount = 2
+/** A client without a location is only roughly where this edge is, so all edges of the region count as near. */
+const regionMs = 40
 /** This many edges are stored for a client, chosen at random among equally near ones. An answer has fewer. */
 const nearMax = 16
 /** This many edges are compared to find one that is worth a trial. */
@@ -147,9 +149,10 @@ class Rankings {
   }
 
   #rankHere(bands: Bands<LiveEdge>): ByFamily {
-    return this.#keep(bands, hasIpv6 =>
-      rankBands('here', hasIpv6 ? withIpv6(bands) : bands, this.#edges.size),
-    )
+    return this.#keep(bands, hasIpv6 => {
+      const usable = hasIpv6 ? withIpv6(bands) : bands
+      return rankBands('here', usable, regionCount(usable, this.#sources.rttMs))
+    })
   }
 
   #keep(key: object, rank: (hasIpv6: boolean) => EdgeRanking | undefined): ByFamily {
@@ -166,7 +169,15 @@ class Rankings {
   }
 }
 
-function rankBands(source: EdgeRanking['source'], bands: Bands<LiveEdge>, most: number): EdgeRanking {
+/** Returns how many edges a client without a location gets. All count until one is known to be in another region. */
+export function regionCount(bands: Bands<LiveEdge>, rttMs: ClientSources['rttMs']): number {
+  const distances = bands.flat().map(({ peer }) => rttMs(peer))
+  const limitMs = (distances[0] ?? 0) + regionMs
+  const nearCount = distances.findIndex(distance => distance !== undefined && distance > limitMs)
+  return nearCount < 0 ? distances.length : Math.max(fallbackCount, nearCount)
+}
+
+export function rankBands(source: EdgeRanking['source'], bands: Bands<LiveEdge>, most: number): EdgeRanking {
   const pick: EdgeRanking['pick'] = (turn, countMax) => inProportion(bands, turn, Math.min(countMax, most))
   return { source, preferred: bands[0] ?? [], pick }
 }

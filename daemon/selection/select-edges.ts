@@ -13,7 +13,6 @@ import type { Counter, Meter } from '../../base/meter.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
-import { inProportion } from '../../resolver/selection/distance-bands.ts'
 import type { EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
 import { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import { RttSamples } from '../../resolver/selection/rtt-samples.ts'
@@ -23,7 +22,7 @@ import { type ClientLocation, type ClientSources, expectedMs, startLookups } fro
 import { type LoadExchange, type OpenLoadRequests, startLoadExchange } from './load-exchange.ts'
 import { openClientMap } from './open-client-map.ts'
 import { startPublishing } from './publish-client-locations.ts'
-import { createAdmittedBands } from './rank-admitted-edges.ts'
+import { createAdmittedRanker } from './rank-admitted-edges.ts'
 import { type ClientKey, EdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
 
 export interface EdgeSelectorOptions extends ClientSources {
@@ -39,7 +38,7 @@ export interface EdgeSelector {
   nearestEdges(client: ClientPrefix, countMax: number, hasIpv6?: boolean): LiveEdge[]
   /**
    * As `nearestEdges`, among some edges only, whose array is the same until one changes. The operator's map and the
-   * plan for loads have no effect.
+   * plan for loads apply as far as they name these edges.
    */
   nearestOf(edges: readonly LiveEdge[], client: ClientPrefix, countMax: number, hasIpv6: boolean): LiveEdge[]
   scopeBits(client: ClientPrefix): number
@@ -83,7 +82,7 @@ export async function openEdgeSelector(
     (looksUp ? locations.find(client, clock.now()).location : undefined) ?? unplaced
   const distanceMs = (client: ClientKey, peer: PeerId): number | undefined =>
     client === unplaced ? rttMs(peer) : expectedMs(client, peer, coordinateOf(peer))
-  const admitted = createAdmittedBands(distanceMs, clock.now)
+  const admitted = createAdmittedRanker(distanceMs, clock.now)
   const loads = startLoadExchange(context, {
     ...options,
     plan,
@@ -111,8 +110,16 @@ export async function openEdgeSelector(
       return counted(key, edges)
     },
     nearestOf(edges, client, countMax, hasIpv6) {
-      const key = keyOf(client)
-      return counted(key, inProportion(admitted(edges, key, hasIpv6), answerCount++, countMax))
+      const line = map().find(client.octets).value
+      const isMapped = chooser.isServed(line)
+      const key = isMapped ? unplaced : keyOf(client)
+      const turn = answerCount++
+      if (isMapped || plan.sharesOf(key) !== undefined) {
+        const { source, pick } = chooser.choose(line, key, hasIpv6)
+        const assigned = pick(turn, countMax).filter(edge => edges.includes(edge))
+        if ((source === 'map' || source === 'plan') && assigned.length > 0) return counted(key, assigned)
+      }
+      return counted(key, admitted(edges, key, hasIpv6).pick(turn, countMax))
     },
     scopeBits(client) {
       const { value, scopeBits } = map().find(client.octets)

@@ -7,6 +7,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
+import { noFaults } from '../../overlay/health/verdicts.ts'
 import { testClock, testKey } from '../../overlay/testing-peers.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
 import { parsePrefix } from '../../resolver/selection/client-subnet.ts'
@@ -226,7 +227,8 @@ describe('the explanation of an answer', () => {
     clients,
     serving: () => edges.slice(0, 4),
     members: () => edges.slice(0, 4),
-    admittedTo: label => (label === 'site' ? edges.slice(0, 3) : undefined),
+    namedFor: label => edges.slice(0, label === 'site' ? 3 : 4),
+    faultsOf: () => noFaults,
     withdrawals: { of: () => undefined },
     registered: () => edges,
     reputationOf: () => ({ score: 1, excluded: false, evidence: [] }),

@@ -3,6 +3,7 @@
 // No address of a visitor is kept. visitor-countries.ts counts roughly where visitors are, and traffic-details.ts what
 // they requested.
 
+import { probePath } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
 import type { UsageLog } from '../../base/usage.ts'
 import type { Sites } from '../../edge/dependencies.ts'
@@ -63,6 +64,7 @@ export function countTraffic(
   }
   usage.onCollect(report)
   return (host, response, bytes, client, path) => {
+    if (path === probePath) return
     const { status, fields, source } = response
     let count = counts.get(host)
     if (count === undefined) {

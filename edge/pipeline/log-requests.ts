@@ -1,5 +1,6 @@
 // Reports the requests of a site while its owner follows them (`inxt logs --requests`).
 
+import { probePath } from '../../base/api/edge.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { IngressStep } from '../request-context.ts'
 import { type IngressRequest, type IngressResponse, withChanges } from '../semantics/message.ts'
@@ -15,7 +16,8 @@ export interface RequestLog {
 export function logRequests(log: RequestLog | undefined): IngressStep {
   return (context, next) => {
     const { request } = context
-    if (!log?.isFollowed || request.isForFiles) return next(context)
+    if (!log?.isFollowed || request.isForFiles || request.target.startsWith(`${probePath}?`))
+      return next(context)
     const end = log.begin(withChanges(request, { target: withoutLinkToken(request.target) }))
     if (end === undefined) return next(context)
     return andThen(next(context), response => {

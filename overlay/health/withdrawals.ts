@@ -16,6 +16,8 @@ export interface Withdrawal {
   readonly deniedSites: readonly string[]
   /** The labels of sites that it cannot serve completely. It is named for them only if no other edge is left. */
   readonly incompleteSites: readonly string[]
+  /** The incomplete sites that it refuses because they are not paid for. */
+  readonly unpaidSites?: readonly string[] | undefined
   /** The roots that it does not store. */
   readonly deniedRoots: readonly string[]
   /** Most edges lack HTTP/3, so the exception is stated. A wrong statement costs a browser one failed attempt. */
@@ -72,13 +74,22 @@ export class Withdrawals {
     return !this.#byPeer.get(peer)?.hasFullDisk && !this.#peers.deniedSites.get(label)?.has(peer)
   }
 
+  denies(peer: PeerId, label: string): boolean {
+    return this.#peers.deniedSites.get(label)?.has(peer) === true
+  }
+
+  /** Whether the edge has withdrawn from the site, for any reason. */
+  hasLeft(peer: PeerId, label: string): boolean {
+    return this.denies(peer, label) || this.#peers.incompleteSites.get(label)?.has(peer) === true
+  }
+
   /** Whether any edge has withdrawn from the site. */
   concerns(label: string): boolean {
     return this.#peers.deniedSites.has(label) || this.#peers.incompleteSites.has(label)
   }
 
   /**
-   * Returns those of `edges` that DNS may name for a site, as the same array until something changes. `isCutOff` says
+   * Returns those of `edges` that are willing to serve a site, as the same array until something changes. `isCutOff` says
    * that most edges are out of reach: one of them may serve the site, so no incomplete edge is named.
    */
   serving<E extends Edge>(label: string, edges: readonly E[], isCutOff: boolean): readonly E[] {

@@ -20,6 +20,8 @@ type Entry = { readonly counts: Map<EvidenceKind, { amount: number; at: number }
 
 export const wrongDataWeight = 100
 const halfLifeMs = 3_600_000
+/** The score weighs DNS answers, so a past outage must not keep an edge's share low. */
+const unansweredHalfLifeMs = 30_000
 /** A peer that sent wrong data is excluded for this long. */
 const excludedMs = 600_000
 const peersMax = 4096
@@ -74,5 +76,6 @@ export class LocalEvidence {
 
 function amountOf({ counts }: Entry, kind: EvidenceKind, now: number): number {
   const known = counts.get(kind)
-  return known === undefined ? 0 : known.amount * 2 ** ((known.at - now) / halfLifeMs)
+  const lifeMs = kind === 'no-answer' ? unansweredHalfLifeMs : halfLifeMs
+  return known === undefined ? 0 : known.amount * 2 ** ((known.at - now) / lifeMs)
 }

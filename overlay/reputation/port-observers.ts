@@ -1,8 +1,7 @@
-// Who checks whose ports, and how their reports count.
+// Who probes whom regularly, and how the closed ports in `trust/` records count.
 //
 // Each edge is observed by its three successors in the order of peer ids, so the work of an edge does not grow with
-// the network, and every edge knows whose reports count. A majority of an edge's observers must agree that a port is
-// closed: a single edge with a fault of its own, or a dishonest one, excludes nobody.
+// the network. Observers only raise the alarm: a larger jury decides (overlay/health/verdicts.ts).
 
 import type { PeerId } from '../peer-id.ts'
 

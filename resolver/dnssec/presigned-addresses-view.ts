@@ -5,6 +5,7 @@
 // which blocked the server while it was built.
 
 import { toHex } from '../../base/bytes.ts'
+import { addressText } from '../../base/ip-address.ts'
 import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import { Reader } from '../wire/reader.ts'
@@ -15,6 +16,8 @@ import { type Head, readAddresses, readHead } from './presigned-addresses-codec.
 export interface AddressChooser {
   /** The owners are in canonical order. */
   readonly owners: readonly Name[]
+  /** IPv4 addresses of the edges that the owner signed; undefined if there are none. */
+  readonly admitted: ReadonlySet<string> | undefined
   /**
    * Returns the signed set of `owner` (lower case) with as many of `ranked` (best first) as were signed together,
    * always including the best. If none of them is admitted, returns any admitted set; undefined if the owner
@@ -49,8 +52,10 @@ export function viewPresignedAddresses(octets: Uint8Array): AddressChooser {
     [types.AAAA]: viewFamily(reader, types.AAAA, head),
   }
   const cache = new Map<number, Rrset>()
+  const admitted = new Set(families[types.A].addresses.map(bytes => addressText(bytes)))
   return {
     owners: head.owners,
+    admitted: admitted.size > 0 ? admitted : undefined,
     choose(name, type, ranked) {
       const owner = head.owners.indexOf(name)
       if (owner < 0) return undefined

@@ -12,6 +12,8 @@ import type { NodeSet, Zone, ZoneNode } from './zone.ts'
 
 /** resolver/dnssec/presigned-addresses.ts creates the sets. */
 export interface SignedSets {
+  /** IPv4 addresses of the signed edges. Answers choose among these, because the nearest of all may be unsigned. */
+  readonly admitted?: ReadonlySet<string> | undefined
   /** Returns the RRset of `owner` with the best address of `ranked` (octets, best first), or undefined. */
   choose(
     owner: Name,
@@ -56,7 +58,7 @@ function siteNode(node: ZoneNode, site: string, owner: Name, sets: SignedSets): 
       chosen.set(wanted, (found = sets.choose(owner, type, wanted.map(dataOctets)) ?? set))
       return found
     }
-    return { kind: 'site', site, signed }
+    return { kind: 'site', site, signed, admitted: sets.admitted }
   }
   const [ipv4, ipv6] = [addresses(types.A), addresses(types.AAAA)]
   return {

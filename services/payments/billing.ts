@@ -73,6 +73,10 @@ export class Billing {
     this.#parts = parts
   }
 
+  refusedSites(): string[] {
+    return [...this.#refused.values()].flatMap(sites => [...sites])
+  }
+
   isRefused(site: string, owner: string): boolean {
     return this.#refused.get(owner)?.has(site) ?? false
   }

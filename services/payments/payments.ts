@@ -28,6 +28,8 @@ export interface PaymentPart extends Service {
   readonly routes: Routes
   /** Whether this edge refuses a site because its owner does not pay. */
   readonly isRefused: (name: { readonly label: string; readonly owner: string }) => boolean
+  /** Returns the labels that are refused for their present or a former owner. */
+  readonly refusedSites: () => readonly string[]
   readonly prices: PriceLists['current']
   /** Calls `action` when other sites are refused. */
   readonly onChange: (action: () => void) => void
@@ -47,7 +49,13 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const prices = parsePrices(settings['payments.prices'])
   const lists = new PriceLists(host, prices)
   if (addresses.contracts.EdgePayments === undefined)
-    return { routes: {}, isRefused: () => false, prices: lists.current, onChange() {} }
+    return {
+      routes: {},
+      isRefused: () => false,
+      refusedSites: () => [],
+      prices: lists.current,
+      onChange() {},
+    }
   const rpc = {
     call: (method: string, params: readonly unknown[]) =>
       firstAnswer(endpoints, one => one.call(method, params)),
@@ -151,6 +159,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       ...reportRoutes(reports),
     },
     isRefused: ({ label, owner }) => opened?.billing.isRefused(label, owner) ?? false,
+    refusedSites: () => opened?.billing.refusedSites() ?? [],
     prices: lists.current,
     onChange: action => void actions.push(action),
   }

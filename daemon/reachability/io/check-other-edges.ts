@@ -1,64 +1,155 @@
-// Keeps edges out of DNS whose ports clients cannot reach, which a firewall causes most often: gossip passes, HTTP does
-// not.
-//
-// An edge checks the ports of three others and publishes the closed ones (port-observers.ts). Every edge reads the
-// reports about a few others at a time, and those about itself, which it logs for its operator.
+// Runs the probes of other edges (overlay/health/fault-reports.ts), applies the verdicts, and tells the operator the
+// verdict on this edge.
 
+import { isDeepStrictEqual } from 'node:util'
+import * as v from 'valibot'
+import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
+import { realRandom } from '../../../base/io/secure-random.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { integerBelow } from '../../../base/random.ts'
+import { type FaultReport, FaultReports, faultReportSchema } from '../../../overlay/health/fault-reports.ts'
+import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
+import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
-import { decodeReport } from '../../../overlay/records/value-formats.ts'
-import {
-  bitsOf,
-  type CheckedPort,
-  checkedPorts,
-  closedPorts,
-  closedPortsIn,
-  createRing,
-} from '../../../overlay/reputation/port-observers.ts'
+import { bitsOf, type CheckedPort } from '../../../overlay/reputation/port-observers.ts'
+import type { ContentPart } from '../../content/content.ts'
 import type { EdgeContext } from '../../edge-context.ts'
+import type { Problems } from '../../health/problems.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
-import type { Reports } from '../../reputation/publish-reports.ts'
-import { reachesDns, reachesTcp } from './probe-port.ts'
+import type { Reputation } from '../../reputation/reputation.ts'
+import { EdgeProber, type ProbeTarget } from './probe-edge.ts'
 
-const checkMs = 8_000
-const timeoutMs = 3_000
-/** A port is reported after this many failed checks in a row. */
-const failuresMin = 3
-/** The reports about this many edges are read in one turn, so a network of 100 is read in 80 s. */
-const readPerTurn = 10
+const turnMs = 1000
+const reportBytesMax = 1024 * 1024
+/** Limits the names that are read to find the next site. */
+const skippedMax = 1000
 
 export interface Reachability {
   /** Returns the ports of this edge that other edges cannot reach. */
   own(): readonly CheckedPort[]
 }
 
-/** Publishes what this edge found, once it lasts. */
-function createFindings(reports: Reports, meter: EdgeContext['meter']) {
-  /** Only edges with a closed port have an entry. It counts the failed checks in a row. */
-  const failures = new Map<PeerId, ReadonlyMap<CheckedPort, number>>()
-  const bitsOfPeer = (peer: PeerId): number =>
-    bitsOf(checkedPorts.filter(port => (failures.get(peer)?.get(port) ?? 0) >= failuresMin))
-  return {
-    peers: () => [...failures.keys()],
-    async add(peer: PeerId, ports: readonly CheckedPort[]): Promise<void> {
-      const published = bitsOfPeer(peer)
-      if (ports.length === 0) failures.delete(peer)
-      else failures.set(peer, new Map(ports.map(port => [port, (failures.get(peer)?.get(port) ?? 0) + 1])))
-      if (bitsOfPeer(peer) === published) return
-      meter.count('reachability.reports')
-      await reports.update(peer, { closedPorts: bitsOfPeer(peer) })
+interface Parts {
+  readonly network: Network
+  readonly reputation: Reputation
+  readonly content: Pick<ContentPart, 'versions'>
+  readonly problems: Problems
+}
+
+export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachability {
+  const { settings, log, meter, stack } = context
+  const { network, reputation } = parts
+  const { channel, peer: self } = network.overlay
+  const targets = memoize(network.members, probeTargets)
+  const reports: FaultReports = new FaultReports({
+    self,
+    members: memoize(network.members, edges => edges.map(({ peer }) => peer)),
+    draw: () => reputation.draws()[0],
+    proberOf(peer) {
+      let target = targets().get(peer)!
+      return new EdgeProber({
+        suffix: settings['edge.suffix'],
+        target: () => (target = targets().get(peer) ?? target),
+        nextSite: sitesInTurn(network),
+        sequenceOf: label => expectedSequence(parts, peer, label),
+      })
     },
+    send: openJsonRequests(channel, log, {
+      name: 'faults',
+      request: faultReportSchema,
+      response: v.object({}),
+      bytesMax: reportBytesMax,
+      timeoutMs: 4000,
+      answer(report, from) {
+        reports.receive(from, report)
+        return {}
+      },
+    }),
+    recordedPorts: reputation.recordedPorts,
+    now: realClock.now,
+  })
+  network.onChain(({ labels }) => {
+    for (const label of labels.slice(0, skippedMax)) reports.siteChanged(label)
+  })
+  const onError = (err: unknown): void => log.error({ err }, 'probing other edges failed')
+  let recorded: FaultReport = reports.own
+  let own = noFaults
+  const turn = async (): Promise<void> => {
+    reports.turn().catch(onError)
+    const verdicts = reports.verdicts()
+    reputation.setVerdicts(verdicts)
+    const faults = verdicts.get(self) ?? noFaults
+    if (!isDeepStrictEqual(faults.closed, own.closed)) logClosedPorts(context, faults.closed)
+    own = faults
+    setProblems(parts, verdicts)
+    if (recorded === reports.own) return
+    meter.count('reachability.reports')
+    recordPorts(reputation, recorded, reports.own).catch(onError)
+    recorded = reports.own
+  }
+  stack.defer(startInterval(turnMs, turn, onError))
+  return { own: () => own.closed }
+}
+
+/** Where most edges use the standard ports, browsers use them at all edges, whatever one has registered. */
+function probeTargets(edges: readonly LiveEdge[]): ReadonlyMap<PeerId, ProbeTarget> {
+  const usual = (key: 'httpPort' | 'httpsPort', port: number): number | undefined =>
+    2 * edges.filter(edge => edge[key] === port).length > edges.length ? port : undefined
+  const [http, https] = [usual('httpPort', 80), usual('httpsPort', 443)]
+  return new Map(
+    edges.map(edge => [
+      edge.peer,
+      { ...edge, browserPorts: { http: http ?? edge.httpPort, https: https ?? edge.httpsPort } },
+    ]),
+  )
+}
+
+/** Each observer begins at a random site, so that together they cover the sites sooner. */
+function sitesInTurn({ follower: { registry }, rootOf }: Network): () => string | undefined {
+  const all = () => registry.names()[Symbol.iterator]()
+  let names = all()
+  for (let i = integerBelow(realRandom, Math.min(skippedMax, registry.nameCount()) + 1); i > 0; i--)
+    names.next()
+  return () => {
+    for (let i = Math.min(skippedMax, registry.nameCount()); i >= 0; i--) {
+      const { value } = names.next()
+      if (value === undefined) names = all()
+      else if (rootOf(value) !== undefined) return value.label
+    }
+    return undefined
   }
 }
 
-async function checkPorts({ address, dnsPort, httpPort, httpsPort }: LiveEdge): Promise<CheckedPort[]> {
-  const reached = await Promise.all([
-    dnsPort === 0 || reachesDns(address, dnsPort, timeoutMs),
-    httpPort === 0 || reachesTcp(address, httpPort, timeoutMs),
-    httpsPort === 0 || reachesTcp(address, httpsPort, timeoutMs),
-  ])
-  return checkedPorts.filter((_, i) => !reached[i])
+/** Nothing is expected for a site that the edge has withdrawn from, or that this edge cannot serve either. */
+function expectedSequence({ network, content }: Parts, peer: PeerId, label: string): number | undefined {
+  if ([peer, network.overlay.peer].some(edge => network.withdrawals.hasLeft(edge, label))) return undefined
+  const version = content.versions.find(label)
+  return version?.unreachable === undefined ? version?.sequence : undefined
+}
+
+/** Edges of release 0.4.0 read only the closed ports in `trust/` records. */
+async function recordPorts({ reports }: Reputation, before: FaultReport, after: FaultReport): Promise<void> {
+  const bits = new Map(before.map(({ peer }) => [peer, 0]))
+  for (const { peer, faults } of after) bits.set(peer, bitsOf([...faults.closed, ...faults.failing]))
+  await Promise.all(Array.from(bits, ([peer, closedPorts]) => reports.update(peer, { closedPorts })))
+}
+
+function setProblems({ network, problems }: Parts, verdicts: ReadonlyMap<PeerId, Faults>): void {
+  const { failing, isSlow, sites } = verdicts.get(network.overlay.peer) ?? noFaults
+  const cause = `other edges get errors or no answers over ${failing.join(' and ')}`
+  problems.set('probes', failing.length > 0 ? cause : undefined)
+  problems.set('slow', isSlow ? 'other edges get slow answers' : undefined)
+  const worksElsewhere = (label: string): boolean =>
+    network.liveEdges().some(({ peer }) => !verdicts.get(peer)?.sites.includes(label))
+  problems.setAll(
+    'pages',
+    sites.filter(worksElsewhere).map(site => ({
+      subject: site,
+      cause: `other edges do not get the current version of ${site} here`,
+    })),
+  )
 }
 
 function logClosedPorts({ settings, log }: EdgeContext, ports: readonly CheckedPort[]): void {
@@ -72,49 +163,4 @@ function logClosedPorts({ settings, log }: EdgeContext, ports: readonly CheckedP
     { closed, address: settings['edge.address'] },
     'other edges cannot reach this edge, so DNS does not name it: open the ports in the firewall and the router',
   )
-}
-
-export function observePorts(context: EdgeContext, network: Network, reports: Reports): Reachability {
-  const { log, meter, stack } = context
-  const { records, peer: self } = network.overlay
-  const findings = createFindings(reports, meter)
-  const closed = new Map<PeerId, readonly CheckedPort[]>()
-  let own: readonly CheckedPort[] = []
-  let turn = 0
-
-  const observe = async (edges: readonly LiveEdge[], peers: readonly PeerId[]): Promise<void> => {
-    const observed = edges.filter(({ peer }) => peers.includes(peer))
-    const results = await Promise.all(observed.map(checkPorts))
-    // If nobody can be reached, this edge is at fault.
-    if (observed.length > 1 && results.every(ports => ports.length > 0)) return
-    for (const [i, { peer }] of observed.entries()) await findings.add(peer, results[i]!)
-    for (const peer of findings.peers()) if (!peers.includes(peer)) await findings.add(peer, [])
-  }
-  const read = async (peer: PeerId, observers: readonly PeerId[]): Promise<CheckedPort[]> => {
-    const found = await records.get(`trust/${peer}`)
-    const parsed = found.map(({ publisher, value }) => {
-      return { publisher, closed: value.length === 0 ? [] : closedPortsIn(decodeReport(value).closedPorts) }
-    })
-    return closedPorts(observers, parsed)
-  }
-  const run = async (): Promise<void> => {
-    const edges = network.members()
-    const peers = edges.map(({ peer }) => peer)
-    const ring = createRing(peers)
-    await observe(edges, ring.observedBy(self))
-    const count = Math.min(readPerTurn, peers.length)
-    const some = Array.from({ length: count }, () => peers[turn++ % peers.length]!)
-    for (const peer of new Set([self, ...some])) {
-      const ports = await read(peer, ring.observersOf(peer))
-      if (ports.length === 0) closed.delete(peer)
-      else closed.set(peer, ports)
-    }
-    for (const peer of closed.keys()) if (!peers.includes(peer)) closed.delete(peer)
-    const ports = closed.get(self) ?? []
-    if (ports.join() !== own.join()) logClosedPorts(context, ports)
-    own = ports
-    network.exclude('ports', new Set(closed.keys()))
-  }
-  stack.defer(startInterval(checkMs, run, err => log.error({ err }, 'checking ports failed')))
-  return { own: () => own }
 }

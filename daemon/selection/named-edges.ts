@@ -1,0 +1,118 @@
+// The edges that DNS names for a site: those where a reader would get the current page, within the owner's rules.
+//
+// Lists are made once and kept until the network or a verdict changes. While all edges are healthy, a query for a site
+// without rules costs a few look-ups.
+
+import { LRUCache } from 'lru-cache'
+import { memoize } from '../../base/memoize.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import type { Network } from '../live-network.ts'
+
+type Edges = readonly LiveEdge[]
+
+export interface Standings {
+  /** Edges that fail for a site, by its label. */
+  readonly failingFor: ReadonlyMap<string, ReadonlySet<PeerId>>
+  /** Part of its usual answers that an edge gets, in tenths. Only edges with less than 1 are listed. */
+  readonly shares: ReadonlyMap<PeerId, number>
+}
+
+export interface NamedEdgesOptions
+  extends Pick<Network, 'liveEdges' | 'members' | 'registered' | 'withdrawals'> {
+  /** Returns the same object until something changes. */
+  readonly standings: () => Standings
+  readonly policyOf: (label: string) => EdgePolicy | undefined
+  /** Returns the filter for a policy, as the same function until countries or prices change. */
+  readonly admission: () => (policy: EdgePolicy, edges: Edges) => Edges
+}
+
+type Known = {
+  readonly policy: EdgePolicy | undefined
+  readonly byAddresses: WeakMap<object, Edges>
+}
+
+const sitesMax = 1000
+const levels = 10
+const anyAddress = {}
+
+export class NamedEdges {
+  readonly #options: NamedEdgesOptions
+  readonly #sites: () => () => () => LRUCache<string, Known>
+  readonly #thinned: () => WeakMap<Edges, readonly Edges[]>
+  #answers = 0
+
+  constructor(options: NamedEdgesOptions) {
+    const { liveEdges, standings, admission } = options
+    this.#options = options
+    const empty = () => new LRUCache<string, Known>({ max: sitesMax })
+    this.#sites = memoize(admission, () => memoize(standings, () => memoize(liveEdges, empty)))
+    this.#thinned = memoize(standings, () => new WeakMap())
+  }
+
+  /** Returns `liveEdges()` itself if all of them qualify. `only` has the IPv4 addresses that a zone admits. */
+  of(label: string, only?: ReadonlySet<string>): Edges {
+    const { liveEdges, withdrawals, standings, policyOf } = this.#options
+    const policy = policyOf(label)
+    const isUsual = policy === undefined && !withdrawals.concerns(label) && !standings().failingFor.has(label)
+    if (isUsual && only === undefined) return liveEdges()
+    const sites = this.#sites()()()
+    const key = isUsual ? '' : label
+    let known = sites.get(key)
+    if (known === undefined || known.policy !== policy)
+      sites.set(key, (known = { policy, byAddresses: new WeakMap() }))
+    let edges = known.byAddresses.get(only ?? anyAddress)
+    if (edges === undefined)
+      known.byAddresses.set(only ?? anyAddress, (edges = this.#find(label, policy, only)))
+    return edges
+  }
+
+  /** Resolvers shuffle addresses, so an edge gets a smaller share only by being absent from some answers. */
+  forAnswer(label: string, only: ReadonlySet<string> | undefined, hasIpv6: boolean): Edges {
+    const edges = this.of(label, only)
+    const { shares } = this.#options.standings()
+    if (shares.size === 0) return edges
+    let lists = this.#thinned().get(edges)
+    if (lists === undefined) this.#thinned().set(edges, (lists = thinnedLists(edges, shares)))
+    // An irrational step keeps the levels even for clients that see every second answer.
+    const list = lists[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
+    return hasIpv6 && list.every(({ ipv6 }) => ipv6 === '') ? edges : list
+  }
+
+  /** Takes the first of these groups in which the owner admits an edge, so that a site never loses its last one. */
+  #find(label: string, policy: EdgePolicy | undefined, only: ReadonlySet<string> | undefined): Edges {
+    const { liveEdges, members, registered, withdrawals, standings, admission } = this.#options
+    const failing = standings().failingFor.get(label)
+    const isComplete = ({ peer }: LiveEdge): boolean => !withdrawals.hasLeft(peer, label)
+    // Most edges are out of reach and may serve the site, so resolvers should ask one of those.
+    const isCutOff = 2 * members().length <= registered().length
+    const isWilling = (edge: LiveEdge): boolean =>
+      isCutOff ? isComplete(edge) : !withdrawals.denies(edge.peer, label)
+    const live = liveEdges()
+    const groups = [
+      () => live.filter(edge => isComplete(edge) && !failing?.has(edge.peer)),
+      () => live.filter(isComplete),
+      () => live.filter(isWilling),
+      () => members().filter(isWilling),
+    ]
+    for (const group of groups) {
+      const signed = group().filter(({ address }) => only?.has(address) ?? true)
+      const edges = policy === undefined ? signed : admission()(policy, signed)
+      if (edges.length === live.length && edges.every((edge, i) => edge === live[i])) return live
+      if (edges.length > 0) return edges
+    }
+    return []
+  }
+}
+
+/** Shares count relative to the best edge of the list, which is therefore in every result. */
+function thinnedLists(edges: Edges, shares: Standings['shares']): Edges[] {
+  const shareOf = ({ peer }: LiveEdge): number => shares.get(peer) ?? 1
+  const best = Math.max(...edges.map(shareOf))
+  let last = edges
+  return Array.from({ length: levels }, (_, level) => {
+    const kept = last.filter(edge => shareOf(edge) / best > level / levels)
+    return kept.length === last.length ? last : (last = kept)
+  })
+}

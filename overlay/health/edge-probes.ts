@@ -1,0 +1,179 @@
+// Decides when one other edge is probed, and when failed probes become a fault that is reported.
+//
+// An observer probes regularly. A juror probes only after an observer's report, and for as long as it sees the fault
+// itself. Resolvers keep an answer for 30 s, so a verdict must take less than another 30 s.
+
+import { type Faults, failingSitesMax, failsReaders } from './verdicts.ts'
+
+export type PortFaults = Pick<Faults, 'closed' | 'failing'>
+
+/** `unclear` is a probe that says nothing about the edge, for example because the prober was busy. */
+export type Outcome = 'passed' | 'failed' | 'unclear'
+
+/** Requests to one edge. None rejects because of that edge. */
+export interface Prober {
+  /** Checks all ports, and requests some site on the way. */
+  ports(): Promise<PortFaults & { readonly failedSite?: string | undefined }>
+  site(label: string): Promise<Outcome>
+  speed(): Promise<Outcome>
+}
+
+interface Pace {
+  readonly healthyMs: number
+  /** Pause between two probes while a fault is new, and after `settledAfterMs`. */
+  readonly faultyMs: number
+  readonly settledMs: number
+}
+
+const portsPace: Pace = { healthyMs: 9000, faultyMs: 2000, settledMs: 9000 }
+const sitePace: Pace = { healthyMs: Number.POSITIVE_INFINITY, faultyMs: 4000, settledMs: 20_000 }
+/** These probes transfer 32 KiB each. */
+const speedPace: Pace = { healthyMs: 120_000, faultyMs: 20_000, settledMs: 60_000 }
+
+/** Longer than a restart of a front, a pause of the process, or the usual lag behind the chain. */
+const lastingMs = 8000
+const confirmMs = 2000
+const settledAfterMs = 120_000
+const passesMin = 2
+/** Another edge can cause one extra probe of each kind in this time. */
+const hintMs = 10_000
+const sitesPerTurn = 4
+
+/** A series of probes of one kind. */
+class Check {
+  dueAt: number
+  isFaulty = false
+  readonly #pace: Pace
+  #failingSince: number | undefined
+  #passes = 0
+  #isRunning = false
+  #hintedAt = Number.NEGATIVE_INFINITY
+  #hint: 'fault' | 'recovery' | undefined
+
+  constructor(pace: Pace, dueAt: number) {
+    this.#pace = pace
+    this.dueAt = dueAt
+  }
+
+  get isOpen(): boolean {
+    return this.#failingSince !== undefined || this.#hint !== undefined || this.#isRunning
+  }
+
+  isDue(now: number): boolean {
+    return !this.#isRunning && now >= this.dueAt
+  }
+
+  /** Takes the state that an observer has begun to report. It has waited for a fault to last, so one probe suffices. */
+  hint(isFaulty: boolean, now: number): void {
+    if (isFaulty === this.isFaulty || this.#hint !== undefined) return
+    this.#hint = isFaulty ? 'fault' : 'recovery'
+    this.#hintedAt = Math.max(now, this.#hintedAt + hintMs)
+    this.dueAt = Math.min(Math.max(now, this.dueAt), this.#hintedAt)
+  }
+
+  async run(probe: () => Promise<Outcome>, now: () => number): Promise<void> {
+    const startedAt = now()
+    let outcome: Outcome = 'unclear'
+    this.#isRunning = true
+    try {
+      outcome = await probe()
+    } finally {
+      this.#isRunning = false
+      this.#add(outcome, startedAt, now())
+    }
+  }
+
+  #add(outcome: Outcome, startedAt: number, now: number): void {
+    const { healthyMs, faultyMs, settledMs } = this.#pace
+    if (outcome === 'unclear') {
+      this.dueAt = now + faultyMs
+      return
+    }
+    if (outcome === 'failed') {
+      this.isFaulty ||= this.#hint === 'fault' || now - (this.#failingSince ?? now) >= lastingMs
+      this.#failingSince ??= startedAt
+      this.#passes = 0
+    } else if (!this.isFaulty || ++this.#passes >= passesMin) {
+      this.isFaulty = false
+      this.#failingSince = undefined
+    }
+    this.#hint = undefined
+    if (this.#failingSince === undefined) this.dueAt = now + healthyMs
+    else if (!this.isFaulty || this.#passes > 0) this.dueAt = now + confirmMs
+    else this.dueAt = now + (now - this.#failingSince < settledAfterMs ? faultyMs : settledMs)
+  }
+}
+
+export class EdgeProbes {
+  readonly #prober: Prober
+  readonly #now: () => number
+  readonly #ports: Check
+  readonly #speed: Check
+  readonly #sites = new Map<string, Check>()
+  #portFaults: PortFaults = { closed: [], failing: [] }
+
+  /** `phase`, above 0 and up to 1, spreads the probes of an edge's observers over time. */
+  constructor(prober: Prober, now: () => number, phase: number) {
+    this.#prober = prober
+    this.#now = now
+    this.#ports = new Check(portsPace, now() + portsPace.healthyMs)
+    this.#speed = new Check(speedPace, now() + phase * speedPace.healthyMs)
+  }
+
+  faults(): Faults {
+    return {
+      ...(this.#ports.isFaulty ? this.#portFaults : { closed: [], failing: [] }),
+      isSlow: this.#speed.isFaulty,
+      sites: [...this.#sites].flatMap(([label, { isFaulty }]) => (isFaulty ? label : [])).sort(),
+    }
+  }
+
+  /** Schedules probes where the new report of an observer differs from what this edge has seen. */
+  hint(before: Faults, after: Faults): void {
+    const now = this.#now()
+    if (failsReaders(before) || failsReaders(after)) this.#ports.hint(failsReaders(after), now)
+    if (before.isSlow || after.isSlow) this.#speed.hint(after.isSlow, now)
+    for (const label of after.sites) this.#checkOf(label, now)?.hint(true, now)
+    for (const label of before.sites)
+      if (!after.sites.includes(label)) this.#sites.get(label)?.hint(false, now)
+  }
+
+  /** Schedules a probe of a site that has changed or failed. */
+  checkSite(label: string): void {
+    this.#checkOf(label, this.#now() + confirmMs)
+  }
+
+  /** Runs the probes that are due. Call it every second, without waiting for the last call. */
+  async turn(isObserver: boolean): Promise<void> {
+    const now = this.#now()
+    const isDue = (check: Check): boolean => check.isDue(now) && (isObserver || check.isOpen)
+    const running: Promise<void>[] = []
+    if (isDue(this.#ports)) running.push(this.#ports.run(() => this.#probePorts(), this.#now))
+    if (!this.#ports.isFaulty) {
+      if (isDue(this.#speed)) running.push(this.#speed.run(() => this.#prober.speed(), this.#now))
+      const due = [...this.#sites].filter(([, check]) => check.isDue(now))
+      due.sort(([, a], [, b]) => a.dueAt - b.dueAt)
+      running.push(...due.slice(0, sitesPerTurn).map(entry => this.#probeSite(...entry)))
+    }
+    await Promise.all(running)
+  }
+
+  async #probePorts(): Promise<Outcome> {
+    const { failedSite, ...faults } = await this.#prober.ports()
+    if (failedSite !== undefined) this.checkSite(failedSite)
+    if (!failsReaders(faults)) return 'passed'
+    this.#portFaults = faults
+    return 'failed'
+  }
+
+  async #probeSite(label: string, check: Check): Promise<void> {
+    await check.run(() => this.#prober.site(label), this.#now)
+    if (!check.isOpen) this.#sites.delete(label)
+  }
+
+  #checkOf(label: string, dueAt: number): Check | undefined {
+    if (!this.#sites.has(label) && this.#sites.size < failingSitesMax)
+      this.#sites.set(label, new Check(sitePace, dueAt))
+    return this.#sites.get(label)
+  }
+}

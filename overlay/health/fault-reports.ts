@@ -1,0 +1,175 @@
+// One edge's part in the verdicts: it probes the edges that it observes or is a juror of, sends the faults that it
+// finds to all others, and counts their reports. A healthy network sends no reports.
+
+import { isDeepStrictEqual } from 'node:util'
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { Infer } from '../../base/schema.ts'
+import type { Draw } from '../daily-draw.ts'
+import type { PeerId } from '../peer-id.ts'
+import { closedPorts, createRing, type Report as PortReport } from '../reputation/port-observers.ts'
+import { EdgeProbes, type Prober } from './edge-probes.ts'
+import { type Faults, faultsSchema, hasFaults, juryOf, noFaults, verdictOf } from './verdicts.ts'
+
+/** An edge is on fifteen juries on average. */
+const reportedMax = 48
+
+export const faultReportSchema = v.pipe(
+  v.array(v.object({ peer: v.pipe(v.string(), v.maxLength(100)), faults: faultsSchema })),
+  v.maxLength(reportedMax),
+)
+export type FaultReport = Infer<typeof faultReportSchema>
+
+export interface FaultReportsOptions {
+  readonly self: PeerId
+  /** Returns the live registered edges, as the same array until one changes. */
+  readonly members: () => readonly PeerId[]
+  readonly draw: () => Draw
+  readonly proberOf: (peer: PeerId) => Prober
+  /** Passes a report to `receive` of another edge. Throws Faults. */
+  readonly send: (peer: PeerId, report: FaultReport) => Promise<unknown>
+  /** Returns the closed ports in `trust/` records, by the edge that they concern. Release 0.4.0 reports only these. */
+  readonly recordedPorts: () => ReadonlyMap<PeerId, readonly PortReport[]>
+  readonly now: () => number
+}
+
+/** A report is repeated for edges that have restarted, and ends if its sender has. */
+const repeatMs = 20_000
+const expiryMs = 90_000
+/** Large networks repeat less often, because an edge sends only so many reports in a turn. */
+const sentPerTurn = 64
+const retryMs = 5000
+
+type Received = { readonly faults: ReadonlyMap<PeerId, Faults>; readonly at: number }
+type Sent = { readonly report: FaultReport; dueAt: number; isRunning: boolean }
+
+export class FaultReports {
+  readonly #options: FaultReportsOptions
+  readonly #probes = new Map<PeerId, EdgeProbes>()
+  readonly #received = new Map<PeerId, Received>()
+  readonly #sent = new Map<PeerId, Sent>()
+  readonly #roles
+  #own: FaultReport = []
+
+  constructor(options: FaultReportsOptions) {
+    this.#options = options
+    this.#roles = memoize(options.members, members => ({
+      members: new Set(members),
+      ring: createRing(members),
+      juries: memoize(options.draw, () => new Map<PeerId, readonly PeerId[]>()),
+    }))
+  }
+
+  /** The faults that this edge has seen itself, as the same array until one changes. */
+  get own(): FaultReport {
+    return this.#own
+  }
+
+  receive(from: PeerId, report: FaultReport): void {
+    const { members, ring } = this.#roles()
+    if (!members.has(from)) return
+    const before = this.#received.get(from)?.faults
+    const faults = new Map(report.map(one => [one.peer, one.faults]))
+    this.#received.set(from, { faults, at: this.#options.now() })
+    for (const peer of ring.observedBy(from))
+      if (this.#juryOf(peer).includes(this.#options.self))
+        this.#probesOf(peer).hint(before?.get(peer) ?? noFaults, faults.get(peer) ?? noFaults)
+  }
+
+  siteChanged(label: string): void {
+    for (const peer of this.#roles().ring.observedBy(this.#options.self))
+      this.#probesOf(peer).checkSite(label)
+  }
+
+  /** Probes and reports. Call it every second, without waiting for the last call. */
+  async turn(): Promise<void> {
+    const { members, ring } = this.#roles()
+    for (const table of [this.#probes, this.#received])
+      for (const peer of table.keys()) if (!members.has(peer)) table.delete(peer)
+    const observed = new Set(ring.observedBy(this.#options.self))
+    for (const peer of this.#options.recordedPorts().keys())
+      if (peer !== this.#options.self && this.#closedByRecords(peer).length > 0) observed.add(peer)
+    for (const peer of observed) this.#probesOf(peer)
+    const all = Array.from(this.#probes, ([peer, probes]) => ({ peer, faults: probes.faults() }))
+    const own = all.filter(({ faults }) => hasFaults(faults)).slice(0, reportedMax)
+    if (!isDeepStrictEqual(own, this.#own)) this.#own = own
+    const probing = Array.from(this.#probes, ([peer, probes]) => probes.turn(observed.has(peer)))
+    await Promise.all([...probing, ...this.#dueReceivers().map(peer => this.#send(peer))])
+  }
+
+  /** Returns the edges with faults, this one included. */
+  verdicts(): ReadonlyMap<PeerId, Faults> {
+    const { self, now, recordedPorts } = this.#options
+    const { members } = this.#roles()
+    const reports = new Map<PeerId, Received['faults']>()
+    for (const [from, { faults, at }] of this.#received) if (now() - at < expiryMs) reports.set(from, faults)
+    const own = new Map(this.#own.map(one => [one.peer, one.faults]))
+    reports.set(self, own)
+    const accused = new Set([...reports.values(), recordedPorts()].flatMap(faults => [...faults.keys()]))
+    const verdicts = new Map<PeerId, Faults>()
+    for (const peer of accused.intersection(members)) {
+      const voteOf = (juror: PeerId): Faults => {
+        if (juror === self || this.#received.has(juror)) return reports.get(juror)?.get(peer) ?? noFaults
+        const record = recordedPorts()
+          .get(peer)
+          ?.find(({ publisher }) => publisher === juror)
+        return { ...noFaults, closed: record?.closed ?? [] }
+      }
+      const verdict = verdictOf(this.#juryOf(peer).map(voteOf))
+      // Among edges of release 0.4.0 only the observers vote, so this edge's own probe replaces the jury.
+      const confirmed = this.#closedByRecords(peer).filter(port => own.get(peer)?.closed.includes(port))
+      const faults = verdict.closed.length > 0 ? verdict : { ...verdict, closed: confirmed }
+      if (hasFaults(faults)) verdicts.set(peer, faults)
+    }
+    return verdicts
+  }
+
+  #closedByRecords(peer: PeerId): Faults['closed'] {
+    const records = this.#options.recordedPorts().get(peer) ?? []
+    const hasEarlier = records.some(({ publisher }) => !this.#received.has(publisher))
+    return hasEarlier ? closedPorts(this.#roles().ring.observersOf(peer), records) : []
+  }
+
+  #dueReceivers(): PeerId[] {
+    const { self, members, now } = this.#options
+    for (const [peer, { dueAt }] of this.#sent) if (now() - dueAt > expiryMs) this.#sent.delete(peer)
+    if (this.#own.length + this.#sent.size === 0) return []
+    const dueAt = (peer: PeerId): number => {
+      const sent = this.#sent.get(peer)
+      const isNeedless = peer === self || (sent === undefined ? this.#own.length === 0 : sent.isRunning)
+      if (isNeedless) return Number.POSITIVE_INFINITY
+      return sent?.report === this.#own ? sent.dueAt : 0
+    }
+    const due = members().filter(peer => dueAt(peer) <= now())
+    return due.sort((a, b) => dueAt(a) - dueAt(b)).slice(0, sentPerTurn)
+  }
+
+  async #send(peer: PeerId): Promise<void> {
+    const { send, now } = this.#options
+    const isRepeated = this.#sent.get(peer)?.report === this.#own
+    const sent = { report: this.#own, dueAt: now(), isRunning: true }
+    this.#sent.set(peer, sent)
+    // Edges of release 0.4.0 never accept a report, so there is only one early retry.
+    const isDone = (await send(peer, sent.report).then(() => true, withoutFault)) ?? isRepeated
+    sent.isRunning = false
+    sent.dueAt = now() + (isDone ? repeatMs : retryMs)
+    if (isDone && sent.report.length === 0) this.#sent.delete(peer)
+  }
+
+  #juryOf(peer: PeerId): readonly PeerId[] {
+    const juries = this.#roles().juries()
+    if (!juries.has(peer)) juries.set(peer, juryOf(peer, this.#options.members(), this.#options.draw()))
+    return juries.get(peer)!
+  }
+
+  #probesOf(peer: PeerId): EdgeProbes {
+    const { self, proberOf, now } = this.#options
+    if (!this.#probes.has(peer)) {
+      const observers = this.#roles().ring.observersOf(peer)
+      const phase = 1 - Math.max(0, observers.indexOf(self)) / Math.max(1, observers.length)
+      this.#probes.set(peer, new EdgeProbes(proberOf(peer), now, phase))
+    }
+    return this.#probes.get(peer)!
+  }
+}
