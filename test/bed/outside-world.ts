@@ -18,6 +18,8 @@ export interface OutsideWorld {
   readonly authorityFile: string
   /** This certificate, in PEM, verifies those that Pebble issues. */
   readonly issuer: string
+  /** Starts another unbound, and returns its address. */
+  addResolver(machine: number): Promise<string>
   /** Resolves when NSD serves example.org with these lines of a zone file. */
   setRecords(records: Iterable<string>): Promise<void>
   /** Pebble answers nothing until the returned function is called. */
@@ -32,7 +34,6 @@ export async function openOutsideWorld(
   unboundSettings: readonly string[] = [],
 ): Promise<OutsideWorld> {
   const { hub } = bed
-  const resolver = bed.address(machine)
   const file = async (name: string, text: string): Promise<string> => {
     await writeFile(join(folder, name), text)
     return join(folder, name)
@@ -59,19 +60,23 @@ export async function openOutsideWorld(
     await file('nsd.conf', `${nsdSettings}\nremote-control:\ncontrol-enable: no\n${zones}\n`),
   )
   const hints = await file('root.hints', `. 3600 NS ns.example.org.\n${glue}`)
-  const unbound = [
-    `server:\ninterface: ${resolver}\naccess-control: 0.0.0.0/0 allow\nroot-hints: ${hints}\ndo-ip6: no`,
-    'module-config: iterator\nusername: ""\nchroot: ""\npidfile: ""\nuse-syslog: no',
-    ...unboundSettings,
-    '',
-  ]
-  await start(
-    ...(bed.inside(machine) as [string]),
-    'unbound',
-    '-d',
-    '-c',
-    await file('unbound.conf', unbound.join('\n')),
-  )
+  const addResolver = async (at: number): Promise<string> => {
+    const unbound = [
+      `server:\ninterface: ${bed.address(at)}\naccess-control: 0.0.0.0/0 allow\nroot-hints: ${hints}\ndo-ip6: no`,
+      'module-config: iterator\nusername: ""\nchroot: ""\npidfile: ""\nuse-syslog: no',
+      ...unboundSettings,
+      '',
+    ]
+    await start(
+      ...(bed.inside(at) as [string]),
+      'unbound',
+      '-d',
+      '-c',
+      await file(`unbound-${at}.conf`, unbound.join('\n')),
+    )
+    return bed.address(at)
+  }
+  const resolver = await addResolver(machine)
 
   const [certificate, privateKey] = [join(folder, 'pebble.crt'), join(folder, 'pebble.key')]
   const subject = ['-subj', '/CN=pebble', '-addext', `subjectAltName=IP:${hub}`]
@@ -105,6 +110,7 @@ export async function openOutsideWorld(
     directoryUrl: `https://${hub}:14000/dir`,
     authorityFile: certificate,
     issuer,
+    addResolver,
     async setRecords(records) {
       serial++
       await file('example.zone', `${soa()}${glue}${[...records].join('\n')}\n`)

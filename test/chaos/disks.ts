@@ -11,15 +11,17 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { isUnreadable, makeUnreadable } from './bad-disk.ts'
 import type { TestedEdge } from './network.ts'
 
+type EdgeDisk = Pick<TestedEdge, 'plan' | 'shardsFolder'>
+
 export interface Disks {
   /** Damages a share of an edge's blocks, each in one of five ways, and returns their number. */
-  rot(edge: TestedEdge, share: number, random: Random): Promise<number>
+  rot(edge: EdgeDisk, share: number, random: Random): Promise<number>
   /** Removes a share of an edge's blocks and returns their number. */
-  lose(edge: TestedEdge, share: number, random: Random): Promise<number>
+  lose(edge: EdgeDisk, share: number, random: Random): Promise<number>
   /** Fills the disk, including space that is freed later, until the returned function is called. */
-  fill(edge: TestedEdge): Promise<() => Promise<void>>
+  fill(edge: EdgeDisk): Promise<() => Promise<void>>
   /** Returns whether none of these blocks is still damaged on this edge. */
-  isSound(edge: TestedEdge, blocks: readonly string[]): Promise<boolean>
+  isSound(edge: EdgeDisk, blocks: readonly string[]): Promise<boolean>
 }
 
 const ways: readonly ((file: string, random: Random) => Promise<void>)[] = [
@@ -42,13 +44,13 @@ const refillMs = 500
 const atOnce = 16
 
 /** `canFailToRead` adds read errors to the kinds of damage. */
-export function createDisks(edges: readonly TestedEdge[], canFailToRead: boolean): Disks {
+export function createDisks(edges: readonly EdgeDisk[], canFailToRead: boolean): Disks {
   const waysHere = canFailToRead ? ways : ways.filter(way => way !== makeUnreadable)
   /** These blocks of each edge were damaged and have not been seen intact since. */
-  const damaged = new Map<TestedEdge, Set<string>>(edges.map(edge => [edge, new Set()]))
-  const fileOf = (edge: TestedEdge, block: string): string =>
+  const damaged = new Map<EdgeDisk, Set<string>>(edges.map(edge => [edge, new Set()]))
+  const fileOf = (edge: EdgeDisk, block: string): string =>
     join(edge.shardsFolder, block.slice(-3, -1), block)
-  const isGood = async (edge: TestedEdge, block: string): Promise<boolean> => {
+  const isGood = async (edge: EdgeDisk, block: string): Promise<boolean> => {
     try {
       const file = fileOf(edge, block)
       if (await isUnreadable(file)) return false
@@ -59,12 +61,12 @@ export function createDisks(edges: readonly TestedEdge[], canFailToRead: boolean
     damaged.get(edge)!.delete(block)
     return true
   }
-  const hasTwin = async (edge: TestedEdge, block: string): Promise<boolean> => {
+  const hasTwin = async (edge: EdgeDisk, block: string): Promise<boolean> => {
     for (const other of edges) if (other !== edge && (await isGood(other, block))) return true
     return false
   }
   const corrupt = async (
-    edge: TestedEdge,
+    edge: EdgeDisk,
     share: number,
     random: Random,
     way: (file: string) => Promise<void>,

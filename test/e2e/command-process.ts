@@ -17,10 +17,13 @@ export interface CommandProcess {
   stop(): void
 }
 
-export function startCommandProcess(): CommandProcess {
+/** `inside` is a command prefix, such as that of a machine of a test bed. */
+export function startCommandProcess(inside: readonly string[] = []): CommandProcess {
+  const [execPath, ...execArgv] = [...inside, process.execPath]
   // The standard input of a test process never ends, and some commands read theirs.
   const child = fork(join(import.meta.dirname, 'command-child.ts'), {
-    execArgv: [],
+    execPath,
+    execArgv,
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   const ended = once(child, 'exit').then(([code]) => {
@@ -34,6 +37,6 @@ export function startCommandProcess(): CommandProcess {
       const [ran] = await Promise.race([answer, ended])
       return ran as Ran
     },
-    stop: () => child.disconnect(),
+    stop: () => void (child.connected && child.disconnect()),
   }
 }

@@ -5,11 +5,16 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { createRpc } from '../../registry-contract/io/json-rpc.ts'
+
+/** A `frozen` endpoint answers, but has stopped following the chain. */
+export type EndpointState = 'working' | 'over quota' | 'silent' | 'frozen'
 
 export interface FreePlan {
   readonly url: string
   /** This counts the requests by method, and those that were refused. */
   readonly counts: ReadonlyMap<string, number>
+  setState(state: EndpointState): Promise<void>
   close(): Promise<void>
 }
 
@@ -48,14 +53,25 @@ export async function startFreePlan(host: string, chainUrl: string, limits: Limi
     if (Number(toBlock) - Number(fromBlock) < limits.rangeMax) return undefined
     return `Under the Free tier plan, you can make eth_getLogs requests with up to a ${limits.rangeMax} block range.`
   }
+  let state: EndpointState = 'working'
+  const frozenTags = new Map<unknown, string>()
   const server = createServer(async (request, response) => {
-    const question = (await json(request)) as Question
+    const question = (await json(request).catch(() => undefined)) as Question | undefined
+    if (question === undefined || state === 'silent') return
     const { id, method } = question
     const answer = (status: number, body: object): void => {
       response.writeHead(status, { 'content-type': 'application/json' })
       response.end(JSON.stringify({ jsonrpc: '2.0', id, ...body }))
     }
     count(method)
+    if (state === 'over quota')
+      return answer(429, { error: { code: -32_005, message: 'daily request count exceeded' } })
+    if (state === 'frozen') {
+      const height = frozenTags.get('latest')
+      if (method === 'eth_blockNumber') return answer(200, { result: height })
+      if (method === 'eth_getBlockByNumber' && Number(question.params[0]) > Number(height))
+        return answer(200, { result: null })
+    }
     if (isTooFast(request.socket.remoteAddress ?? '')) {
       count('too fast')
       return answer(429, { error: { code: 429, message: 'exceeded its compute units per second capacity' } })
@@ -63,7 +79,10 @@ export async function startFreePlan(host: string, chainUrl: string, limits: Limi
     const message = refusal(question)
     if (message !== undefined) return answer(400, { error: { code: -32_600, message } })
     const headers = { 'content-type': 'application/json' }
-    const body = JSON.stringify({ ...question, jsonrpc: '2.0' })
+    const body = JSON.stringify(
+      { ...question, jsonrpc: '2.0' },
+      (_, value) => (state === 'frozen' && frozenTags.get(value)) || value,
+    )
     const found = await chain
       .request(chainUrl, { method: 'POST', headers, body, bytesMax: 1e8, totalMs: 30_000 })
       .catch(() => undefined)
@@ -75,6 +94,16 @@ export async function startFreePlan(host: string, chainUrl: string, limits: Limi
   return {
     url: `http://${host}:${(server.address() as AddressInfo).port}`,
     counts,
+    async setState(next) {
+      const rpc = createRpc({ url: chainUrl })
+      for (const tag of ['latest', 'safe', 'finalized'])
+        frozenTags.set(
+          tag,
+          ((await rpc.call('eth_getBlockByNumber', [tag, false])) as { number: string }).number,
+        )
+      await rpc.close()
+      state = next
+    },
     async close() {
       chain.close()
       server.closeAllConnections()

@@ -1,20 +1,20 @@
 // `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--application] [--continue]`:
-// a team uses a private network while faults strike it (docs/internals/soak.md). The exit code is 1 after a violation.
+// a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless operators run an
+// open network instead. The exit code is 1 after a violation.
 
-import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { commitOf } from '../../base/io/version.ts'
-import { isBuildCurrent } from '../../cli/current-build.mjs'
-import { root } from '../groups.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { searchPath } from '../tools.ts'
+import { useBuild } from '../use-build.ts'
 import { soakMissing } from './network.ts'
+import { openSoakMissing, runOpenSoak } from './open/run.ts'
 import { runSoak } from './run.ts'
 
-const { values } = parseArgs({
+const { values, tokens } = parseArgs({
+  tokens: true,
   options: {
+    open: { type: 'boolean', default: false },
     servers: { type: 'string', default: '3' },
     minutes: { type: 'string', default: '20' },
     seed: { type: 'string', default: `${randomInt(1_000_000)}` },
@@ -27,27 +27,30 @@ const { values } = parseArgs({
 process.env['PATH'] = searchPath
 enterPrivateNetwork()
 try {
-  const missing = soakMissing(values.application)
+  const missing = values.open ? openSoakMissing() : soakMissing(values.application)
   if (missing) throw new Error(`The soak test ${missing}.`)
   const [servers, minutes, seed, names] = (['servers', 'minutes', 'seed', 'names'] as const).map(name => {
     if (!/^\d+$/.test(values[name])) throw new Error(`--${name} must be a whole number.`)
     return Number(values[name])
   }) as [number, number, number, number]
-  if (!isBuildCurrent(commitOf(root)))
-    execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })
-  console.log(`Servers: ${servers}. Seed: ${seed}.`)
-  const only = new RegExp(values.only)
+  if (
+    values.open &&
+    tokens.some(token => token.kind === 'option' && ['servers', 'names', 'application'].includes(token.name))
+  )
+    throw new Error('--servers, --names and --application do not apply to --open.')
+  useBuild()
+  console.log(`${values.open ? 'An open network' : `Servers: ${servers}`}. Seed: ${seed}.`)
+  const options = {
+    seed,
+    spanMs: 60_000 * minutes,
+    only: new RegExp(values.only),
+    goesOn: values.continue,
+    writeLog: console.log,
+  }
   console.log(
-    await runSoak({
-      servers,
-      seed,
-      spanMs: 60_000 * minutes,
-      only,
-      names,
-      hasApplication: values.application,
-      goesOn: values.continue,
-      writeLog: console.log,
-    }),
+    await (values.open
+      ? runOpenSoak(options)
+      : runSoak({ ...options, servers, names, hasApplication: values.application })),
   )
   process.exit(0)
 } catch (error) {

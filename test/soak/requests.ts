@@ -1,7 +1,8 @@
-// What readers ask of an edge or a resolver: DNS, and HTTPS with a verified certificate.
+// What readers ask of an edge or a resolver: DNS, HTTP, and HTTPS with a verified certificate.
 
 import { Resolver } from 'node:dns/promises'
-import { get } from 'node:https'
+import http from 'node:http'
+import https from 'node:https'
 import { buffer } from 'node:stream/consumers'
 import { createSecureContext, type SecureContext } from 'node:tls'
 
@@ -26,7 +27,7 @@ export class Browser {
     this.#context = createSecureContext({ ca: issuer })
   }
 
-  load(address: string, host: string, path: string): Promise<Page> {
+  load(address: string, host: string, path: string, scheme: 'http' | 'https' = 'https'): Promise<Page> {
     return new Promise((resolve, reject) => {
       let isConnected = false
       const fail = (error: Error): void =>
@@ -40,7 +41,7 @@ export class Browser {
         secureContext: this.#context,
         signal: AbortSignal.timeout(responseMs),
       }
-      const sent = get(options, response => {
+      const sent = { http, https }[scheme].get(options, response => {
         buffer(response).then(body => resolve({ status: response.statusCode!, body }), fail)
       })
       const timer = setTimeout(() => isConnected || sent.destroy(), connectMs)

@@ -1,0 +1,53 @@
+// What can stand between readers and a running edge on a test bed. Each function returns another that ends the fault.
+
+import { execFileSync, spawn } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Testbed } from './testbed.ts'
+
+type Undo = () => void
+
+const frontPort = 8502
+
+function run(bed: Testbed, machine: number, words: readonly string[], input = ''): void {
+  const [program, ...inside] = bed.inside(machine)
+  execFileSync(program!, [...inside, ...words], { input })
+}
+
+function addRules(bed: Testbed, machine: number, chains: readonly string[]): Undo {
+  const text = chains.map((chain, i) => `chain c${i} {\n${chain}\n}\n`).join('')
+  run(bed, machine, ['nft', '-f', '-'], `table ip fault {\n${text}}\n`)
+  return () => run(bed, machine, ['nft', 'delete table ip fault'])
+}
+
+/** Drops the TCP and UDP packets that other machines send to these ports. */
+export function closePorts(bed: Testbed, machine: number, ports: readonly number[]): Undo {
+  const rule = `iifname != lo meta l4proto { tcp, udp } th dport { ${ports.join()} } drop`
+  return addRules(bed, machine, [`type filter hook input priority 0\n${rule}`])
+}
+
+/** Puts nginx before the port, which answers 502 and speaks no TLS. Earlier connections are reset. */
+export function breakFront(bed: Testbed, machine: number, port: number, folder: string): Undo {
+  const file = join(folder, `front-${machine}.conf`)
+  const server = `http { access_log off; server { listen ${frontPort}; return 502; } }`
+  writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {} ${server}`)
+  const [program, ...inside] = bed.inside(machine)
+  const front = spawn(program!, [...inside, 'nginx', '-e', 'stderr', '-c', file], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  const removeRules = addRules(bed, machine, [
+    `type nat hook prerouting priority dstnat\niifname != lo tcp dport ${port} redirect to :${frontPort}`,
+    `type filter hook input priority 0\niifname != lo tcp dport ${port} reject with tcp reset`,
+  ])
+  return () => {
+    front.kill('SIGKILL')
+    removeRules()
+  }
+}
+
+/** Limits what the machine sends. */
+export function throttle(bed: Testbed, machine: number, kbitPerS: number): Undo {
+  const root = `dev ${bed.inside(machine).at(-1)} root`
+  run(bed, machine, `tc qdisc add ${root} tbf rate ${kbitPerS}kbit burst 4kb latency 400ms`.split(' '))
+  return () => run(bed, machine, `tc qdisc del ${root}`.split(' '))
+}

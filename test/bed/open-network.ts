@@ -1,0 +1,164 @@
+// An open network with default settings on a test bed. Each operator has a wallet and an Ethereum endpoint of their own.
+// Odd and even machines form two regions, each with a further machine for its resolver and its publishers.
+
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { type RunningEdge, startEdge } from '../../cli/devnet/edges.ts'
+import type { EdgePlan } from '../../cli/devnet/plan.ts'
+import { delegationRecords, nameServersOf } from '../../client/checks/delegation.ts'
+import { writeProfile } from '../../client/network-profile.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { createRpc } from '../../registry-contract/io/json-rpc.ts'
+import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { until } from '../e2e/devnet.ts'
+import { type FreePlan, startFreePlan } from '../e2e/free-plan.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { toolsMissing } from '../tools.ts'
+import { type OutsideWorld, openOutsideWorld } from './outside-world.ts'
+import { openPublicChain, type PublicChain, passphrase } from './public-chain.ts'
+import { openTestbed, type Testbed, testbedMissing } from './testbed.ts'
+
+export const suffix = 'inxt.example.org'
+const rttMs = { near: 10, far: 100 }
+const ports = { dnsPort: 53, httpPort: 80, httpsPort: 443, overlayPort: 4001 }
+
+export interface Operator {
+  readonly plan: EdgePlan
+  readonly shardsFolder: string
+  readonly account: string
+  readonly endpoint: FreePlan
+  status(): Promise<EdgeStatus>
+  /** Starts the edge with further settings (`name=value`), after a graceful stop if it runs. */
+  start(set?: readonly string[]): Promise<void>
+}
+
+interface Surroundings {
+  readonly bed: Testbed
+  readonly world: OutsideWorld
+  readonly chain: PublicChain
+  readonly folder: string
+  /** Returns the command prefix for a machine, which has its own home, uses unbound, and trusts Pebble. */
+  inside(machine: number): readonly string[]
+}
+
+export interface OpenNetwork extends Surroundings {
+  readonly operators: readonly Operator[]
+  readonly regions: readonly { readonly machine: number; readonly resolver: string }[]
+  readonly profileFile: string
+  /** Starts the edges, waits until they name each other, and delegates the suffix to them. */
+  start(): Promise<void>
+}
+
+export function openNetworkMissing(): false | string {
+  return testbedMissing() || toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig')
+}
+
+/** Prepares the network without starting an edge. Everything but the folder `logs` ends with the stack. */
+export async function prepareOpenNetwork(
+  size: number,
+  stack: AsyncDisposableStack,
+  logs?: string,
+): Promise<OpenNetwork> {
+  const around = await openSurroundings(size, stack)
+  const { world, chain, folder } = around
+  const regions = [
+    { machine: size + 1, resolver: world.resolver },
+    { machine: size + 2, resolver: await world.addResolver(size + 2) },
+  ]
+  const operators: Operator[] = []
+  for (let number = 1; number <= size; number++)
+    operators.push(await addOperator(around, number, logs ?? folder, stack))
+  const profileFile = join(folder, 'network.json')
+  const edges = operators.map(({ plan: { number, address } }) => ({ number, address, pid: 0, ...ports }))
+  await writeProfile(profileFile, { rpc: chain.url, addresses: chain.addresses, edges })
+  const start = async (): Promise<void> => {
+    await Promise.all(operators.map(operator => operator.start()))
+    await chain.startBlocks()
+    const rpc = createRpc({ url: chain.url })
+    const registered = await edgesOn(rpc, chain.addresses).finally(() => rpc.close())
+    await world.setRecords(delegationRecords(suffix, nameServersOf(suffix, registered)))
+    for (const { plan, status } of operators)
+      await until(
+        `edge ${plan.number} names all edges`,
+        300_000,
+        async () => (await status()).serving.length === size || undefined,
+      )
+  }
+  return { ...around, operators, regions, profileFile, start }
+}
+
+async function openSurroundings(size: number, stack: AsyncDisposableStack): Promise<Surroundings> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-open-'))
+  stack.defer(() => removeFolder(folder))
+  const machines = Array.from({ length: size + 2 }, (_, i) => i + 1)
+  const between = (a: number, b: number): number => (a % 2 === b % 2 ? rttMs.near : rttMs.far)
+  const bed = await openTestbed(machines.map(a => machines.map(b => (a === b ? 0 : between(a, b)))))
+  stack.defer(() => bed.close())
+  const world = await openOutsideWorld(bed, size + 1, folder)
+  const chain = await openPublicChain(bed, suffix, folder, stack)
+  const [resolvConf, issuer] = [join(folder, 'resolv.conf'), join(folder, 'issuer.pem')]
+  await writeFile(resolvConf, `nameserver ${world.resolver}\n`)
+  await writeFile(issuer, world.issuer)
+  const inside = (machine: number): string[] => [
+    // `ip netns exec` also makes a mount namespace, so only this command sees the mount.
+    ...bed.inside(machine),
+    ...['sh', '-c', 'mount -n --bind "$0" /etc/resolv.conf && exec env "$@"', resolvConf],
+    `HOME=${join(folder, `home-${machine}`)}`,
+    `NODE_EXTRA_CA_CERTS=${issuer}`,
+    `INXT_PASSPHRASE=${passphrase}`,
+  ]
+  return { bed, world, chain, folder, inside }
+}
+
+async function addOperator(
+  around: Surroundings,
+  number: number,
+  logs: string,
+  stack: AsyncDisposableStack,
+): Promise<Operator> {
+  const { bed, world, chain } = around
+  const [address, folder] = [bed.address(number), join(around.folder, `edge-${number}`)]
+  const plan = {
+    number,
+    address,
+    folder,
+    configFile: join(folder, 'edge.json'),
+    logFile: join(logs, `edge-${number}.log`),
+  }
+  const endpoint = await startFreePlan(bed.hub, chain.url, { perSecond: 25, rangeMax: 2000 })
+  stack.defer(() => endpoint.close())
+  const settings: Partial<Settings> = {
+    'edge.address': address,
+    'edge.suffix': suffix,
+    'dns.port': ports.dnsPort,
+    'http.port': ports.httpPort,
+    'http.tlsPort': ports.httpsPort,
+    'overlay.port': ports.overlayPort,
+    'chain.rpc': endpoint.url,
+    'chain.addresses': chain.addressesFile,
+    'certificates.authority': world.directoryUrl,
+    'certificates.trustFile': world.authorityFile,
+    'domains.roots': world.root,
+    // The default on the smallest supported server, which has one core.
+    'http.workers': 1,
+    'dns.workers': 1,
+  }
+  await mkdir(folder)
+  await writeFile(plan.configFile, JSON.stringify(settings))
+  let running: RunningEdge | undefined
+  return {
+    plan,
+    shardsFolder: join(folder, 'blocks', 'shards'),
+    account: await chain.addWallet(join(folder, 'operator.json')),
+    endpoint,
+    status: () => callEdge({ address, ...ports }, edgeApi.status, { timeoutMs: 10_000 }),
+    async start(set) {
+      if (running !== undefined) process.kill(running.pid, 'SIGTERM')
+      await running?.ended
+      running = await startEdge(plan, { preset: 'internet', inside: around.inside(number), set })
+    },
+  }
+}

@@ -1,0 +1,67 @@
+// An owner of sites, who runs `inxt publish` on a machine of one region.
+
+import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+import type { OpenNetwork } from '../../bed/open-network.ts'
+import { passphrase } from '../../bed/public-chain.ts'
+import { writeSite } from '../../chaos/sites.ts'
+import { startCommandProcess } from '../../e2e/command-process.ts'
+
+export interface Site {
+  readonly name: string
+  /** Newest version whose publication has begun. Versions count from 1. */
+  attempted: number
+  /** Newest version whose publication has succeeded; 0 before the first. */
+  confirmed: number
+}
+
+export const fileSizes: Readonly<Record<string, number>> = {
+  'index.html': 2000,
+  'style.css': 1000,
+  'app.js': 4000,
+  'images/logo.png': 20_000,
+}
+
+/** Returns bytes that differ for every site, version and path. */
+export function contentOf(name: string, version: number, path: string): Buffer {
+  const hash = createHash('shake128', { outputLength: fileSizes[path]! / 2 })
+  return Buffer.from(hash.update(`${name} ${version} ${path}`).digest('hex'))
+}
+
+export interface Publisher {
+  readonly account: string
+  /** Publishes the next version, and returns the output of the command if it fails. */
+  publish(site: Site): Promise<string | undefined>
+}
+
+export async function addPublisher(
+  network: OpenNetwork,
+  machine: number,
+  stack: AsyncDisposableStack,
+): Promise<Publisher> {
+  const home = join(network.folder, `home-${machine}`)
+  const wallet = join(home, 'wallet.json')
+  const commands = startCommandProcess(network.inside(machine))
+  stack.defer(() => commands.stop())
+  const env = {
+    HOME: home,
+    XDG_CONFIG_HOME: home,
+    XDG_CACHE_HOME: home,
+    INXT_PASSPHRASE: passphrase,
+    NO_COLOR: '1',
+  }
+  return {
+    account: await network.chain.addWallet(wallet),
+    async publish(site) {
+      const { name } = site
+      const version = ++site.attempted
+      const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
+      const folder = await writeSite({ name, files }, home)
+      const words = ['publish', folder, name, '--network', network.profileFile, '--wallet', wallet, '--yes']
+      const { code, stdout, stderr } = await commands.run(words, env)
+      if (code !== 0) return stdout + stderr
+      site.confirmed = version
+      return undefined
+    },
+  }
+}

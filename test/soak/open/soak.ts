@@ -1,0 +1,147 @@
+// The readers, publishers and careless operators of one run, and its three rules (docs/internals/soak.md).
+
+import { delay } from '../../../base/io/clock.ts'
+import { integerBelow, type Random, sample, seededRandom } from '../../../base/random.ts'
+import { type OpenNetwork, type Operator, suffix } from '../../bed/open-network.ts'
+import { until } from '../../e2e/devnet.ts'
+import { Violation } from '../model.ts'
+import { Browser, lookUp } from '../requests.ts'
+import { faults } from './faults.ts'
+import { fileSizes, type Publisher, type Site } from './publisher.ts'
+import { visitAt, visitThrough } from './visit.ts'
+
+/** Time after the start of a fault in which reads may fail. */
+const graceMs = 60_000
+/** Further duration of a fault: longer than the TTL of addresses, and than the publication of a version. */
+const judgedMs = 60_000
+const returnMs = 180_000
+const visitIntervalMs = 500
+const schemes = ['http', 'https'] as const
+
+interface Observer {
+  log(line: string): void
+  report(violation: Violation): void
+}
+
+export class OpenSoak {
+  readonly sites: Site[] = []
+  readonly counts = { judged: 0, inGrace: 0, excused: 0, publications: 0, faults: 0 }
+  /** Longest times from a fault to a failed read, for a publication, and from a repair to the edge's return. */
+  readonly longestMs = { failure: 0, publication: 0, return: 0 }
+  readonly #network: OpenNetwork
+  readonly #browser: Browser
+  readonly #observer: Observer
+  #faultAt = Number.NEGATIVE_INFINITY
+
+  constructor(network: OpenNetwork, observer: Observer) {
+    this.#network = network
+    this.#browser = new Browser(network.world.issuer)
+    this.#observer = observer
+  }
+
+  addSite(): Site {
+    const site = { name: `site-${this.sites.length + 1}`, attempted: 0, confirmed: 0 }
+    this.sites.push(site)
+    return site
+  }
+
+  /** Rule 1. Visits overlap, so that one slow edge does not thin them out. */
+  async read(random: Random, signal: AbortSignal): Promise<void> {
+    const visits: Promise<void>[] = []
+    for (; !signal.aborted; await delay(visitIntervalMs, signal))
+      for (const site of sample(random, this.#published(), 1)) visits.push(this.#visit(site, random))
+    await Promise.all(visits)
+  }
+
+  /** Rule 2. */
+  async publish(publisher: Publisher, site: Site): Promise<void> {
+    const startedAt = performance.now()
+    const failure = await publisher.publish(site)
+    const what = `version ${site.attempted} of ${site.name}`
+    if (failure !== undefined)
+      return this.#observer.report(new Violation(2, `${what} was not published:\n${failure}`))
+    this.counts.publications++
+    this.#observer.log(`published ${what} in ${this.#measure('publication', startedAt)}`)
+  }
+
+  /** Gives each fault to another operator, repairs all, and waits for the return of their edges. */
+  async suffer(names: readonly string[], random: Random): Promise<void> {
+    const careless = sample(random, this.#network.operators, names.length)
+    const beginning = careless.map(async (operator, i) => {
+      const repair = await faults[names[i]!]!(
+        operator,
+        this.#network,
+        seededRandom(integerBelow(random, 2 ** 31)),
+      )
+      this.#faultAt = performance.now()
+      this.counts.faults++
+      this.#observer.log(`FAULT at ${operator.plan.address}, ${names[i]}`)
+      return repair
+    })
+    const repairs = await Promise.all(beginning)
+    await delay(graceMs + judgedMs)
+    this.#observer.log('the operators repair their edges')
+    await Promise.all(
+      careless.map(async (operator, i) => {
+        await repairs[i]!()
+        await this.#requireReturn(operator)
+      }),
+    )
+  }
+
+  /** Rule 3. */
+  async #requireReturn({ plan: { address, number } }: Operator): Promise<void> {
+    const repairedAt = performance.now()
+    const neighbours = this.#network.operators.filter(
+      ({ plan }) => plan.number !== number && plan.number % 2 === number % 2,
+    )
+    const leftMs = (): number => repairedAt + returnMs - performance.now()
+    try {
+      for (const site of this.#published()) {
+        await until(`another edge names ${address} for ${site.name}`, leftMs(), async () => {
+          const answers = await Promise.all(
+            neighbours.map(({ plan }) => lookUp(plan.address, `${site.name}.${suffix}`, 'A')),
+          )
+          return answers.flat().includes(address) || undefined
+        })
+        await until(`${address} serves ${site.name}`, leftMs(), async () => {
+          const failure = await visitAt(address, this.#browser, { site, path: 'index.html', scheme: 'https' })
+          if (failure !== undefined) throw new Error(failure)
+          return true
+        })
+      }
+      this.#observer.log(`${address} is back after ${this.#measure('return', repairedAt)}`)
+    } catch (error) {
+      this.#observer.report(new Violation(3, (error as Error).message))
+    }
+  }
+
+  async #visit(site: Site, random: Random): Promise<void> {
+    const pick = <T>(items: readonly T[]): T => items[integerBelow(random, items.length)]!
+    const visit = { site, path: pick(Object.keys(fileSizes)), scheme: pick(schemes) }
+    const startedAt = performance.now()
+    const failures = await visitThrough(pick(this.#network.regions).resolver, this.#browser, visit)
+    const sinceMs = startedAt - this.#faultAt
+    this.counts[sinceMs < graceMs ? 'inGrace' : 'judged']++
+    if (failures.length === 0) return
+    if (sinceMs < graceMs) {
+      this.counts.excused++
+      this.longestMs.failure = Math.max(this.longestMs.failure, sinceMs)
+      return
+    }
+    const when = this.counts.faults === 0 ? 'before any fault' : `${seconds(sinceMs)} after the last fault`
+    this.#observer.report(new Violation(1, `${site.name}, ${when}: ${failures.join('; ')}`))
+  }
+
+  #published(): Site[] {
+    return this.sites.filter(({ confirmed }) => confirmed > 0)
+  }
+
+  #measure(what: 'publication' | 'return', startedAt: number): string {
+    const ms = performance.now() - startedAt
+    this.longestMs[what] = Math.max(this.longestMs[what], ms)
+    return seconds(ms)
+  }
+}
+
+export const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`
