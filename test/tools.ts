@@ -46,6 +46,7 @@ const packages = {
   python3: 'python3',
   // The same program as redis-server, which its name decides.
   'redis-check-rdb': 'redis-tools',
+  restic: 'restic',
   // It works with both versions of control groups.
   runc: 'runc',
   slowhttptest: 'slowhttptest',

@@ -12,6 +12,11 @@ export function shellLine(words: readonly string[]): string {
   return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
 }
 
+/** Quotes only the words that need it, as a person would. */
+export function typedLine(words: readonly string[]): string {
+  return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
+}
+
 type Failure = (output: string, program: string) => Error
 
 export class Shell {

@@ -13,11 +13,11 @@ import { type WritePart, writerTo } from './archive.ts'
 
 /**
  * The left side holds the pipe open until a line arrives on descriptor 3, and otherwise kills the process group. The
- * right side reports the exit code there, and whether input was left unread.
+ * right side reports the exit code on descriptor 4, and whether input was left unread.
  */
 const supervisor = `
 { cat && read -r line <&3 || kill -s KILL 0; } |
-{ "$@" 3>&-; code=$?; echo $code $(test $code != 0 || head -c 1 | wc -c) >&3; }`
+{ "$@" 3>&- 4>&-; code=$?; echo $code $(test $code != 0 || head -c 1 | wc -c) >&4; }`
 
 /** Without pipefail, `gpg | ssh` would succeed although gpg fails. */
 const shell = existsSync('/bin/bash') ? '/bin/bash' : 'sh'
@@ -29,12 +29,14 @@ export async function pipeIntoCommand<T>(
 ): Promise<T> {
   const child = spawn('sh', ['-c', supervisor, 'sh', shell, '-e', '-o', 'pipefail', '-c', command], {
     detached: true,
-    stdio: ['pipe', 'pipe', 'inherit', 'pipe'],
+    stdio: ['pipe', 'pipe', 'inherit', 'pipe', 'pipe'],
   })
   await once(child, 'spawn').catch(cause => Promise.reject(failure(`did not start: ${cause.message}`)))
   const [input, output, control] = [child.stdin!, child.stdout!, child.stdio[3] as Duplex]
   const exited = once(child, 'exit')
-  const report = text(control).catch(() => '')
+  const report = text(child.stdio[4] as Duplex).catch(() => '')
+  // The report explains why nobody reads the line.
+  control.on('error', () => {})
   let printsArchive = false
   // The output is not passed on, because it could put the keys into the journal.
   output.on('data', (part: Buffer) => (printsArchive ||= part.includes(0)))

@@ -139,7 +139,7 @@ describe('under systemd', () => {
     await machine.run(`echo kept | ${laptop} kv put key first`)
     await follow('operating/running-it.md', 'Backups')
     await machine.run('systemctl is-active inxt-backup.timer; systemctl start inxt-backup')
-    assert.equal((await machine.run('ls /var/backups/inxt | wc -l')).trim(), '2')
+    assert.equal((await machine.run('ls /mnt/backups/inxt | wc -l')).trim(), '2')
     await machine.run('inxt edge backup --schedule off; test ! -e /etc/systemd/system/inxt-backup.timer')
     await replaceMachine()
     await machine.run('inxt edge restore inxt-backup.tar.gz --address 127.0.0.4')

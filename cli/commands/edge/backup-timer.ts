@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
-import { shellLine } from '../../../base/io/shell.ts'
+import { typedLine } from '../../../base/io/shell.ts'
 import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { service } from './settings-file.ts'
 import { commandLine, programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
@@ -26,8 +26,7 @@ function backupWords({ folder, pipe, keep, hasContent, data, config }: Plan): st
 
 /** Returns the command that makes a backup now and installs the timer. */
 export function scheduleCommand(plan: Plan): string {
-  const words = ['sudo', 'inxt', ...backupWords(plan), '--schedule', plan.period]
-  return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
+  return typedLine(['sudo', 'inxt', ...backupWords(plan), '--schedule', plan.period])
 }
 
 /** Notifications quote this command, so it hides that of --pipe, which may contain a password. */

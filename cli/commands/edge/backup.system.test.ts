@@ -23,10 +23,13 @@ import { writeRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { diskProblem, mountDisk } from '../../../services/hosting/io/loop-disk.ts'
 import { VolumeDisk } from '../../../services/hosting/privileged/volume-disk.ts'
 import { openSqliteLogs } from '../../../services/key-value/io/sqlite-logs.ts'
-import { backUp as backUpEdge } from './backup.ts'
-import { scheduleCommand, timerUnits } from './backup-timer.ts'
+import { backUp as backUpEdge, backUpIntoCommand } from './backup.ts'
+import { publicCommand, scheduleCommand, timerUnits } from './backup-timer.ts'
+import { checkBackups } from './check-backups.ts'
 import { memberIn } from './derive-settings.ts'
+import { requireNoCopy } from './find-original.ts'
 import { otherEdgesLines, restoreBackup, resumeSchedule } from './restore.ts'
+import { edgeUninstall } from './uninstall.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 
@@ -44,7 +47,7 @@ describe('the backup of an edge', () => {
       await writeWhole(at(`old/${path}`), path)
     await writeWhole(at('wallet.json'), 'the wallet', { file: 0o600 })
     const chain = { addresses: at('old/contracts.json'), wallet: at('wallet.json') }
-    const values = { 'edge.address': '192.0.2.1', 'edge.listen': '10.0.0.1', chain }
+    const values = { 'edge.address': '127.0.0.9', 'edge.listen': '10.0.0.1', chain }
     await writeWhole(at('edge.json'), `// Our edge.\n${JSON.stringify(values)}`)
     const schema = 'CREATE TABLE IF NOT EXISTS uses (site TEXT)'
     using database = await openDatabase({
@@ -121,7 +124,7 @@ async function makeEdge(t: TestContext) {
   const options = { data: at('old'), config: at('edge.json'), preset: 'internet', set: [] }
   const backUp = (path: string, keep?: number, content = true) =>
     backUpEdge(at(path), { ...options, keep, content })
-  return { at, stack, backUp }
+  return { at, stack, backUp, options: { ...options, content: true } }
 }
 
 test('an archive of release 0.3.0 is restored, with the log of its database', async t => {
@@ -141,7 +144,7 @@ test('an archive of release 0.3.0 is restored, with the log of its database', as
 test('a restore names the other servers, and the steps if they are lost', async t => {
   const { at, backUp } = await makeEdge(t)
   const keys = [(await memberIn(at('old')))!.peerKey, `0x${'22'.repeat(32)}`, `0x${'33'.repeat(32)}`]
-  const peers = keys.map((peerKey, i) => ({ peerKey, address: `192.0.2.${i + 1}`, httpPort: 80 }))
+  const peers = keys.map((peerKey, i) => ({ peerKey, address: `127.0.2.${i + 1}`, httpPort: 80 }))
   const restoreOneOf = async (count: number) => {
     await writeRole(at('old/chain/role.json'), { peers: peers.slice(0, count), height: 1 })
     return restoreBackup((await backUp(`${count}.tar.gz`)).file, { data: at(`new${count}`) })
@@ -150,9 +153,9 @@ test('a restore names the other servers, and the steps if they are lost', async 
   const restored = await restoreOneOf(3)
   assert.match(
     otherEdgesLines(restored, true).join('\n'),
-    /wait for them.*--without 192.0.2.2,192.0.2.3\n.*remove 192.0.2.2\n.*remove 192.0.2.3\n.*--drop-silent-machines/s,
+    /wait for them.*--without 127.0.2.2,127.0.2.3\n.*remove 127.0.2.2\n.*remove 127.0.2.3\n.*--drop-silent-machines/s,
   )
-  assert.match(otherEdgesLines(restored, false).join('\n'), /remove 192.0.2.2 --data \S+new3 --config /)
+  assert.match(otherEdgesLines(restored, false).join('\n'), /remove 127.0.2.2 --data \S+new3 --config /)
 })
 
 test('a changed archive is refused before the data folder is made', async t => {
@@ -442,4 +445,86 @@ test('the timer and the hint repeat the options, with any name of a folder', () 
     scheduleCommand(plan),
     "sudo inxt edge backup '/mnt/$5 at 9%' --keep 3 --no-content --schedule weekly",
   )
+})
+
+test('only a backup on another disk satisfies doctor, and fails once that disk is unmounted', {
+  skip,
+}, async t => {
+  const { at, backUp, stack } = await makeEdge(t)
+  const stateAfter = async (days: number) =>
+    (await checkBackups(at('old'), true, Date.now() + days * 86_400_000))[0]!.state
+  await backUp('a.tar.gz')
+  assert.equal(await stateAfter(0), 'warning')
+  assert.deepEqual(await checkBackups(at('old'), false, Date.now()), [])
+  const mounted = stack.use(new AsyncDisposableStack())
+  mounted.use(await mountDisk('ext4', at('disk.img'), 8 * 1024 ** 2, at('all')))
+  await writeSchedule(at('old'), {
+    folder: at('all'),
+    period: 'daily',
+    keep: 2,
+    hasContent: true,
+    command: 'again',
+  })
+  await backUp('all', 2)
+  assert.deepEqual([await stateAfter(7), await stateAfter(8)], ['ok', 'warning'])
+  await mounted.disposeAsync()
+  await fs.mkdir(at('all'), { recursive: true })
+  await assert.rejects(backUp('all', 2), /not mounted/)
+  await assert.rejects(backUp('all/a.tar.gz'), /not mounted/)
+  assert.deepEqual(await fs.readdir(at('all')), [])
+  assert.match((await backupProblem(at('old'), Date.now()))!.cause, /failed .*not mounted/)
+})
+
+test('an incomplete backup kills its command, which neither a problem quotes nor a restore installs', async t => {
+  const { at, options } = await makeEdge(t)
+  const pipe = `PASSWORD=secret cat >${at('draft')}; mv ${at('draft')} ${at('stored')}`
+  const plan = { ...options, folder: '-', pipe, period: 'daily', keep: 0, hasContent: true } as const
+  await writeSchedule(at('old'), { ...plan, command: publicCommand(plan) })
+  await backUpIntoCommand(pipe, options)
+  assert.equal(await backupProblem(at('old'), Date.now()), undefined)
+  const roots = [formatCid(blockOf(rawCodec, randomBytes(1000)).cid)]
+  await writeWhole(at('old/objects/shop_1.objects.json'), JSON.stringify({ version: 1, roots }))
+  await assert.rejects(backUpIntoCommand(pipe, options), /objects of shop/)
+  const restored = await restoreBackup(at('stored'), { data: at('new') })
+  assert.deepEqual(restored.lost, [])
+  assert.equal(await resumeSchedule(restored, async () => assert.fail()), undefined)
+  for (const data of ['old', 'new']) {
+    const { cause, hint } = (await backupProblem(at(data), Date.now()))!
+    assert.doesNotMatch(cause + hint, /secret/)
+  }
+})
+
+test('a stream is restored only if it is whole', async t => {
+  const { at } = await makeEdge(t)
+  const program = join(import.meta.dirname, '..', '..', 'inxt.mjs')
+  const edge = (words: string[], input?: Buffer) =>
+    spawnSync(process.execPath, [program, 'edge', ...words], { cwd: at(''), ...(input && { input }) })
+  const { stdout: archive, stderr } = edge([
+    'backup',
+    '-',
+    '--data',
+    'old',
+    '--config',
+    'edge.json',
+    '--json',
+  ])
+  assert.equal(JSON.parse(`${stderr}`).bytes, archive.length)
+  assert.equal(edge(['restore', '-', '--data', 'new'], archive.subarray(0, -1)).status, 1)
+  assert.equal(edge(['restore', '-', '--data', 'new'], archive).status, 0)
+  assert.deepEqual(await fs.readFile(at('new/identity.pem')), await fs.readFile(at('old/identity.pem')))
+  assert.deepEqual(await fs.readdir(at('')), ['edge.json', 'new', 'old'])
+})
+
+test('a trial copy deletes no archive of its original, and does not leave for it', async t => {
+  const { at, backUp, options } = await makeEdge(t)
+  await fs.mkdir(at('all'))
+  const { data, config } = await restoreBackup((await backUp('all', 1)).file, { data: at('new') })
+  assert.deepEqual((await backUpEdge(at('all'), { ...options, data, config, keep: 1 })).deleted, [])
+  await assert.rejects(
+    edgeUninstall({ data, yes: true, discardCopies: false, json: true }),
+    /is a copy of the edge/,
+  )
+  await requireNoCopy(at('old'), '127.0.0.1', '127.0.0.1')
+  await assert.rejects(requireNoCopy(data, '127.0.0.1', '127.0.0.1'), { code: 'state/copied' })
+  await assert.rejects(requireNoCopy(at('old'), '127.0.0.2', '127.0.0.1'), { code: 'state/copied' })
 })
