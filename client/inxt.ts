@@ -178,8 +178,13 @@ export const listDatabases = lazy(data, 'listDatabases')
 export const queryDatabase = lazy(data, 'queryDatabase')
 export const exportDatabase = lazy(data, 'exportDatabase')
 export const importDatabase = lazy(data, 'importDatabase')
+export const exportDatabaseFile = lazy(data, 'exportDatabaseFile')
+export const importDatabaseFile = lazy(data, 'importDatabaseFile')
 export const migrateDatabase = lazy(() => import('./databases/migrate-database.ts'), 'migrateDatabase')
 export const deleteDatabase = lazy(data, 'deleteDatabase')
+const restoring = () => import('./databases/restore-database.ts')
+export const listRestorePoints = lazy(restoring, 'listRestorePoints')
+export const restoreDatabase = lazy(restoring, 'restoreDatabase')
 export const listObjects = lazy(data, 'listObjects')
 export const downloadObject = lazy(data, 'downloadObject')
 export const getObject = lazy(data, 'getObject')
@@ -188,7 +193,9 @@ export const deleteObject = lazy(data, 'deleteObject')
 const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
+export type { RestoredDatabase, RestorePoint } from '../base/databases/operations.ts'
 export type { MigratedDatabase, MigrationRequest } from './databases/migrate-database.ts'
+export type { RestorePointsRequest, RestoreRequest } from './databases/restore-database.ts'
 export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 export type { ListedObjects } from './site-bucket.ts'
 export type {

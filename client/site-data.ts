@@ -9,6 +9,7 @@ import { Fault, isFault } from '../base/fault.ts'
 import { unwritten } from '../base/io/file.ts'
 import { remoteDatabases } from './databases/remote-databases.ts'
 import { SiteDatabase } from './databases/site-database.ts'
+import { readSql, writeSql } from './databases/sql-files.ts'
 import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf } from './publish/publication-session.ts'
 import { labelOf, requireYes, type SignedRequest } from './signed-request.ts'
@@ -121,7 +122,7 @@ export function listDatabases(request: DataRequest): Promise<readonly { name: st
 
 /** Deletes a database if `ask` agrees. Faults: input/declined, input/invalid, access/denied. */
 export async function deleteDatabase(request: DatabaseRequest): Promise<void> {
-  await requireYes(request, `Delete the database ${request.database}? This cannot be undone.`)
+  await requireYes(request, `Delete the database ${request.database}? It can be restored for seven days.`)
   await withDatabase(request, database => database.delete())
 }
 
@@ -144,6 +145,22 @@ export function importDatabase(
   request: DatabaseRequest & { readonly sql: string; readonly replaces?: boolean },
 ): Promise<{ readonly changes: number }> {
   return withDatabase(request, database => database.import(request.sql, request))
+}
+
+/** Works like `exportDatabase`, for a database of any size. An incomplete export does not replace the file. */
+export function exportDatabaseFile(
+  request: DatabaseRequest & { readonly file: string },
+): Promise<{ readonly bytes: number }> {
+  return withDatabase(request, async database => ({
+    bytes: await writeSql(request.file, database.exportParts()),
+  }))
+}
+
+/** Works like `importDatabase`, for a file of any size. */
+export function importDatabaseFile(
+  request: DatabaseRequest & { readonly file: string; readonly replaces?: boolean },
+): Promise<{ readonly changes: number }> {
+  return withDatabase(request, database => database.import(readSql(request.file), request))
 }
 
 /** Lists objects of a bucket, in the order of their keys. Faults: input/invalid, access/denied. */

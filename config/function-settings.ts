@@ -83,8 +83,17 @@ export const functionSettings = {
     unit: 'bytes',
     min: mib,
     max: 4096 * mib,
-    description: 'Maximum size of the key-value store (`env.KV`) of one site, and of its SQL databases.',
+    description: 'Maximum size of the key-value store (`env.KV`) of one site.',
     advice: 'Each of the three home edges of the site stores a copy on disk.',
+  },
+  'functions.databaseBytesMax': {
+    default: 500 * mib,
+    unit: 'bytes',
+    min: mib,
+    max: 4096 * mib,
+    description: 'Maximum size of one SQL database. Its restore points do not count.',
+    advice:
+      'Databases also count toward `functions.diskBytesMax`. A larger `functions.storeBytesMax` replaces the default.',
   },
   'functions.objectBytesMax': {
     default: gib,

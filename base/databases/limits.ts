@@ -6,11 +6,23 @@ export const pageBytes = 4096
 /** Between processes, each page follows its number, which has four bytes and counts from 1. */
 export const recordBytes = 4 + pageBytes
 
+/** Names that differ only in case are different databases, but the same file on some systems. */
+export const fileNameOf = (database: string): string => `${Buffer.from(database).toString('hex')}.db`
+
 /** An input and an answer must each fit into a message between edges. */
 export const messageBytesMax = 8 * mib
-export const scriptBytesMax = 128 * mib
+/** SQL is longer than its rows: a blob takes twice its size, and a small number or NULL up to five times. */
+export const scriptBytesMaxOf = (databaseBytesMax: number): number =>
+  Math.max(128 * mib, 8 * databaseBytesMax)
+/** An imported export may exceed the size limit by this factor, because its indexes are less dense than before. */
+export const exportGrowthMax = 1.25
 export const scriptPartBytes = mib
 export const queryBytesMax = 100_000
+export const queryMsMax = 10_000
+/** Time limit of migrations and imports. */
+export const scriptMsMax = 180_000
+/** Longest wait for an answer, including its replication. Edges close a silent stream after five minutes. */
+export const sqlAnswerMs = 290_000
 
 /** These are the limits of Cloudflare's D1, except that a script may have a statement with the largest value. */
 export const sqliteLimits = {

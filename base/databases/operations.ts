@@ -44,6 +44,27 @@ interface Script {
   readonly parts: number
 }
 
+export const pointReasons = ['daily', 'migration', 'import', 'deletion', 'restore'] as const
+
+/** A former state of a database, to which it can return for seven days. */
+export interface RestorePoint {
+  /** Time of the point in ISO 8601, which also identifies it. */
+  readonly id: string
+  readonly database: string
+  /** Operation that followed the point. A daily point precedes the first write of a day (UTC). */
+  readonly reason: (typeof pointReasons)[number]
+  /** Names of the migrations, or the target of the restore. */
+  readonly detail?: string | undefined
+  /** Size of the database; 0 if it did not exist. */
+  readonly bytes: number
+}
+
+export interface RestoredDatabase {
+  readonly restored: RestorePoint
+  /** State just before the restore. */
+  readonly undo: RestorePoint
+}
+
 export const sqlActions = [
   'query',
   'execute',
@@ -54,6 +75,8 @@ export const sqlActions = [
   'replace',
   'export',
   'delete',
+  'points',
+  'restore',
 ] as const
 
 /** Each operation is one transaction. */
@@ -67,26 +90,44 @@ export interface Operations {
   import: { input: Script; answer: { readonly changes: number } }
   /** Runs the script in an empty database, which then takes the place of the present one. */
   replace: { input: Script; answer: { readonly changes: number } }
-  /** The part 0 copies the database as it is then. */
+  /** The part 0 copies the database as it is then. `parts` is the number of parts known so far. */
   export: {
     input: { readonly id: string; readonly index: number }
     answer: { readonly sql: string; readonly parts: number }
   }
   delete: { input: object; answer: object }
+  /** Lists the restore points of all databases of the site, oldest first. */
+  points: { input: object; answer: { readonly points: readonly RestorePoint[] } }
+  restore: { input: { readonly point: string }; answer: RestoredDatabase }
 }
 
-/** The edge sends this to SQLite's process, before the bytes of the input or of pages. */
-export type Order = { readonly database: string } & (
-  | { readonly action: 'clear' }
-  | { readonly action: 'load' }
-  | { readonly action: keyof Operations; readonly addedPagesMax: number }
-)
+/** Operations that need SQLite. */
+export type ProcessAction = Exclude<keyof Operations, 'delete' | 'points' | 'restore'>
+
+/**
+ * The edge sends this to SQLite's process, before the bytes of the input. After a write, it fetches the remaining
+ * `pages`, and then orders a `checkpoint` or ends the process.
+ */
+export type Order =
+  | { readonly action: 'pages' | 'checkpoint' | 'close' }
+  | {
+      readonly action: ProcessAction
+      readonly database: string
+      /** Size of the working copy; 0 to begin with an empty database. */
+      readonly pageCount: number
+      readonly pagesMax: number
+    }
 
 /** The process sends this before the bytes of the answer, and the pages that have changed. */
 export interface Outcome {
   readonly error?: string | undefined
+  readonly cause?: 'damage' | 'size' | undefined
   readonly answerBytes: number
+  /** Size of the database after a write; otherwise 0. */
   readonly pageCount: number
+  readonly hasMorePages?: boolean | undefined
+  /** Names of the applied migrations. */
+  readonly detail?: string | undefined
 }
 
 export function migrationRuleOf({ migratesLive }: DatabaseOptions, isPreview: boolean): MigrationRule {

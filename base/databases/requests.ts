@@ -41,7 +41,7 @@ const inspectedBytesMax = 16 * 1024
 
 export function sqlRequest(database: string, action: keyof Operations, input: Buffer): SqlRequest {
   const isQuery = action === 'query' || action === 'execute'
-  const isRead = isQuery ? onlySelects(input) : action === 'plan' || action === 'export'
+  const isRead = isQuery ? onlySelects(input) : ['plan', 'export', 'points'].includes(action)
   return { kind: 'sql', database, action, input, isRead }
 }
 

@@ -41,7 +41,7 @@ const cleanups = new Map<string, Promise<void>>()
  */
 export async function writeWhole(
   path: string,
-  content: string | Uint8Array | Iterable<Uint8Array>,
+  content: string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   modes: Modes = {},
 ): Promise<void> {
   const folder = dirname(resolve(path))
@@ -53,7 +53,7 @@ export async function writeWhole(
     try {
       if (modes.forOtherUser) await file.chmod(0o644)
       const isWhole = typeof content === 'string' || content instanceof Uint8Array
-      for (const part of isWhole ? [content] : content) await file.writeFile(part)
+      for await (const part of isWhole ? [content] : content) await file.writeFile(part)
       await file.sync()
     } finally {
       await file.close()
@@ -62,7 +62,7 @@ export async function writeWhole(
     await syncFolder(folder)
   } catch (cause) {
     await rm(temporary, { force: true }).catch(() => {})
-    throw unwritten(path, cause)
+    throw cause instanceof Fault ? cause : unwritten(path, cause)
   }
 }
 

@@ -1,26 +1,26 @@
-// `inxt db`: queries, migrates, imports and exports the SQL databases of a site.
+// `inxt db`: queries, migrates, imports, exports and restores the SQL databases of a site.
 
 import { resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { fromUtf8, sizeText } from '../../base/bytes.ts'
+import { sizeText } from '../../base/bytes.ts'
 import type { DatabaseOptions } from '../../base/databases/database-options.ts'
-import { scriptBytesMax } from '../../base/databases/limits.ts'
 import type { SqlValue } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
-import { readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { openLocal } from '../../client/databases/local-databases.ts'
 import { applyMigrations, readMigrations } from '../../client/databases/migrate-database.ts'
+import { listRestorePoints, pointText, restoreDatabase } from '../../client/databases/restore-database.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
+import { readSql, writeSql } from '../../client/databases/sql-files.ts'
 import { readWrangler } from '../../client/project/wrangler-config.ts'
 import { databaseOptionsOf } from '../../client/project/wrangler-databases.ts'
 import { withDatabases } from '../../client/site-data.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
-import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
+import { createTerminal, printJson } from '../terminal.ts'
 
 interface Options extends AccountOptions {
   readonly json: boolean
@@ -132,15 +132,9 @@ export async function dbImport(
   typed: Typed,
   options: Options & { readonly replace: boolean },
 ): Promise<void> {
-  const bytes = await readWholeFile(file, scriptBytesMax)
-  const sql = fromUtf8(bytes)
-  if (sql === undefined)
-    throw new Fault('input/invalid', `${file} is no SQL in UTF-8`, {
-      hint: 'Convert a database file first: sqlite3 FILE .dump > export.sql',
-    })
   const done = await withDatabase(typed, options, async database => ({
     database: database.name,
-    ...(await database.import(sql, { replaces: options.replace })),
+    ...(await database.import(readSql(file), { replaces: options.replace })),
   }))
   if (options.json) printJson(done)
   else
@@ -150,17 +144,10 @@ export async function dbImport(
 }
 
 export async function dbExport(file: string, typed: Typed, options: Options): Promise<void> {
-  const { database, sql } = await withDatabase(typed, options, async one => ({
+  const { database, bytes } = await withDatabase(typed, options, async one => ({
     database: one.name,
-    sql: await one.export(),
+    bytes: await writeSql(file, one.exportParts()),
   }))
-  await writeWhole(file, sql, { file: 0o600 })
-  const bytes = Buffer.byteLength(sql)
-  if (bytes > scriptBytesMax)
-    printNote(
-      noticeTerminal(options),
-      `an import takes at most ${sizeText(scriptBytesMax)}: split ${file} for it`,
-    )
   if (options.json) printJson({ database, file, bytes })
   else createTerminal().line(`${database} is exported to ${file}, ${sizeText(bytes)}.`)
 }
@@ -168,12 +155,42 @@ export async function dbExport(file: string, typed: Typed, options: Options): Pr
 export async function dbDelete(typed: Typed, options: Options & { readonly yes?: boolean }): Promise<void> {
   const database = await withDatabase(typed, options, async one => {
     if (!options.yes)
-      throw new Fault('input/invalid', `deleting ${one.name} cannot be undone`, {
-        hint: 'To do it, add --yes.',
-      })
+      throw new Fault(
+        'input/invalid',
+        `deleting ${one.name} ${options.local ? 'cannot be undone' : 'can be undone for only seven days'}`,
+        {
+          hint: 'To do it, add --yes.',
+        },
+      )
     await one.delete()
     return one.name
   })
   if (options.json) printJson({ database })
   else createTerminal().line(`${database} is deleted.`)
+}
+
+export async function dbRestore(typed: Typed, options: Options & { readonly to?: string }): Promise<void> {
+  const site = await siteLabel(typed)
+  const database = options.database && ((await projectDatabases(options))[0]?.name ?? options.database)
+  const request = { ...(await requestFor(options)), site, database, isPreview: options.preview }
+  const command = `inxt db restore ${site}${options.preview ? ' --preview' : ''} --to`
+  const { line, table } = createTerminal()
+  if (options.to !== undefined) {
+    const { restored, undo } = await restoreDatabase({ ...request, point: options.to })
+    if (options.json) return printJson({ restored, undo })
+    line(cellText(`${restored.database} is restored to ${restored.id}, ${pointText(restored)}.`))
+    if (restored.reason === 'migration')
+      line('  If the live version has that migration, edges may apply it again: roll the site back too.')
+    return line(`  To undo this: ${command} ${undo.id}`)
+  }
+  const points = await listRestorePoints(request)
+  if (options.json) return printJson({ points })
+  if (points.length === 0) return line('There are no restore points of the last seven days.')
+  table(
+    ['point', 'database', 'size', 'state'],
+    points.map(one =>
+      [one.id, one.database, one.bytes > 0 ? sizeText(one.bytes) : 'absent', pointText(one)].map(cellText),
+    ),
+  )
+  line(`  To return to one: ${command} POINT`)
 }

@@ -7,18 +7,16 @@ import { siteWords } from './publishing.ts'
 export function addDatabases(program: Command): void {
   const db = program
     .command('db')
-    .description('query, migrate, import and export the SQL databases of a site')
+    .description('query, migrate, import, export and restore the SQL databases of a site')
   const load = () => import('../commands/db.ts')
+  const atEdges = (name: string, words: string): Command =>
+    example(granting(db.command(name)), words).option('--preview', 'the databases of previews', false)
   const forAll = (name: string, words: string): Command =>
-    example(granting(db.command(name)), words)
-      .option('--preview', 'the databases of previews', false)
-      .addOption(
-        new Option('--local', 'the databases of `inxt dev` in this folder')
-          .default(false)
-          .conflicts('preview'),
-      )
-  const forOne = (name: string, words: string): Command =>
-    forAll(name, words)
+    atEdges(name, words).addOption(
+      new Option('--local', 'the databases of `inxt dev` in this folder').default(false).conflicts('preview'),
+    )
+  const forOne = (name: string, words: string, add = forAll): Command =>
+    add(name, words)
       .option('--database <name>', 'name of the database or of its binding, if there are several')
       .option('--env <name>', "environment in Wrangler's configuration")
 
@@ -58,4 +56,14 @@ export function addDatabases(program: Command): void {
     .argument(...siteWords)
     .option('--yes', 'confirm the deletion')
     .action(async (name, options) => (await load()).dbDelete(name, options))
+
+  forOne('restore', 'inxt db restore mysite --to last', atEdges)
+    .description('list the restore points of the last seven days, or return a database to one')
+    .argument(...siteWords)
+    .option(
+      '--to <point>',
+      'a listed point, or "last" to undo the last migration, import, deletion or restore',
+    )
+    .option('--yes', 'restore without asking')
+    .action(async (name, options) => (await load()).dbRestore(name, options))
 }

@@ -5,4 +5,4 @@ import { localFileOf, openLocalDatabases } from '../../services/key-value/io/loc
 
 /** By default, these are the databases of `inxt dev` in the working folder. */
 export const openLocal = (file = localFileOf('.')) =>
-  openLocalDatabases(file, settingDefinitions['functions.storeBytesMax'].default)
+  openLocalDatabases(file, settingDefinitions['functions.databaseBytesMax'].default)

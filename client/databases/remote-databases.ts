@@ -1,6 +1,7 @@
 // Reaches the SQL databases of a site through one of its edges, with the grant and the channel for stored values.
 
 import { databaseApi } from '../../base/api/databases.ts'
+import { sqlAnswerMs } from '../../base/databases/limits.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { askInTurn } from '../ask-in-turn.ts'
@@ -8,7 +9,7 @@ import type { ValueAccess } from '../site-values.ts'
 
 /** The first request waits for the leader of the store. */
 const listMs = 30_000
-const runMs = 160_000
+const runMs = sqlAnswerMs + 10_000
 
 /** All operations go to the first edge that answers, because a write must not be repeated. Faults of the edges. */
 export function remoteDatabases(

@@ -1,9 +1,9 @@
 // What the owner of a site does with one of its SQL databases, at its edges or on this machine.
 
+import { constants } from 'node:buffer'
 import { randomUUID } from 'node:crypto'
-import { sizeText } from '../../base/bytes.ts'
 import { databaseName, type Migrations } from '../../base/databases/database-options.ts'
-import { scriptBytesMax, scriptPartBytes } from '../../base/databases/limits.ts'
+import { scriptPartBytes } from '../../base/databases/limits.ts'
 import type { MigrationRule, MigrationState, QueryResult, Rows } from '../../base/databases/operations.ts'
 import { withoutSql } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
@@ -35,19 +35,21 @@ export class SiteDatabase {
   }
 
   /** Runs a script as one transaction. With `replaces`, its result takes the place of the database. */
-  async import(sql: string, { replaces = false } = {}): Promise<{ readonly changes: number }> {
-    if (sql.startsWith('SQLite format 3\0'))
-      throw new Fault('input/invalid', 'this is a database file, and not SQL', {
-        hint: 'Convert it: sqlite3 FILE .dump > export.sql',
-      })
-    if (sql.trim() === '') throw new Fault('input/invalid', 'the file has no SQL')
-    if (Buffer.byteLength(sql) > scriptBytesMax)
-      throw new Fault('bytes/too-large', `the SQL has more than ${sizeText(scriptBytesMax)}`)
-    const [id, parts] = [randomUUID(), Math.ceil(sql.length / scriptPartBytes)]
-    for (let index = 0; index < parts; index++) {
-      const part = sql.slice(index * scriptPartBytes, (index + 1) * scriptPartBytes)
-      await runOperation(this.#access, this.name, 'upload', { id, index, sql: part })
+  async import(
+    sql: string | AsyncIterable<string>,
+    { replaces = false } = {},
+  ): Promise<{ readonly changes: number }> {
+    const id = randomUUID()
+    let [parts, isBlank] = [0, true]
+    for await (const part of inParts(typeof sql === 'string' ? [sql] : sql)) {
+      if (parts === 0 && part.startsWith('SQLite format 3\0'))
+        throw new Fault('input/invalid', 'this is a database file, and not SQL', {
+          hint: 'Convert it: sqlite3 FILE .dump > export.sql',
+        })
+      isBlank &&= part.trim() === ''
+      await runOperation(this.#access, this.name, 'upload', { id, index: parts++, sql: part })
     }
+    if (isBlank) throw new Fault('input/invalid', 'the file has no SQL')
     return runOperation(this.#access, this.name, replaces ? 'replace' : 'import', { id, parts }).catch(
       error => {
         if (replaces || !isFault(error, 'input/invalid') || !/already exists|UNIQUE/.test(error.message))
@@ -60,15 +62,26 @@ export class SiteDatabase {
 
   /** Returns the SQL of the database as it was at one moment. */
   async export(): Promise<string> {
-    await this.#requireExisting()
-    const id = randomUUID()
     let text = ''
-    for (let [index, parts] = [0, 1]; index < parts; index++) {
-      const part = await runOperation(this.#access, this.name, 'export', { id, index })
-      text += part.sql
-      parts = part.parts
+    for await (const part of this.exportParts()) {
+      if (text.length + part.length > constants.MAX_STRING_LENGTH)
+        throw new Fault('bytes/too-large', `the SQL of ${this.name} is too long for a string`, {
+          hint: 'Write it to a file with exportDatabaseFile.',
+        })
+      text += part
     }
     return text
+  }
+
+  /** Works like `export`, for a database of any size. */
+  async *exportParts(): AsyncGenerator<string> {
+    await this.#requireExisting()
+    const id = randomUUID()
+    for (let [index, parts] = [0, 1]; index < parts; index++) {
+      const part = await runOperation(this.#access, this.name, 'export', { id, index })
+      yield part.sql
+      parts = part.parts
+    }
   }
 
   async delete(): Promise<void> {
@@ -84,4 +97,12 @@ export class SiteDatabase {
       hint: 'Check its name, and whether it belongs to the previews.',
     })
   }
+}
+
+async function* inParts(texts: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string> {
+  let rest = ''
+  for await (const text of texts)
+    for (rest += text; rest.length >= scriptPartBytes; rest = rest.slice(scriptPartBytes))
+      yield rest.slice(0, scriptPartBytes)
+  if (rest !== '') yield rest
 }

@@ -60,7 +60,7 @@ describe('the library', () => {
     assert.deepEqual(answer.addresses, [team.edges[0]!.address])
   })
 
-  test('migrations run once, and a database is deleted only after consent', async () => {
+  test('migrations run once, and a database is deleted and restored only after consent', async () => {
     const request = { network, site, database: 'orders', folder: at('migrations') }
     await writeWhole(at('migrations/1.sql'), 'CREATE TABLE orders (id INTEGER);')
     assert.deepEqual((await inxt.migrateDatabase({ ...request, dryRun: true })).missing, ['1.sql'])
@@ -70,6 +70,19 @@ describe('the library', () => {
     assert.equal((await inxt.listDatabases(request)).length, 1)
     await inxt.deleteDatabase({ ...request, ask })
     assert.deepEqual(await inxt.listDatabases(request), [])
+    const reasons = (await inxt.listRestorePoints(request)).map(({ reason }) => reason)
+    assert.deepEqual(reasons, ['migration', 'deletion'])
+    await assert.rejects(inxt.restoreDatabase({ ...request, point: 'last' }), declined)
+    await assert.rejects(inxt.restoreDatabase({ ...request, point: 'yesterday', ask }), {
+      code: 'input/invalid',
+    })
+    const { undo } = await inxt.restoreDatabase({ ...request, point: 'last', ask })
+    const file = at('orders.sql')
+    await inxt.exportDatabaseFile({ ...request, file })
+    await inxt.restoreDatabase({ ...request, point: undo.id, ask })
+    assert.deepEqual(await inxt.listDatabases(request), [])
+    await inxt.importDatabaseFile({ ...request, file })
+    assert.deepEqual((await inxt.migrateDatabase(request)).applied, [])
   })
 
   test('a recovery needs consent, and leaves a working store alone', async () => {

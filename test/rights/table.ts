@@ -128,6 +128,7 @@ export const rights: readonly Right[] = [
       'db import migrations/1.sql shop --database main',
       'db export export.sql shop --database main',
       'db delete shop --database main --yes',
+      'db restore shop --database main --to last --yes',
     ],
     protocols: ['redis'],
   },

@@ -53,7 +53,10 @@ export async function openLocalFunctions(
     ask: async () => ({}),
   })
   const databases = stack.use(
-    openLocalDatabases(localFileOf(context.projectFolder ?? context.folder), siteBytesMax),
+    openLocalDatabases(
+      localFileOf(context.projectFolder ?? context.folder),
+      context.settings['functions.databaseBytesMax'],
+    ),
   )
   return new FunctionRunner({
     ...context,

@@ -6,25 +6,19 @@
 // Any error that is not one of SQL ends it too, because its copies may then differ from the store.
 
 import { readSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
-import type { Operations, Order, Outcome } from '../../../base/databases/operations.ts'
+import type { Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
 import { applyMigrations, planMigrations } from './migrations.ts'
-import { Queries } from './queries.ts'
-import { Scripts } from './scripts.ts'
-import { errorText, SqlError } from './sql-error.ts'
-import { loadPages, removeCopy, WorkingCopy } from './working-copy.ts'
-
-interface Open {
-  readonly copy: WorkingCopy
-  readonly queries: Queries
-}
+import { OpenCopies, type OpenCopy } from './open-copies.ts'
+import { causeOf, errorText, SqlError } from './sql-error.ts'
+import { Transfers } from './transfers.ts'
 
 type Reply = readonly [Outcome, ...Uint8Array[]]
 
 const nothing = { answerBytes: 0, pageCount: 0 }
 const folder = process.argv[2]!
-const opened = new Map<string, Open>()
-const scripts = new Scripts()
+const copies = new OpenCopies(folder)
+const transfers = new Transfers(folder, Number(process.argv[3]))
+let lastUsed: OpenCopy | undefined
 
 function read(length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length)
@@ -44,17 +38,6 @@ function reply([outcome, ...parts]: Reply): void {
   for (let at = 0; at < bytes.length; ) at += writeSync(1, bytes, at)
 }
 
-/** Names that differ only in case are different databases, but the same file on some systems. */
-const pathOf = (database: string): string => join(folder, Buffer.from(database).toString('hex'))
-
-function open(database: string): Open {
-  const known = opened.get(database)
-  if (known !== undefined) return known
-  const copy = new WorkingCopy(pathOf(database))
-  opened.set(database, { copy, queries: new Queries(copy) })
-  return open(database)
-}
-
 function inputOf(bytes: Buffer) {
   try {
     return JSON.parse(bytes.toString())
@@ -65,8 +48,8 @@ function inputOf(bytes: Buffer) {
 
 /** Returns the answer as JSON. */
 function answer(
-  { copy, queries }: Open,
-  action: keyof Operations,
+  { copy, queries }: OpenCopy,
+  action: ProcessAction,
   bytes: Buffer,
   addedPagesMax: number,
 ): string {
@@ -80,39 +63,48 @@ function answer(
     case 'migrate':
       return JSON.stringify(applyMigrations(copy, input, addedPagesMax))
     case 'upload':
-      scripts.upload(input)
+      transfers.upload(input)
       return '{}'
     case 'import':
-    case 'replace':
-      return JSON.stringify({ changes: scripts.run(copy, input, addedPagesMax) })
+    case 'replace': {
+      const changes = transfers.import(copy, input, addedPagesMax)
+      if (action === 'replace' && !copy.hasPages)
+        throw new SqlError('the SQL creates nothing: is it incomplete?')
+      return JSON.stringify({ changes })
+    }
     case 'export':
-      return JSON.stringify(scripts.export(copy, input))
-    case 'delete':
-      return '{}'
+      return JSON.stringify(transfers.export(copy, input))
   }
 }
 
-function carryOut(order: Order, bytes: Buffer): Reply {
-  const { database } = order
-  if (order.action === 'clear') {
-    opened.get(database)?.copy.close()
-    opened.delete(database)
-    removeCopy(pathOf(database))
-    return [nothing]
-  }
-  if (order.action === 'load') {
-    loadPages(pathOf(database), bytes)
-    return [nothing]
-  }
-  const used = open(database)
-  let json: Buffer
+function operate(order: Extract<Order, { database: string }>, bytes: Buffer): Reply {
+  const { database, action, pagesMax } = order
+  let json: string
+  transfers.endAbandoned()
   try {
-    json = Buffer.from(answer(used, order.action, bytes, order.addedPagesMax))
+    lastUsed = copies.open(database, order.pageCount)
+    // An empty draft has one page.
+    json = answer(lastUsed, action, bytes, Math.max(0, pagesMax - Math.max(1, order.pageCount)))
   } catch (error) {
-    return [{ ...nothing, error: errorText(error).slice(0, 2000) }]
+    return [{ ...nothing, error: errorText(error).slice(0, 2000), cause: causeOf(error) }]
   }
-  const pages = used.copy.takePages()
-  return [{ answerBytes: json.length, pageCount: pages.length > 0 ? used.copy.pageCount : 0 }, json, ...pages]
+  const { pages, hasMorePages } = lastUsed.copy.takePages()
+  const pageCount = pages.length > 0 ? lastUsed.copy.pageCount : 0
+  const detail = action === 'migrate' ? JSON.parse(json).pending.join(', ').slice(0, 200) : undefined
+  const encoded = Buffer.from(json)
+  return [{ answerBytes: encoded.length, pageCount, hasMorePages, detail }, encoded, ...pages]
+}
+
+function carryOut(order: Order, bytes: Buffer): Reply {
+  if ('database' in order) return operate(order, bytes)
+  if (order.action === 'pages') {
+    const { pages, hasMorePages } = lastUsed!.copy.takePages()
+    return [{ ...nothing, hasMorePages }, ...pages]
+  }
+  transfers.beforeFilesChange()
+  if (order.action === 'checkpoint') copies.checkpoint(lastUsed!)
+  else copies.closeAll()
+  return [nothing]
 }
 
 reply([nothing])

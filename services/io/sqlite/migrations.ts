@@ -45,7 +45,9 @@ function runFiles(copy: WorkingCopy, table: string, files: Input['files']): void
       copy.runScript(sql)
       copy.runScript(`INSERT INTO ${table} (name) VALUES ('${name.replaceAll("'", "''")}')`)
     } catch (error) {
-      throw new SqlError(`the migration ${name} failed, so none was applied: ${errorText(error)}`)
+      throw new SqlError(`the migration ${name} failed, so none was applied: ${errorText(error)}`, {
+        cause: error,
+      })
     }
   }
 }

@@ -3,6 +3,12 @@
 /** The author of the SQL has caused it. */
 export class SqlError extends Error {}
 
+export class DamagedCopy extends SqlError {
+  constructor() {
+    super('the file of the database has the wrong size: SQLITE_CORRUPT')
+  }
+}
+
 /** The numbers are those of sqlite.org/rescode.html. */
 const codes: Readonly<Record<number, string>> = {
   6: 'LOCKED',
@@ -16,9 +22,18 @@ const codes: Readonly<Record<number, string>> = {
   20: 'MISMATCH',
   23: 'AUTH',
   25: 'RANGE',
+  26: 'NOTADB',
 }
 const constraints =
   'CHECK COMMITHOOK FOREIGNKEY FUNCTION NOTNULL PRIMARYKEY TRIGGER UNIQUE VTAB ROWID PINNED DATATYPE'
+
+/** Returns the causes on which the edge acts. A site's own SQL can cause extended codes of damage, in FTS5. */
+export function causeOf(error: unknown): 'damage' | 'size' | undefined {
+  const { errcode, cause } = Object(error)
+  if (error instanceof DamagedCopy || codes[errcode] === 'CORRUPT' || codes[errcode] === 'NOTADB')
+    return 'damage'
+  return codes[errcode] === 'FULL' ? 'size' : cause && causeOf(cause)
+}
 
 /** Throws any error that is neither SQLite's nor the author's. */
 export function errorText(error: unknown): string {
@@ -26,7 +41,6 @@ export function errorText(error: unknown): string {
   const { message, errcode } = error as Error & { errcode?: number }
   if (errcode === undefined) throw error
   const code = codes[errcode & 0xff] ?? 'ERROR'
-  if (code === 'FULL') return 'Exceeded maximum DB size: the databases of the site are full: SQLITE_FULL'
   const kind = code === 'CONSTRAINT' && constraints.split(' ')[(errcode >> 8) - 1]
   return `${message}: SQLITE_${code}${kind ? ` (extended: SQLITE_CONSTRAINT_${kind})` : ''}`
 }

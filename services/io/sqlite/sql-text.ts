@@ -15,6 +15,13 @@ export function fromFirstStatement(sql: string): string {
   return sql.slice(at)
 }
 
+/** Returns up to `count` words at the start of a statement, in upper case and without comments between them. */
+export function leadingWords(sql: string, count: number): string {
+  const text = fromFirstStatement(sql)
+  const word = /^\w*/.exec(text)![0].toUpperCase()
+  return count === 1 || word === '' ? word : `${word} ${leadingWords(text.slice(word.length), count - 1)}`
+}
+
 /** Returns an item for each value that a statement takes: its name, if it has one other than a number. */
 export function parametersOf(sql: string): (string | undefined)[] {
   const names: (string | undefined)[] = []

@@ -1,39 +1,23 @@
 // A database as a file that is made from the pages in the store. It is disposable: a transaction counts only when the
 // store has the pages that it changed. These are the frames of the write-ahead log (sqlite.org/fileformat2.html, §4),
-// which is emptied after each transaction.
+// which reach the file only afterwards. So a process that is killed leaves a file without its last transaction.
 
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
-import { pageBytes, recordBytes, sqliteLimits } from '../../../base/databases/limits.ts'
+import { pageBytes, sqliteLimits } from '../../../base/databases/limits.ts'
 import { authorize, isPlain } from './authorizer.ts'
 import { SqlError } from './sql-error.ts'
 
 const logHeaderBytes = 32
 const frameHeaderBytes = 24
-/** The first page has the number of pages here. */
-const pageCountAt = 28
+const frameBytes = frameHeaderBytes + pageBytes
+const framesAtOnce = 60
 /** A script may change these for itself. They would outlast even its rollback, and apply to the queries of the site. */
 const defaultSettings = `PRAGMA ignore_check_constraints = OFF; PRAGMA legacy_alter_table = OFF;
   PRAGMA recursive_triggers = OFF; PRAGMA reverse_unordered_selects = OFF; PRAGMA case_sensitive_like = OFF`
 
-export function removeCopy(path: string): void {
-  for (const ending of ['', '-wal', '-journal']) rmSync(path + ending, { force: true })
-}
-
-/** Writes records of pages. The store lacks free pages that SQLite has never written, so those stay zero. */
-export function loadPages(path: string, records: Buffer): void {
-  closeSync(openSync(path, 'a'))
-  const file = openSync(path, 'r+')
-  for (let at = 0; at < records.length; at += recordBytes) {
-    const number = records.readUInt32BE(at)
-    if (number === 1) ftruncateSync(file, records.readUInt32BE(at + 4 + pageCountAt) * pageBytes)
-    if (writeSync(file, records, at + 4, pageBytes, (number - 1) * pageBytes) !== pageBytes)
-      throw new Error('the disk is full')
-  }
-  closeSync(file)
-}
-
 export class WorkingCopy {
+  readonly path: string
   readonly sqlite: DatabaseSync
   /** It grows whenever a statement is prepared that may change the schema or a setting. */
   generation = 0
@@ -41,12 +25,13 @@ export class WorkingCopy {
   readonly #log: number
   #author: 'edge' | 'query' | 'script' = 'edge'
   #pagesMax = 0
+  #nextFrameAt = logHeaderBytes
 
   constructor(path: string) {
     const sqlite = new DatabaseSync(path, { enableDoubleQuotedStringLiterals: true })
     sqlite.exec(`PRAGMA locking_mode = EXCLUSIVE; PRAGMA page_size = ${pageBytes}; PRAGMA synchronous = OFF;
-      PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = MEMORY;
-      PRAGMA cache_size = -16000; SELECT 1 FROM sqlite_schema`)
+      PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = FILE;
+      PRAGMA cache_size = -4000; SELECT 1 FROM sqlite_schema`)
     sqlite.enableDefensive(true)
     Object.assign(sqlite.limits, sqliteLimits)
     sqlite.setAuthorizer((action, first, second, schema) => {
@@ -54,12 +39,18 @@ export class WorkingCopy {
       if (!isPlain(action)) this.generation++
       return authorize(this.#author === 'script', action, first, second, schema)
     })
+    this.path = path
     this.sqlite = sqlite
     this.#log = openSync(`${path}-wal`, 'r')
   }
 
   get pageCount(): number {
     return this.own('PRAGMA page_count').get()!['page_count'] as number
+  }
+
+  /** Whether the last transaction has changed pages. */
+  get hasPages(): boolean {
+    return fstatSync(this.#log).size > 0
   }
 
   /** Returns a statement of the edge. Run it outside of `asSite`. */
@@ -79,11 +70,14 @@ export class WorkingCopy {
     }
   }
 
-  runScript(sql: string): void {
-    // SQLite would take it for the end of the text.
-    if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
+  /** Each text of a script must consist of whole statements. */
+  runScript(script: string | Iterable<string>): void {
     try {
-      this.asSite('script', () => this.sqlite.exec(sql))
+      for (const sql of typeof script === 'string' ? [script] : script) {
+        // SQLite would take it for the end of the text.
+        if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
+        this.asSite('script', () => this.sqlite.exec(sql))
+      }
     } finally {
       this.sqlite.exec(defaultSettings)
     }
@@ -103,7 +97,7 @@ export class WorkingCopy {
     } catch (error) {
       if (this.sqlite.isTransaction) this.own('ROLLBACK').run()
       if (generation !== this.generation) this.generation++
-      this.#emptyLog()
+      this.checkpoint()
       throw error
     }
   }
@@ -123,24 +117,24 @@ export class WorkingCopy {
     }
   }
 
-  /** Returns the records of the pages that the last transaction has changed. */
-  takePages(): Buffer[] {
-    const { size } = fstatSync(this.#log)
-    if (size === 0) return []
-    const log = Buffer.allocUnsafe(size)
-    if (readSync(this.#log, log, 0, size, 0) !== size) throw new Error('the write-ahead log cannot be read')
-    const records: Buffer[] = []
-    for (let at = logHeaderBytes; at < size; at += frameHeaderBytes + pageBytes) {
+  /** Returns the records of the next pages that the last transaction has changed. */
+  takePages(): { pages: Buffer[]; hasMorePages: boolean } {
+    const [{ size }, pages]: [{ size: number }, Buffer[]] = [fstatSync(this.#log), []]
+    if (size === 0) return { pages, hasMorePages: false }
+    const length = Math.min(size - this.#nextFrameAt, framesAtOnce * frameBytes)
+    if (length < frameBytes) throw new Error('the write-ahead log has no commit')
+    const log = Buffer.allocUnsafe(length)
+    if (readSync(this.#log, log, 0, length, this.#nextFrameAt) !== length)
+      throw new Error('the write-ahead log cannot be read')
+    this.#nextFrameAt += length
+    for (let at = 0; at < length; at += frameBytes) {
       const page = at + frameHeaderBytes
-      // Only the frame of the commit has a size of the database.
-      const isLast = log.readUInt32BE(at + 4) !== 0
       log.copy(log, page - 4, at, at + 4)
-      records.push(log.subarray(page - 4, page + pageBytes))
-      if (!isLast) continue
-      this.#emptyLog()
-      return records
+      pages.push(log.subarray(page - 4, page + pageBytes))
+      // Only the frame of the commit has a size of the database.
+      if (log.readUInt32BE(at + 4) !== 0) return { pages, hasMorePages: false }
     }
-    throw new Error('the write-ahead log has no commit')
+    return { pages, hasMorePages: true }
   }
 
   close(): void {
@@ -148,13 +142,15 @@ export class WorkingCopy {
     closeSync(this.#log)
   }
 
-  #emptyLog(): void {
+  /** Empties the write-ahead log into the file. */
+  checkpoint(): void {
+    this.#nextFrameAt = logHeaderBytes
     try {
-      if (fstatSync(this.#log).size > 0) this.own('PRAGMA wal_checkpoint(TRUNCATE)').get()
+      if (this.hasPages) this.own('PRAGMA wal_checkpoint(TRUNCATE)').get()
     } catch (cause) {
       // An error of SQLite would be taken for that of a statement, after which the copy is used again.
       throw new Error(`the checkpoint failed: ${(cause as Error).message}`, { cause })
     }
-    if (fstatSync(this.#log).size > 0) throw new Error('the write-ahead log is still in use')
+    if (this.hasPages) throw new Error('the write-ahead log is still in use')
   }
 }

@@ -8,6 +8,7 @@ import type { EmbeddedOptions } from '../embedded/serve-commands.ts'
 import type { Engine, EngineOptions, Engines } from '../leader/engine.ts'
 import { embeddedFormat } from '../leader/store-log.ts'
 import { isDatabaseSpace, labelOfSpace } from '../value-spaces.ts'
+import type { DatabaseEngines } from './database-engines.ts'
 import { type EngineProgram, findEngine } from './engine-process.ts'
 
 export type EngineHost = Pick<Host, 'settings' | 'log'> & { readonly sites: Pick<Host['sites'], 'ownerOf'> }
@@ -17,6 +18,7 @@ export function openEngines(
   { settings, log, sites }: EngineHost,
   embedded: EmbeddedOptions,
   bytesMaxOf: (space: string) => number,
+  databases: DatabaseEngines,
 ): Engines {
   const processes = new FairShare(settings['redis.processesMax'])
   const start = async (program: EngineProgram, { space, ...options }: EngineOptions) => {
@@ -46,28 +48,24 @@ export function openEngines(
     }
   }
   const sqlProcesses = new FairShare(settings['redis.processesMax'])
-  const withSql = async (pages: EmbeddedEngine, space: string): Promise<Engine> => {
-    const { withDatabases } = await import('./database-engine.ts')
-    const owner = sites.ownerOf(labelOfSpace(space)) ?? space
+  const openSql = async (options: EngineOptions): Promise<Engine> => {
+    const owner = sites.ownerOf(labelOfSpace(options.space)) ?? options.space
     if (settings['functions.run'] === 'off') throw new Fault('net/limited', 'this edge runs no functions')
     if (!sqlProcesses.acquire(owner))
       throw new Fault('net/limited', 'this edge has reached redis.processesMax')
     const onClose = (): void => sqlProcesses.release(owner)
-    const limits = { sandbox: settings['functions.sandbox'], bytesMax: settings['functions.storeBytesMax'] }
-    return withDatabases(pages, { ...limits, onClose }).catch(error => {
-      onClose()
-      throw error
-    })
+    const opening = databases.open(options)
+    opening.then(engine => engine.closed).then(onClose, onClose)
+    return opening
   }
   let found: ReturnType<typeof find> | undefined
   return {
     format: async () => (await (found ??= find()))?.format ?? embeddedFormat,
     async open(format, options) {
       const { space, content, onEnd } = options
-      if (format === embeddedFormat) {
-        const engine = await EmbeddedEngine.open({ ...embedded, space, bytesMax: bytesMaxOf(space) }, content)
-        return isDatabaseSpace(space) ? withSql(engine, space) : engine
-      }
+      if (isDatabaseSpace(space)) return openSql(options)
+      if (format === embeddedFormat)
+        return EmbeddedEngine.open({ ...embedded, space, bytesMax: bytesMaxOf(space) }, content)
       const { program } = (await (found ??= find()))!
       const owner = sites.ownerOf(labelOfSpace(space)) ?? space
       if (!processes.acquire(owner))

@@ -24,6 +24,7 @@ import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
 import { createOwnerShares } from '../storage-quota.ts'
 import { internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
+import { DatabaseEngines } from './database-engines.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
 import type { ConnectionOptions } from './redis-connection.ts'
@@ -67,8 +68,11 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     readEarlierKeys: space => inParts(recordsOf(values, space)),
     random: { next: Math.random },
     soon: setImmediate,
-    engines: openEngines(host, embedded, space =>
-      Math.min(settings['functions.storeBytesMax'], shareOf(space)),
+    engines: openEngines(
+      host,
+      embedded,
+      space => Math.min(settings['functions.storeBytesMax'], shareOf(space)),
+      new DatabaseEngines(host, logs, (space, usedBytes) => shareOf(space) - usedBytes),
     ),
     edgesOf: createSiteEdges(host),
     isRegistered: peer => registered().has(peer),

@@ -38,7 +38,7 @@ test('a log survives a restart without its unfinished change', async context => 
   await logs.close()
 })
 
-test('dropped entries are gone at once and after a restart, although their rows are deleted in steps', async context => {
+test('dropped entries are gone at once and after a restart, while their rows are deleted in steps', async context => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-logs-'))
   context.after(() => rm(folder, { recursive: true }))
   const open = () => openSqliteLogs({ path: join(folder, 'logs'), bytesMax: 2e7, onBroken() {} })

@@ -1,15 +1,14 @@
 // Starts the process of services/io/sqlite/, in a sandbox like that of functions, and exchanges its messages.
 //
-// The process sees Node.js, its own code, and a folder in memory that ends with it. It has no network.
+// The process sees Node.js, its own code, and the folder with the working copies of its site. It has no network.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
-import { messageBytesMax } from '../../../base/databases/limits.ts'
+import { messageBytesMax, scriptBytesMaxOf } from '../../../base/databases/limits.ts'
 import type { Order } from '../../../base/databases/operations.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
@@ -20,9 +19,10 @@ import { systemCallFilter } from '../../system-call-filter.ts'
 import type { Reply, SqlProcess } from '../sql/databases.ts'
 
 export interface ProcessOptions {
-  /** It is the setting `functions.sandbox`. */
+  /** The setting `functions.sandbox`. */
   readonly sandbox: string
-  /** The databases have at most this size. */
+  readonly folder: string
+  /** Size limit of each database. */
   readonly bytesMax: number
 }
 
@@ -47,6 +47,9 @@ const niceness = 5
 const outputMax = 2000
 const outcome = v.object({
   error: v.optional(v.pipe(v.string(), v.maxLength(outputMax))),
+  cause: v.optional(v.picklist(['damage', 'size'])),
+  hasMorePages: v.optional(v.boolean()),
+  detail: v.optional(v.pipe(v.string(), v.maxLength(200))),
   answerBytes: wholeNumber,
   pageCount: wholeNumber,
 })
@@ -73,13 +76,12 @@ async function findSandbox(): Promise<string[]> {
     ...files.flatMap(([from, to]) => ['--ro-bind', from!, to!]),
     ...['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device]),
     ...['--setenv', 'LD_LIBRARY_PATH', [...new Set(libraries.map(([, to]) => dirname(to)))].join(':')],
-    ...['--tmpfs', '/data', '--remount-ro', '/'],
-    ...['/node', ...nodeFlags, inside(script), '/data'],
+    ...['--setenv', 'SQLITE_TMPDIR', '/data'],
   ]
 }
 
 /** Faults: function/unavailable, function/failed. */
-export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promise<SqlProcess> {
+export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions): Promise<SqlProcess> {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
   // An earlier node:sqlite cannot set limits.
   if (major === 24 && minor < 15)
@@ -89,32 +91,58 @@ export async function startSqlite({ sandbox, bytesMax }: ProcessOptions): Promis
     throw error
   })
   const words = await (sandbox === 'required' ? sandboxWords : sandboxWords.catch(withoutFault))
-  const folder = words === undefined ? await mkdtemp(join(tmpdir(), 'inxt-sql-')) : undefined
-  const command = words ? bubblewrap(words).flat() : [process.execPath, ...nodeFlags, script, folder!]
-  // A transaction that changes all pages has them in memory twice.
-  const memoryKb = 1024 * (memoryMb + reservedMb) + Math.ceil((2 * bytesMax) / 1024)
-  const limited = ['/bin/sh', '-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
+  await mkdir(folder, { recursive: true, mode: 0o700 })
+    .then(() => removeTemporaryFiles(folder))
+    .catch(cause => {
+      throw new Fault('function/failed', `the folder of the databases cannot be used: ${cause.code}`, {
+        cause,
+      })
+    })
+  const fileBytesMax = scriptBytesMaxOf(bytesMax)
+  const mounts = ['--bind', folder, '/data', '--remount-ro', '/']
+  const command = words
+    ? bubblewrap([
+        ...words,
+        ...mounts,
+        '/node',
+        ...nodeFlags,
+        inside(script),
+        '/data',
+        `${fileBytesMax}`,
+      ]).flat()
+    : [process.execPath, ...nodeFlags, script, folder, `${fileBytesMax}`]
+  const limits = `ulimit -d ${1024 * (memoryMb + reservedMb)} && ulimit -f ${Math.ceil(fileBytesMax / 512)}`
+  const limited = ['/bin/sh', '-c', `${limits} && ulimit -c 0 && exec "$0" "$@"`]
   const [program, ...rest] = thisPlatform.hasSandbox ? [...limited, ...command] : command
   const child = spawn(program!, rest, {
     stdio: Array(words ? 5 : 3).fill('pipe'),
-    env: { PATH: process.env['PATH'], TZ: 'UTC' },
+    env: { PATH: process.env['PATH'], TZ: 'UTC', SQLITE_TMPDIR: folder },
   })
-  if (folder !== undefined) child.once('close', () => void rm(folder, { recursive: true }).catch(() => {}))
+  // The next start repeats a removal that has failed.
+  const gone = new Promise(resolve => child.once('close', resolve)).then(() =>
+    removeTemporaryFiles(folder).catch(() => {}),
+  )
   let info = ''
   const onSlow = (): void =>
     setRelativePriority(Number(/"child-pid":\s*(\d+)/.exec(info)?.[1] ?? child.pid), niceness)
-  const running = new SqliteProcess(child, 2 * messageBytesMax + 2 * bytesMax, onSlow)
+  const running = new SqliteProcess(child, gone, onSlow)
   if (words !== undefined) {
     ;(child.stdio[3] as Writable).on('error', () => {}).end(systemCallFilter(process.arch))
     ;(child.stdio[4] as Readable).on('error', () => {}).on('data', text => (info += text))
   }
-  await running.reply(startMs)
+  await running.reply(startMs).catch(error => gone.then(() => Promise.reject(error)))
   return running
+}
+
+/** Among them are write-ahead logs, from which SQLite would recover a transaction that the store may lack. */
+async function removeTemporaryFiles(folder: string): Promise<void> {
+  for (const name of await readdir(folder))
+    if (!name.endsWith('.db')) await rm(join(folder, name), { recursive: true, force: true })
 }
 
 class SqliteProcess implements SqlProcess {
   readonly #child: ChildProcess
-  readonly #replyBytesMax: number
+  readonly #gone: Promise<void>
   readonly #onSlow: () => void
   #chunks: Buffer[] = []
   #received = 0
@@ -123,10 +151,10 @@ class SqliteProcess implements SqlProcess {
   #waiting: PromiseWithResolvers<Reply> | undefined
   #failure: Fault | undefined
 
-  constructor(child: ChildProcess, replyBytesMax: number, onSlow: () => void) {
+  constructor(child: ChildProcess, gone: Promise<void>, onSlow: () => void) {
     this.#onSlow = onSlow
     this.#child = child
-    this.#replyBytesMax = replyBytesMax
+    this.#gone = gone
     let output = ''
     child.stderr!.on('data', text => (output = `${output}${text}`.slice(-4 * outputMax)))
     child.stdout!.on('data', (chunk: Buffer) => this.#read(chunk))
@@ -159,8 +187,9 @@ class SqliteProcess implements SqlProcess {
     return this.#waiting.promise.finally(() => clearTimeout(timer))
   }
 
-  end(): void {
+  end(): Promise<void> {
     this.#fail('the database was closed')
+    return this.#gone
   }
 
   /** The process runs the SQL of strangers, so its replies are checked. */
@@ -171,7 +200,7 @@ class SqliteProcess implements SqlProcess {
     const headEnd = 8 + bytes.readUInt32BE(0)
     this.#needed = headEnd + bytes.readUInt32BE(4)
     this.#chunks = [bytes]
-    if (headEnd > 8 * outputMax || this.#needed > this.#replyBytesMax) this.#fail('the reply is too large')
+    if (headEnd > 8 * outputMax || this.#needed > 2 * messageBytesMax) this.#fail('the reply is too large')
     else if (bytes.length >= this.#needed) this.#settle(bytes, headEnd)
   }
 

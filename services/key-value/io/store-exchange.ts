@@ -1,6 +1,7 @@
 // Carries the messages and requests about stores over the channel between edges.
 
 import type { Duplex } from 'node:stream'
+import { sqlAnswerMs } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
 import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
@@ -26,8 +27,6 @@ export type ExchangeHost = Pick<Host, 'clock' | 'log'> & {
 export type Exchange = Pick<StoreContext, 'send' | 'ask' | 'isReachable'>
 
 const answerMs = 5000
-/** SQL may wait for the statements before it. The asking edge checks meanwhile that the leader is still there. */
-const sqlAnswerMs = 150_000
 const requestBytesMax = 16 * 1024 * 1024
 const messageBytesMax = 1024 * 1024
 /** Messages to an edge are dropped while this much waits for it. */

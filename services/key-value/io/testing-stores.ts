@@ -1,12 +1,18 @@
 // A test helper: the stores of some edges in this process, with real sockets between them and a Redis port each.
 
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { realClock } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
+import { noLimitReports } from '../../../base/limits/limit-monitor.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Host, Peer } from '../../host.ts'
+import { ProcessMemory } from '../../process-memory.ts'
 import type { StoreLogs } from '../leader/store-log.ts'
 import { ReplicatedValues } from '../replicated-values.ts'
 import { openStores, type Stores } from './open-stores.ts'
@@ -21,6 +27,9 @@ export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
   /** Whether this edge won the last election. */
   leads(site: string): boolean
   readonly logs: StoreLogs
+  readonly folder: string
+  /** Runs each periodic task once. */
+  runTasks(): Promise<unknown>
   stop(): Promise<void>
 }
 
@@ -57,14 +66,20 @@ export async function openTestStores(
   return Promise.all(
     edges.map(async ({ peer, channel, host: { close } }) => {
       const own = stack.use(new AsyncDisposableStack())
+      const folder = join(tmpdir(), `inxt-stores-${randomUUID()}`)
+      own.defer(() => rm(folder, { recursive: true, force: true }))
+      const tasks: (() => Promise<void>)[] = []
       const host = {
+        folder,
+        limits: noLimitReports,
+        memory: new ProcessMemory(realClock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
         settings: { ...settingsFrom([]), ...options.settings },
         log: Object.assign(Object.create(silentLog), { error: onBug }),
         clock: realClock,
         date,
         stack: own,
         isClockRight: () => true,
-        every() {},
+        every: (_ms: number, _what: string, task: () => Promise<void>) => tasks.push(task),
         tenures: { keyOf: (label: string) => label, ownerOf: () => 'owner', isCurrent: () => true },
         sites: { ownerOf: () => 'owner', registeredEdgesOf: () => all, onZoneReplaced() {} },
         peers: {
@@ -93,6 +108,8 @@ export async function openTestStores(
         earlier,
         logs,
         leads,
+        folder,
+        runTasks: () => Promise.all(tasks.map(task => task())),
         stop: () => close().then(() => own.disposeAsync()),
       }
     }),

@@ -1,11 +1,25 @@
 // The SQL databases of one site, at the leader of their store. The store has their pages, and a process runs SQLite on
-// copies of them. The pages that a transaction has changed are written in one step, before its answer.
+// working copies. The pages of a transaction reach the store in one step, before its answer and before the copy.
 
-import { pageBytes, recordBytes } from '../../../base/databases/limits.ts'
-import type { Order, Outcome } from '../../../base/databases/operations.ts'
+import * as v from 'valibot'
+import {
+  exportGrowthMax,
+  pageBytes,
+  queryMsMax,
+  recordBytes,
+  scriptMsMax,
+} from '../../../base/databases/limits.ts'
+import type { Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
 import type { SqlRequest, SqlResult } from '../../../base/databases/requests.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
-import type { InternalKeys } from '../internal-stores.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import type { Clock } from '../../../base/io/clock.ts'
+import { inSlice } from '../../../base/io/yield.ts'
+import { parseJson } from '../../../base/schema.ts'
+import { jsonBytes } from '../leader/store-log.ts'
+import { LogMoved } from './log-view.ts'
+import type { PageRecord, RecordBatches } from './page-records.ts'
+import type { PageStore } from './page-store.ts'
+import { findPoint, pointBefore, presented, type Transaction } from './restore-points.ts'
 
 export interface Reply extends Outcome {
   readonly answer: Uint8Array
@@ -16,153 +30,250 @@ export interface SqlProcess {
   readonly hasEnded: boolean
   /** Calls must not overlap. Fault function/failed, after which the process has ended. */
   send(order: Order, parts: readonly Uint8Array[], timeoutMs: number): Promise<Reply>
-  end(): void
-}
-
-export interface PageStore extends Pick<InternalKeys, 'change'> {
-  get(key: string): Promise<Uint8Array | undefined>
-  freeBytes(): number
+  /** Resolves when the process and its temporary files are gone. */
+  end(): Promise<void>
 }
 
 export interface DatabasesOptions {
   readonly store: PageStore
+  /** Size limit of each database. */
+  readonly bytesMax: number
   /** Faults: function/*. */
   readonly start: () => Promise<SqlProcess>
-  /** It is a monotonic clock in ms. */
-  readonly now: () => number
+  readonly clock: Clock
   readonly date: () => number
   readonly queryMs?: number
+  /** Called when a write is refused for lack of room. */
+  readonly onFull?: (limit: 'database' | 'store') => void
 }
 
-/** The store has one for each database. */
-export interface Head {
-  /** It grows with each transaction, and is 0 while the database does not exist. */
-  readonly version: number
-  readonly pageCount: number
-}
-
-export const queryMsMax = 10_000
-/** Migrations, imports and exports may take this long. */
-export const scriptMsMax = 60_000
 export const overloaded = 'D1 DB is overloaded. Requests queued for too long.'
-export const headPrefix = 'database '
-const copiesMax = 64
-const pagesAtOnce = 256
-/** The key of a page is shorter than this. */
-const keyBytes = 128
-
-export const parseHead = (bytes: Uint8Array | undefined): Head =>
-  bytes === undefined ? { version: 0, pageCount: 0 } : JSON.parse(Buffer.from(bytes).toString())
-
-const pageKey = (database: string, number: number): string => `page ${database} ${number}`
+const deletionsAtOnce = 500
+/** A copy that is damaged again within this time has its damage from the store, and is not rebuilt. */
+const repairMs = 60_000
+/** An import or export keeps its process for this long between two parts. */
+const transferMs = 60_000
+const restoreInput = v.object({ point: v.pipe(v.string(), v.maxLength(100)) })
 
 export class Databases {
   readonly #options: DatabasesOptions
-  /** The process has copies of these versions. */
-  readonly #copies = new Map<string, number | undefined>()
   #sqlite: SqlProcess | undefined
   #last: Promise<unknown> = Promise.resolve()
+  #pendingCount = 0
+  /** Database whose last transaction is in the store, and still in SQLite's write-ahead log. */
+  #unsettled: string | undefined
+  #usedAt = 0
+  #transferAt = Number.NEGATIVE_INFINITY
+  #repairedAt = Number.NEGATIVE_INFINITY
   #isClosed = false
 
   constructor(options: DatabasesOptions) {
     this.#options = options
   }
 
+  /** The process, if ending it would interrupt nothing. The next request starts another one. */
+  get idleProcess(): { readonly usedAt: number; end(): void } | undefined {
+    const sqlite = this.#sqlite
+    const isBusy = this.#pendingCount > 0 || this.#options.clock.now() < this.#transferAt + transferMs
+    return isBusy || sqlite?.hasEnded !== false
+      ? undefined
+      : { usedAt: this.#usedAt, end: () => void sqlite.end() }
+  }
+
   /** Runs one request at a time. A result with an error has changed nothing. */
   run(request: SqlRequest): Promise<SqlResult> {
-    const { now } = this.#options
-    const arrivedAt = now()
-    const result = this.#last
-      .then(() => (now() - arrivedAt > 1.5 * queryMsMax ? { error: overloaded } : this.#run(request)))
-      .catch(error => {
-        if (!isFault(error)) throw error
-        return { error: error.message }
-      })
-    this.#last = result.catch(() => {})
-    return result
+    const { clock } = this.#options
+    const { promise, resolve, reject } = Promise.withResolvers<SqlResult>()
+    let isRefused = false
+    const refuse = (): void => {
+      isRefused = true
+      resolve({ error: overloaded })
+    }
+    const cancel = this.#pendingCount++ > 0 ? clock.after(1.5 * queryMsMax, refuse) : undefined
+    this.#last = this.#last.then(async () => {
+      cancel?.()
+      if (!isRefused)
+        await this.#run(request).then(resolve, error =>
+          isFault(error) ? resolve({ error: error.message }) : reject(error),
+        )
+      // After a failed checkpoint, the copy is brought up to date from the store.
+      await this.#checkpoint().catch(() => this.#sqlite?.end())
+      this.#pendingCount--
+      this.#usedAt = clock.now()
+    })
+    return promise
   }
 
   /** Starts the process, unless it runs. Faults: function/*. */
   async start(): Promise<SqlProcess> {
-    if (this.#copies.size > copiesMax) this.#sqlite?.end()
     if (!this.#isClosed && this.#sqlite?.hasEnded !== false) {
-      this.#copies.clear()
+      await this.#sqlite?.end()
       this.#sqlite = await this.#options.start()
+      this.#usedAt = this.#options.clock.now()
     }
     if (!this.#isClosed) return this.#sqlite!
-    this.#sqlite?.end()
-    throw new Fault('function/failed', 'the database was closed')
+    await this.#sqlite?.end()
+    throw closed()
   }
 
-  close(): void {
+  /** Resolves when nothing uses the store and the working copies any more. */
+  async close(): Promise<void> {
     this.#isClosed = true
-    this.#sqlite?.end()
+    await Promise.all([this.#sqlite?.end(), this.#last])
   }
 
-  async #run({ database, action, input, isRead }: SqlRequest): Promise<SqlResult> {
-    const { store, date, queryMs = queryMsMax } = this.#options
+  async #run(request: SqlRequest): Promise<SqlResult> {
+    if (this.#isClosed) throw closed()
+    const { database, action } = request
+    if (action === 'points') return { answer: jsonBytes({ points: this.#history().points().map(presented) }) }
+    // A snapshot may end while the log is read.
+    if (action === 'restore')
+      return this.#restore(request).catch(error =>
+        error instanceof LogMoved ? this.#restore(request) : Promise.reject(error),
+      )
+    if (action !== 'delete') return this.#runSql(request, action)
+    const before = this.#options.store.headOf(database)
+    if (before.version > 0) await this.#write({ database, action, before }, 0)
+    // The deletion has succeeded, whether or not the copy can be removed now.
+    await this.#updateCopy(database).catch(withoutFault)
+    return { answer: jsonBytes({}), version: 0 }
+  }
+
+  async #runSql(request: SqlRequest, action: ProcessAction): Promise<SqlResult> {
+    const { store, clock, queryMs = queryMsMax } = this.#options
+    const { database, input, isRead } = request
+    const before = store.headOf(database)
+    await this.#updateCopy(database)
     const sqlite = await this.start()
-    const key = headPrefix + database
-    const stored = await store.get(key)
-    const before = parseHead(stored)
-    const isReplaced = action === 'replace' || action === 'delete'
-    const base = isReplaced ? parseHead(undefined) : before
-    if (this.#copies.get(database) !== base.version) await this.#load(sqlite, database, base)
-    // A new copy has its first page before the store has it, and the head takes some room too.
-    const freePages = Math.floor(store.freeBytes() / (pageBytes + keyBytes)) - (base.version === 0 ? 2 : 0)
-    const addedPagesMax = Math.max(0, freePages + before.pageCount - base.pageCount)
-    const timeoutMs = action === 'query' || action === 'execute' ? queryMs : scriptMsMax
-    const { error, answer, pages, pageCount } = await sqlite.send(
-      { database, action, addedPagesMax },
+    const { pagesMax, limit } = this.#roomFor(before.pageCount)
+    const order = { action, database, pagesMax, pageCount: action === 'replace' ? 0 : before.pageCount }
+    const reply = await sqlite.send(
+      order,
       [input],
-      timeoutMs,
+      action === 'query' || action === 'execute' ? queryMs : scriptMsMax,
     )
-    if (error !== undefined) return { error, version: before.version }
-    if (pages.length === 0 && !isReplaced) return { answer, version: before.version }
-    // The copy is ahead of the store until that has accepted the pages.
-    this.#copies.set(database, undefined)
-    if (isRead || pageCount > base.pageCount + addedPagesMax + 1)
-      return { error: 'SQLite has written pages that it must not write' }
-    // With the time, a database that is created again has no version of the deleted one.
-    const head = { version: pageCount > 0 ? Math.max(before.version + 1, Math.floor(date())) : 0, pageCount }
-    const changes = [
-      ...Array.from({ length: isReplaced ? before.pageCount : 0 }, (_, i) => ({
-        key: pageKey(database, i + 1),
-      })),
-      ...pagesIn(pages, pageCount).map(([number, value]) => ({ key: pageKey(database, number), value })),
-      { key, value: pageCount > 0 ? Buffer.from(JSON.stringify(head)) : undefined },
-    ]
-    if (!(await store.change({ expected: [{ key, value: stored }], changes })))
-      return { error: 'another program has changed the database meanwhile' }
-    this.#copies.set(database, head.version)
-    return { answer, version: head.version }
-  }
-
-  async #load(sqlite: SqlProcess, database: string, { version, pageCount }: Head): Promise<void> {
-    this.#copies.set(database, undefined)
-    await sqlite.send({ database, action: 'clear' }, [], scriptMsMax)
-    for (let first = 1; first <= pageCount; first += pagesAtOnce) {
-      const parts: Uint8Array[] = []
-      for (let number = first; number < first + pagesAtOnce && number <= pageCount; number++) {
-        const page = await this.#options.store.get(pageKey(database, number))
-        if (page !== undefined) parts.push(numberBytes(number), page)
-      }
-      await sqlite.send({ database, action: 'load' }, parts, scriptMsMax)
+    const { error, cause, answer, pageCount, detail } = reply
+    if (action === 'upload' || action === 'export') this.#transferAt = clock.now()
+    if (cause === 'damage' && clock.now() > this.#repairedAt + repairMs) {
+      this.#repairedAt = clock.now()
+      store.discardCopies()
+      // The folder that the sandbox has mounted may be gone too.
+      await sqlite.end()
+      return this.#runSql(request, action)
     }
-    this.#copies.set(database, version)
+    if (cause === 'size') throw this.#full(limit)
+    if (error !== undefined) return { error, version: before.version }
+    if (pageCount === 0) return { answer, version: before.version }
+    try {
+      if (isRead || pageCount > (order.pageCount === 0 ? exportGrowthMax : 1) * pagesMax + 1)
+        throw forbiddenPages()
+      const pages = pagesOf(sqlite, database, reply, 2 * pagesMax + 2)
+      const { version } = await this.#write({ database, action, before, detail }, pageCount, pages)
+      this.#unsettled = database
+      return { answer, version }
+    } catch (error) {
+      // The transaction is discarded with the write-ahead log.
+      await sqlite.end()
+      throw error
+    }
+  }
+
+  async #restore({ database, action, input }: SqlRequest): Promise<SqlResult> {
+    const { point: id } = parseJson(
+      restoreInput,
+      Buffer.from(input).toString(),
+      'input/invalid',
+      'the request',
+    )
+    const [history, before] = [this.#history(), this.#options.store.headOf(database)]
+    const target = findPoint(history.points(), database, id)
+    if ((target.pageCount - before.pageCount) * pageBytes > Math.max(0, this.#options.store.freeBytes()))
+      throw this.#full('store')
+    const transaction = { database, action, before, detail: id }
+    const { version, point } = await this.#write(transaction, target.pageCount, history.pagesAt(target))
+    await this.#updateCopy(database).catch(withoutFault)
+    return { answer: jsonBytes({ restored: presented(target), undo: presented(point!) }), version }
+  }
+
+  async #write(transaction: Transaction, pageCount: number, pages?: RecordBatches) {
+    const { store, date } = this.#options
+    const { database, before } = transaction
+    const point = store.history && pointBefore(transaction, store.history.points(), date())
+    // With the time, a database that is created again has no version of the deleted one.
+    const version = pageCount > 0 ? Math.max(before.version + 1, Math.floor(date())) : 0
+    async function* records(): RecordBatches {
+      if (point) yield [{ kind: 'point', point }]
+      if (pages) yield* pages
+      for (let first = pageCount + 1; first <= before.pageCount; first += deletionsAtOnce) {
+        const length = Math.min(deletionsAtOnce, before.pageCount - first + 1)
+        yield Array.from({ length }, (_, i): PageRecord => ({ kind: 'page', database, number: first + i }))
+        await inSlice()
+      }
+      yield [{ kind: 'head', database, head: { version, pageCount } }]
+    }
+    await store.write(database, before, records())
+    return { version, point }
+  }
+
+  async #checkpoint(): Promise<void> {
+    const database = this.#unsettled
+    if (database === undefined) return
+    this.#unsettled = undefined
+    await this.#sqlite!.send({ action: 'checkpoint' }, [], scriptMsMax)
+    this.#options.store.markCopied(database)
+  }
+
+  async #updateCopy(database: string): Promise<void> {
+    const [{ store }, sqlite] = [this.#options, this.#sqlite]
+    if (store.isCopied(database)) return
+    await sqlite?.send({ action: 'close' }, [], queryMsMax).catch(() => sqlite.end())
+    await store.copy(database)
+  }
+
+  /** A database beyond its limit keeps its size. */
+  #roomFor(pageCount: number): { pagesMax: number; limit: 'database' | 'store' } {
+    const { store, bytesMax } = this.#options
+    const [own, shared] = [bytesMax / pageBytes, pageCount + store.freeBytes() / pageBytes]
+    return {
+      pagesMax: Math.max(pageCount, Math.floor(Math.min(own, shared))),
+      limit: own <= shared ? 'database' : 'store',
+    }
+  }
+
+  #full(limit: 'database' | 'store'): Fault {
+    const { bytesMax, onFull } = this.#options
+    onFull?.(limit)
+    const why =
+      limit === 'database'
+        ? `the database would exceed ${bytesMax} bytes (functions.databaseBytesMax), or the disk is full`
+        : 'the edge has no more space for this site (functions.diskBytesMax)'
+    return new Fault('store/full', `Exceeded maximum DB size: ${why}: SQLITE_FULL`)
+  }
+
+  #history(): NonNullable<PageStore['history']> {
+    const { history } = this.#options.store
+    if (history === undefined) throw new Fault('input/invalid', 'local databases have no restore points')
+    return history
   }
 }
 
-function numberBytes(number: number): Buffer {
-  const bytes = Buffer.allocUnsafe(4)
-  bytes.writeUInt32BE(number)
-  return bytes
-}
+const closed = (): Fault => new Fault('function/failed', 'the database was closed')
 
-/** A statement that was undone within its transaction may have left pages beyond the end. */
-function pagesIn(records: Buffer, pageCount: number): (readonly [number, Uint8Array])[] {
-  return Array.from({ length: Math.floor(records.length / recordBytes) }, (_, i) => {
-    const record = records.subarray(i * recordBytes, (i + 1) * recordBytes)
-    return [record.readUInt32BE(), record.subarray(4)] as const
-  }).filter(([number]) => number >= 1 && number <= pageCount)
+const forbiddenPages = (): Fault =>
+  new Fault('function/failed', 'SQLite has written pages that it must not write')
+
+/** Fetches the pages of a transaction from the process, as fast as the store takes them. */
+async function* pagesOf(sqlite: SqlProcess, database: string, first: Reply, countMax: number): RecordBatches {
+  for (let [reply, count] = [first, 0]; ; reply = await sqlite.send({ action: 'pages' }, [], scriptMsMax)) {
+    const length = Math.floor(reply.pages.length / recordBytes)
+    if ((count += Math.max(1, length)) > countMax) throw forbiddenPages()
+    const records = Array.from({ length }, (_, i) => {
+      const record = reply.pages.subarray(i * recordBytes, (i + 1) * recordBytes)
+      return { kind: 'page', database, number: record.readUInt32BE(), bytes: record.subarray(4) } as const
+    })
+    // A statement that was undone within its transaction may have left pages beyond the end.
+    yield records.filter(({ number }) => number >= 1 && number <= first.pageCount)
+    if (!reply.hasMorePages) return
+    await inSlice()
+  }
 }

@@ -1,10 +1,11 @@
 // The databases of a site, as its functions and its owner reach them from any edge.
 
-import { pageBytes } from '../../../base/databases/limits.ts'
+import { pageBytes, queryMsMax } from '../../../base/databases/limits.ts'
 import type { DatabaseAccess, ListedDatabase } from '../../../base/databases/requests.ts'
 import type { InternalKeys } from '../internal-stores.ts'
 import { spaceOf } from '../value-spaces.ts'
-import { headPrefix, overloaded, parseHead, queryMsMax } from './databases.ts'
+import { overloaded } from './databases.ts'
+import { headPrefix, parseHead } from './page-records.ts'
 
 export type DatabasesOf = (tenure: string, isPreview: boolean) => DatabaseAccess
 

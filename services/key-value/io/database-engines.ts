@@ -1,0 +1,187 @@
+// The databases at an edge: the working copies of each store of which it is a member, and an engine where it leads.
+
+import { hash } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { pageBytes } from '../../../base/databases/limits.ts'
+import { isFault } from '../../../base/fault.ts'
+import type { LimitUse } from '../../../base/limits/limit-monitor.ts'
+import { settingDefinitions } from '../../../config/all-settings.ts'
+import type { Host } from '../../host.ts'
+import { leaderChanged } from '../leader/append-entries.ts'
+import type { EngineOptions } from '../leader/engine.ts'
+import { isComplete, type StoreLogs } from '../leader/store-log.ts'
+import { LogMoved } from '../sql/log-view.ts'
+import { isDatabaseSpace, labelOfSpace } from '../value-spaces.ts'
+import { DatabaseEngine } from './database-engine.ts'
+import { startSqlite } from './sqlite-process.ts'
+import { WorkingCopies } from './working-copies.ts'
+
+type DatabaseHost = Pick<
+  Host,
+  'settings' | 'folder' | 'log' | 'clock' | 'date' | 'memory' | 'limits' | 'peers' | 'every' | 'stack'
+>
+
+interface User {
+  engine?: DatabaseEngine
+  readonly onEnd: EngineOptions['onEnd']
+}
+
+const sizeLimit = 'functions.databaseBytesMax'
+const historyLimit = {
+  name: 'the space for restore points',
+  hint: 'The oldest points were dropped. To keep more, raise functions.databaseBytesMax and functions.diskBytesMax.',
+}
+const followMs = 2000
+const retryMs = 60_000
+const processBytes = 30 * 1024 * 1024
+/** Restore points may keep this multiple of a database's limit: seven days of full rewrites, and one more. */
+const historyFactor = 8
+
+export class DatabaseEngines {
+  readonly #host: DatabaseHost
+  readonly #logs: StoreLogs
+  readonly #freeBytesOf: (space: string, usedBytes: number) => number
+  readonly #folder: string
+  /** An engine holds the turn of its store for as long as it runs. */
+  readonly #inTurn = createKeyedMutex()
+  readonly #copies = new Map<string, WorkingCopies>()
+  readonly #users = new Map<string, User>()
+  readonly #retryAt = new Map<string, number>()
+  readonly #emptied: Promise<void>
+  #isClosed = false
+
+  constructor(
+    host: DatabaseHost,
+    logs: StoreLogs,
+    freeBytesOf: (space: string, usedBytes: number) => number,
+  ) {
+    this.#host = host
+    this.#logs = logs
+    this.#freeBytesOf = freeBytesOf
+    this.#folder = join(host.folder, 'databases')
+    // If this fails, the first update of each store reports it.
+    this.#emptied = rm(this.#folder, { recursive: true, force: true }).catch(() => {})
+    host.memory.addIdle(() => {
+      const idle = [...this.#users.values()].flatMap(({ engine }) => engine?.databases.idleProcess ?? [])
+      return idle.sort((a, b) => a.usedAt - b.usedAt)[0]
+    })
+    if (host.settings['functions.run'] !== 'off')
+      host.every(followMs, 'updating the files of databases', () => this.#follow())
+    host.limits.watch(() => this.#uses())
+    host.stack.defer(() => this.#close())
+  }
+
+  /** Starts SQLite at once, so that an edge that cannot run it lets another lead. Faults: function/*, store/full. */
+  open(options: EngineOptions): Promise<DatabaseEngine> {
+    const { space, onEnd } = options
+    const { promise, resolve, reject } = Promise.withResolvers<DatabaseEngine>()
+    const user: User = { onEnd }
+    this.#endUser(space)
+    this.#users.set(space, user)
+    this.#inTurn(space, async () => {
+      const copies = await this.#updated(space)
+      if (this.#users.get(space) !== user) throw leaderChanged()
+      const engine = (user.engine = this.#engineOf(copies, options))
+      // Without memory the engine opens all the same, so that each query is told the cause.
+      await engine.databases.start().catch(error => {
+        if (!isFault(error, 'function/limited')) throw error
+      })
+      resolve(engine)
+      await engine.closed
+      await copies.seal()
+    })
+      .catch(reject)
+      .finally(() => this.#users.get(space) === user && this.#users.delete(space))
+    return promise
+  }
+
+  /** In release 0.4.0, `functions.storeBytesMax` also limited databases. */
+  get #bytesMax(): number {
+    const { [sizeLimit]: own, 'functions.storeBytesMax': former } = this.#host.settings
+    return own === settingDefinitions[sizeLimit].default ? Math.max(own, former) : own
+  }
+
+  *#uses(): Generator<LimitUse> {
+    for (const [space, { catalog }] of this.#copies)
+      for (const { pageCount } of catalog.heads.values())
+        yield {
+          name: sizeLimit,
+          site: labelOfSpace(space),
+          used: pageCount * pageBytes,
+          max: this.#bytesMax,
+          unit: 'bytes',
+        }
+  }
+
+  #engineOf(copies: WorkingCopies, { space, leading }: EngineOptions): DatabaseEngine {
+    const { settings, clock, date, memory, log, limits } = this.#host
+    const [bytesMax, site] = [this.#bytesMax, labelOfSpace(space)]
+    const process = { sandbox: settings['functions.sandbox'], folder: copies.folder, bytesMax }
+    return new DatabaseEngine({
+      ...{ copies, leading, clock, date, bytesMax },
+      start: () => memory.admit(processBytes, () => startSqlite(process)),
+      freeBytes: usedBytes => this.#freeBytesOf(space, usedBytes),
+      onFull: limit =>
+        limits.refused(limit === 'database' ? { name: sizeLimit, site } : { name: 'functions.diskBytesMax' }),
+      retention: () => ({
+        bytesMax: Math.min(historyFactor * bytesMax, settings['functions.diskBytesMax'] / 4),
+        onDropped({ length: count }) {
+          log.warn(
+            { site: space, count },
+            'the oldest restore points of a site were dropped for lack of space',
+          )
+          limits.refused({ ...historyLimit, site }, count)
+        },
+      }),
+    })
+  }
+
+  async #updated(space: string): Promise<WorkingCopies> {
+    await this.#emptied
+    const folder = join(this.#folder, hash('sha256', space).slice(0, 32))
+    if (this.#isClosed) throw leaderChanged()
+    const copies = this.#copies.get(space) ?? new WorkingCopies(folder, this.#logs.of(space))
+    this.#copies.set(space, copies)
+    await copies.update()
+    return copies
+  }
+
+  async #follow(): Promise<void> {
+    const { clock, log } = this.#host
+    for (const space of new Set([...this.#copies.keys(), ...this.#logs.spaces().filter(isDatabaseSpace)])) {
+      if (this.#isClosed || this.#users.has(space) || clock.now() < (this.#retryAt.get(space) ?? 0)) continue
+      this.#retryAt.delete(space)
+      await this.#inTurn(space, () => this.#followOne(space)).catch(error => {
+        if (error instanceof LogMoved || this.#isClosed) return
+        this.#retryAt.set(space, clock.now() + retryMs)
+        if (!isFault(error)) throw error
+        log.warn({ site: space, what: error.message }, 'the files of a database cannot be updated')
+      })
+    }
+  }
+
+  async #followOne(space: string): Promise<void> {
+    const [{ peers }, known] = [this.#host, this.#copies.get(space)]
+    if (!isComplete(this.#logs.of(space))) {
+      await known?.remove()
+      this.#copies.delete(space)
+    } else if (!known?.isCurrent && !peers.hasFullDisk(peers.self)) await (await this.#updated(space)).seal()
+  }
+
+  /** An engine that only reads a full disk, or one of a former epoch, gives way to the next one. */
+  #endUser(space: string): void {
+    const user = this.#users.get(space)
+    this.#users.delete(space)
+    user?.engine?.close()
+    user?.onEnd('another engine has opened the store')
+  }
+
+  async #close(): Promise<void> {
+    this.#isClosed = true
+    for (const space of this.#users.keys()) this.#endUser(space)
+    for (const copies of this.#copies.values()) copies.close()
+    await Promise.all([...this.#copies.keys()].map(space => this.#inTurn(space, async () => {})))
+  }
+}

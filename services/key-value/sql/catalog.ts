@@ -1,0 +1,57 @@
+// The heads and restore points in the log of a store. Nothing else of its databases stays in memory.
+
+import { contentOf, type StoreLog } from '../leader/store-log.ts'
+import { decodeRecords, type Head, type PageRecord, type Point } from './page-records.ts'
+
+export const dayMs = 86_400_000
+const pointTtlMs = 7 * dayMs
+const pointsMax = 5000
+
+export class Catalog {
+  readonly heads = new Map<string, Head>()
+  readonly #log: StoreLog
+  readonly #points: Point[] = []
+  #snapshot: { readonly index: number; readonly droppedUpTo: number | undefined }
+
+  constructor(log: StoreLog) {
+    this.#log = log
+    this.#snapshot = readSnapshot(log)
+  }
+
+  /** Whether release 0.4.0 has written a snapshot since, and so has discarded an unknown number of the points. */
+  get isOutdated(): boolean {
+    if (this.#snapshot.index === this.#log.snapshot?.index) return false
+    const snapshot = readSnapshot(this.#log)
+    if (snapshot.droppedUpTo !== undefined) this.#snapshot = snapshot
+    return snapshot.droppedUpTo === undefined
+  }
+
+  /** Applying the same records again has no effect. */
+  apply(record: PageRecord): void {
+    if (record.kind === 'head' && record.head.version === 0) this.heads.delete(record.database)
+    else if (record.kind === 'head') this.heads.set(record.database, record.head)
+    else if (record.kind === 'point' && record.point.at > (this.#points.at(-1)?.at ?? 0)) {
+      this.#points.push(record.point)
+      if (this.#points.length > pointsMax) this.#points.shift()
+    }
+  }
+
+  /** Returns the time up to which points are gone. */
+  droppedUpTo(date: number): number {
+    if (this.isOutdated) return date
+    const beyondCount = this.#points.length < pointsMax ? 0 : this.#points[0]!.at - 1
+    return Math.max(this.#snapshot.droppedUpTo ?? 0, Math.floor(date) - pointTtlMs, beyondCount)
+  }
+
+  /** Returns the points of all databases, oldest first. */
+  points(date: number): Point[] {
+    const droppedUpTo = this.droppedUpTo(date)
+    return this.#points.slice(this.#points.findLastIndex(({ at }) => at <= droppedUpTo) + 1)
+  }
+}
+
+function readSnapshot(log: StoreLog): { index: number; droppedUpTo: number | undefined } {
+  if (log.snapshot === undefined) return { index: 0, droppedUpTo: undefined }
+  const first = decodeRecords(contentOf(log, 0)).next().value?.[0]
+  return { index: log.snapshot.index, droppedUpTo: first?.kind === 'dropped' ? first.upTo : undefined }
+}

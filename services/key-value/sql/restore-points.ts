@@ -1,0 +1,52 @@
+// Decides when a database gets a restore point, and presents points to their owner.
+
+import { pageBytes } from '../../../base/databases/limits.ts'
+import type { Operations, RestorePoint } from '../../../base/databases/operations.ts'
+import { Fault } from '../../../base/fault.ts'
+import { dayMs } from './catalog.ts'
+import type { Head, Point } from './page-records.ts'
+
+export interface Transaction {
+  readonly database: string
+  readonly action: keyof Operations
+  readonly before: Head
+  readonly detail?: string | undefined
+}
+
+const reasons: Partial<Record<keyof Operations, Point['reason']>> = {
+  migrate: 'migration',
+  import: 'import',
+  replace: 'import',
+  delete: 'deletion',
+  restore: 'restore',
+}
+
+/** Returns the point that is due before a write. Queries get one if the database has none of that day (UTC). */
+export function pointBefore(
+  transaction: Transaction,
+  points: readonly Point[],
+  date: number,
+): Point | undefined {
+  const { database, action, before, detail } = transaction
+  const reason = reasons[action] ?? 'daily'
+  const last = points.findLast(point => point.database === database && point.pageCount > 0)
+  const hasToday = last !== undefined && last.at >= date - (date % dayMs)
+  if (reason === 'daily' && (hasToday || before.version === 0)) return undefined
+  const at = Math.max(Math.floor(date), (points.at(-1)?.at ?? 0) + 1)
+  return { database, at, reason, detail, pageCount: before.pageCount }
+}
+
+export const presented = ({ database, at, reason, detail, pageCount }: Point): RestorePoint => ({
+  id: new Date(at).toISOString(),
+  database,
+  reason,
+  detail,
+  bytes: pageCount * pageBytes,
+})
+
+/** Fault input/invalid. */
+export function findPoint(points: readonly Point[], database: string, id: string): Point {
+  const found = points.find(point => point.database === database && presented(point).id === id)
+  if (found === undefined) throw new Fault('input/invalid', `there is no restore point ${id}`)
+  return found
+}
