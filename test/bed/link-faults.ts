@@ -45,9 +45,15 @@ export function breakFront(bed: Testbed, machine: number, port: number, folder: 
   }
 }
 
-/** Limits what the machine sends. */
-export function throttle(bed: Testbed, machine: number, kbitPerS: number): Undo {
-  const root = `dev ${bed.inside(machine).at(-1)} root`
-  run(bed, machine, `tc qdisc add ${root} tbf rate ${kbitPerS}kbit burst 4kb latency 400ms`.split(' '))
-  return () => run(bed, machine, `tc qdisc del ${root}`.split(' '))
+/** Limits what the machine sends, with a queue of half a second. */
+export function throttle(bed: Testbed, machine: number, kbitPerS: number, only?: 'tcp'): Undo {
+  const device = `dev ${bed.inside(machine).at(-1)}`
+  const commands = [
+    `qdisc add ${device} root handle 1: htb`,
+    `class add ${device} parent 1: classid 1:1 htb rate ${kbitPerS}kbit quantum 1500`,
+    `qdisc add ${device} parent 1:1 tbf rate ${kbitPerS}kbit burst 4kb latency 500ms`,
+    `filter add ${device} parent 1: protocol ip u32 match ${only ? 'ip protocol 6 0xff' : 'u32 0 0'} flowid 1:1`,
+  ]
+  run(bed, machine, ['tc', '-batch', '-'], `${commands.join('\n')}\n`)
+  return () => run(bed, machine, `tc qdisc del ${device} root`.split(' '))
 }

@@ -9,7 +9,6 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { type RunningEdge, startEdge } from '../../cli/devnet/edges.ts'
 import type { EdgePlan } from '../../cli/devnet/plan.ts'
 import { delegationRecords, nameServersOf } from '../../client/checks/delegation.ts'
-import { writeProfile } from '../../client/network-profile.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -47,7 +46,6 @@ interface Surroundings {
 export interface OpenNetwork extends Surroundings {
   readonly operators: readonly Operator[]
   readonly regions: readonly { readonly machine: number; readonly resolver: string }[]
-  readonly profileFile: string
   /** Starts the edges, waits until they name each other, and delegates the suffix to them. */
   start(): Promise<void>
 }
@@ -71,9 +69,6 @@ export async function prepareOpenNetwork(
   const operators: Operator[] = []
   for (let number = 1; number <= size; number++)
     operators.push(await addOperator(around, number, logs ?? folder, stack))
-  const profileFile = join(folder, 'network.json')
-  const edges = operators.map(({ plan: { number, address } }) => ({ number, address, pid: 0, ...ports }))
-  await writeProfile(profileFile, { rpc: chain.url, addresses: chain.addresses, edges })
   const start = async (): Promise<void> => {
     await Promise.all(operators.map(operator => operator.start()))
     await chain.startBlocks()
@@ -87,7 +82,7 @@ export async function prepareOpenNetwork(
         async () => (await status()).serving.length === size || undefined,
       )
   }
-  return { ...around, operators, regions, profileFile, start }
+  return { ...around, operators, regions, start }
 }
 
 async function openSurroundings(size: number, stack: AsyncDisposableStack): Promise<Surroundings> {
@@ -138,11 +133,12 @@ async function addOperator(
     'http.tlsPort': ports.httpsPort,
     'overlay.port': ports.overlayPort,
     'chain.rpc': endpoint.url,
+    'chain.publicRpc': chain.url,
     'chain.addresses': chain.addressesFile,
     'certificates.authority': world.directoryUrl,
     'certificates.trustFile': world.authorityFile,
     'domains.roots': world.root,
-    // The default on the smallest supported server, which has one core.
+    // The default on servers with up to three cores.
     'http.workers': 1,
     'dns.workers': 1,
   }

@@ -1,11 +1,14 @@
 // An owner of sites, who runs `inxt publish` on a machine of one region.
 
+import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OpenNetwork } from '../../bed/open-network.ts'
 import { passphrase } from '../../bed/public-chain.ts'
 import { writeSite } from '../../chaos/sites.ts'
 import { startCommandProcess } from '../../e2e/command-process.ts'
+import { commandsIn } from '../../manual/commands-in.ts'
 
 export interface Site {
   readonly name: string
@@ -13,6 +16,8 @@ export interface Site {
   attempted: number
   /** Newest version whose publication has succeeded; 0 before the first. */
   confirmed: number
+  /** Root of the confirmed version. */
+  root?: string
 }
 
 export const fileSizes: Readonly<Record<string, number>> = {
@@ -30,6 +35,8 @@ export function contentOf(name: string, version: number, path: string): Buffer {
 
 export interface Publisher {
   readonly account: string
+  /** Adds the network with the commands of the guide. */
+  addNetwork(): Promise<void>
   /** Publishes the next version, and returns the output of the command if it fails. */
   publish(site: Site): Promise<string | undefined>
 }
@@ -41,6 +48,7 @@ export async function addPublisher(
 ): Promise<Publisher> {
   const home = join(network.folder, `home-${machine}`)
   const wallet = join(home, 'wallet.json')
+  await mkdir(home)
   const commands = startCommandProcess(network.inside(machine))
   stack.defer(() => commands.stop())
   const env = {
@@ -52,15 +60,23 @@ export async function addPublisher(
   }
   return {
     account: await network.chain.addWallet(wallet),
+    async addNetwork() {
+      for (const line of await commandsIn('open-networks/publishing.md', 'Publishing to an open network')) {
+        if (!line.startsWith('inxt ')) continue
+        const { code, stderr } = await commands.run(line.split(' ').slice(1), env)
+        assert.equal(code, 0, `${line}: ${stderr}`)
+      }
+    },
     async publish(site) {
       const { name } = site
       const version = ++site.attempted
       const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
       const folder = await writeSite({ name, files }, home)
-      const words = ['publish', folder, name, '--network', network.profileFile, '--wallet', wallet, '--yes']
+      const words = ['publish', folder, name, '--wallet', wallet, '--yes']
       const { code, stdout, stderr } = await commands.run(words, env)
       if (code !== 0) return stdout + stderr
       site.confirmed = version
+      site.root = /bafy\w{50,}/.exec(stdout)![0]
       return undefined
     },
   }

@@ -63,6 +63,7 @@ async function live(
     owners.push({ publisher, site })
   }
   await network.start()
+  await Promise.all(owners.map(({ publisher }) => publisher.addNetwork()))
   await Promise.all(owners.map(({ publisher, site }) => soak.publish(publisher, site)))
   const [faultsOver, workOver] = [new AbortController(), new AbortController()]
   stack.defer(() => faultsOver.abort())
