@@ -11,6 +11,7 @@ const suites = [
   'upgrade:team',
   'dashboard',
   'rights',
+  'test:mission',
   'entrances',
   'redis-libraries',
   'file-stores',
@@ -24,10 +25,11 @@ const suites = [
   'fuzz',
   'chaos',
   'soak',
+  'soak -- --open --minutes 10',
 ]
 
 const nameOf = (suite: string): string => suite.split(' ')[0]!
-const names = suites.map(nameOf)
+const names = [...new Set(suites.map(nameOf))]
 const wanted = process.argv.slice(2)
 const unknown = wanted.find(name => !names.includes(name))
 if (unknown !== undefined) {
@@ -45,7 +47,7 @@ for (const suite of suites.filter(one => wanted.length === 0 || wanted.includes(
     stdio: 'inherit',
   })
   const seconds = Math.round((performance.now() - startedAt) / 1000)
-  results.push(`${status === 0 ? '✔' : '✖'} ${nameOf(suite)}, ${seconds} s`)
+  results.push(`${status === 0 ? '✔' : '✖'} ${suite}, ${seconds} s`)
   if (status !== 0) process.exitCode = 1
   if (signal === 'SIGINT') break
 }

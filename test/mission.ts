@@ -1,0 +1,148 @@
+// `npm run test:mission`: edges pick a serving peer by coordinates and reputation, and fetch content from the nearest
+// holder, with fallback on gossip-detected failure. Each test leaves only one mechanism that can produce its result.
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { closePorts, throttle } from './bed/link-faults.ts'
+import {
+  type OpenNetwork,
+  type Operator,
+  openNetworkMissing,
+  prepareOpenNetwork,
+  suffix,
+} from './bed/open-network.ts'
+import { until } from './e2e/devnet.ts'
+import { fetchSite } from './e2e/reader.ts'
+import { enterPrivateNetwork } from './private-network.ts'
+import { addPublisher, contentOf, type Publisher, type Site } from './soak/open/publisher.ts'
+import { visitAt } from './soak/open/visit.ts'
+import { Browser, lookUp } from './soak/requests.ts'
+import { searchPath } from './tools.ts'
+import { useBuild } from './use-build.ts'
+
+process.env['PATH'] = searchPath
+enterPrivateNetwork()
+
+const deadlineMs = 120_000
+const answerCount = 30
+const fetchCount = 12
+const areNear = (a: Operator, b: Operator): boolean => a.plan.number % 2 === b.plan.number % 2
+
+describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
+  const stack = new AsyncDisposableStack()
+  const site: Site = { name: 'mysite', attempted: 0, confirmed: 0 }
+  const host = `${site.name}.${suffix}`
+  let network: OpenNetwork
+  let publisher: Publisher
+
+  before(async () => {
+    useBuild()
+    network = await prepareOpenNetwork(7, stack)
+    publisher = await addPublisher(network, network.regions[0]!.machine, stack)
+    await network.chain.addNames([{ label: site.name }], publisher.account)
+    await network.start()
+    await publisher.addNetwork()
+    assert.equal(await publisher.publish(site), undefined)
+  })
+  after(() => stack.disposeAsync())
+
+  /** Returns the edges in many answers of `asked`, with repetitions. */
+  async function namedBy(asked: Operator): Promise<Operator[]> {
+    const addresses: string[] = []
+    for (let i = 0; i < answerCount; i++) addresses.push(...(await lookUp(asked.plan.address, host, 'A')))
+    assert.ok(addresses.length >= answerCount)
+    return addresses.map(address => network.operators.find(({ plan }) => plan.address === address)!)
+  }
+
+  /** Waits until the share of `edge` in the answers of its neighbours is as wanted, and returns it. */
+  function untilShare(edge: Operator, what: string, isWanted: (share: number) => boolean): Promise<number> {
+    const neighbours = network.operators.filter(other => other !== edge && areNear(other, edge))
+    return until(`edge ${edge.plan.number} ${what}`, deadlineMs, async () => {
+      const named = (await Promise.all(neighbours.map(namedBy))).flat()
+      const share = named.filter(one => one === edge).length / named.length
+      assert.ok(isWanted(share), `its share is ${share}`)
+      return share
+    })
+  }
+
+  async function requireServed({ plan }: Operator): Promise<void> {
+    const visit = { site, path: 'index.html', scheme: 'https' } as const
+    assert.equal(await visitAt(plan.address, new Browser(network.world.issuer), visit), undefined)
+  }
+
+  const isAliveAt = async (observer: Operator, { plan }: Operator): Promise<boolean> =>
+    (await observer.status()).members.some(({ host, isRouted }) => host === plan.address && isRouted)
+
+  test('by coordinates: every edge names only edges of its own region', async () => {
+    for (const asked of network.operators)
+      await until(`edge ${asked.plan.number} names no far edge`, deadlineMs, async () => {
+        const named = await namedBy(asked)
+        return (new Set(named).size > 1 && named.every(edge => areNear(edge, asked))) || undefined
+      })
+  })
+
+  /** Publishes a version. Returns for each edge with near and far holders whether it fetched from a near one. */
+  async function fetchNewVersion(): Promise<boolean[]> {
+    const path = 'images/logo.png'
+    assert.equal(await publisher.publish(site), undefined)
+    const edges = await Promise.all(
+      network.operators.map(async edge => ({ ...edge, ...(await edge.status()) })),
+    )
+    const holders = edges.filter(({ content }) => content.holds.includes(site.root!))
+    const choosing = edges.filter(
+      edge => !holders.includes(edge) && new Set(holders.map(holder => areNear(holder, edge))).size === 2,
+    )
+    const fetching = choosing.map(async edge => {
+      const { headers, body } = await fetchSite({ address: edge.address, httpPort: 80 }, host, `/${path}`)
+      assert.ok(body.equals(contentOf(site.name, site.confirmed, path)))
+      const source = edges.find(other => other !== edge && `${headers['cache-status']}`.includes(other.peer))
+      return source === undefined ? [] : [areNear(source, edge)]
+    })
+    return (await Promise.all(fetching)).flat()
+  }
+
+  test('from the nearest holder: an edge fetches within its region', async t => {
+    const areNearest: boolean[] = []
+    for (let round = 0; round < fetchCount && areNearest.length < fetchCount; round++)
+      areNearest.push(...(await fetchNewVersion()))
+    const far = areNearest.filter(isNearest => !isNearest).length
+    t.diagnostic(`${far} of ${areNearest.length} fetches left the region`)
+    assert.ok(areNearest.length >= fetchCount)
+    // An edge also asks a far holder when the near one hesitates. A blind choice would take one in every second case.
+    assert.ok(far <= 2)
+  })
+
+  test('and reputation: a slow edge that is alive and correct loses readers, and regains them', async t => {
+    const [observer, , slow] = network.operators as [Operator, Operator, Operator]
+    await requireServed(slow)
+    const usual = await untilShare(slow, 'is named', share => share > 0.15)
+    {
+      using faults = new DisposableStack()
+      // Gossip keeps its speed, so the coordinates of the edge do not move.
+      faults.defer(throttle(network.bed, slow.plan.number, 256, 'tcp'))
+      const reduced = await untilShare(slow, 'loses half of its share', share => share < usual / 2)
+      t.diagnostic(`its share fell from ${usual.toFixed(2)} to ${reduced.toFixed(2)}`)
+      assert.ok(await isAliveAt(observer, slow))
+      await requireServed(slow)
+    }
+    await untilShare(slow, 'regains its share', share => share > 0.15)
+  })
+
+  test('fallback on gossip-detected failure: others take over from an edge that only gossip misses', async () => {
+    const [, observer, , silent] = network.operators as [Operator, Operator, Operator, Operator]
+    await requireServed(silent)
+    await untilShare(silent, 'is named', share => share > 0)
+    const reopen = closePorts(network.bed, silent.plan.number, [4001])
+    await until(
+      'gossip gives it up',
+      deadlineMs,
+      async () => !(await isAliveAt(observer, silent)) || undefined,
+    )
+    await untilShare(silent, 'leaves the answers', share => share === 0)
+    // Its pages still load, so no probe can have removed it.
+    await requireServed(silent)
+    for (const edge of new Set(await namedBy(observer))) await requireServed(edge)
+    reopen()
+    await untilShare(silent, 'returns', share => share > 0)
+  })
+})
