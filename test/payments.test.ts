@@ -12,6 +12,7 @@ import { paymentApi } from '../base/api/payments.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
+import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
 import { createDashboard } from '../cli/dashboard/dashboard-api.ts'
 import { openChainFor } from '../cli/open-chain.ts'
 import type {
@@ -24,6 +25,7 @@ import { PublicNetwork } from '../client/dashboard/public-network.ts'
 import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'
+import { readSettings } from '../config/io/read-settings.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'
@@ -608,6 +610,54 @@ describe('payments', () => {
     const [bill] = await inxt(...claim)
     assert.deepEqual([bill.earnedWei, await paidSpans()], [`${one / 2n}`, [first, second, last]])
     assert.equal((await operator.edgeState(edge.peerKey)).stake, stake)
+  })
+
+  test('doctor fails if an edge with prices has no ETH to collect them', async () => {
+    const { folder, wallet } = edges[3]
+    await edges[3].start()
+    const funds = async (wei: bigint, prices: string): Promise<string> => {
+      await network.chain.rpc.call('anvil_setBalance', [wallet.address, `0x${wei.toString(16)}`])
+      await using chain = await openChainFor(await network.optionsOf(3))
+      const { settings } = await readSettings({ preset: 'internet', set: [`payments.prices=${prices}`] })
+      const edge = {
+        settings,
+        folder,
+        chain,
+        operator: wallet.address,
+        peerKey: edges[3].peerKey,
+        others: [],
+      }
+      return (await new MachineCheck(edge).checkFunds(chain)).state
+    }
+    assert.deepEqual(
+      [await funds(0n, 'gb=1'), await funds(0n, ''), await funds(one, 'gb=1')],
+      ['failed', 'warning', 'ok'],
+    )
+  })
+
+  test('`edge leave` collects before it withdraws the stake, and gives nothing up unasked', async () => {
+    const edge = edges[3]
+    const [paying, empty] = [await customer('last-paying'), await customer('last-empty', 0n)]
+    for (const owner of [paying, empty]) await allow(owner, 2n * one, edge)
+    await edge.start({ wrapSender: sender => ({ ...sender, gasPrice: async () => one }) })
+    await network.endPeriod([edge])
+    for (const site of ['last-paying', 'last-empty']) edge.serve(site, 1000)
+    await network.endPeriod([edge])
+    edge.stop()
+    await network.send(edge.wallet, 'EdgeRegistry', 'unbond', edge.peerKey)
+    await network.advance(1)
+    assert.equal(await paidBy(paying), 0)
+    const leave = ['edge', 'leave', ...onEdge(edge.folder), '--yes']
+    const { code, stderr } = await commands.run(leave)
+    assert.match(stderr, /owners cannot pay 2 INXT[\s\S]*--discard-earnings/)
+    assert.notEqual(code, 0)
+    near(await paidBy(paying), 2)
+    const snapshot = await network.chain.rpc.call('evm_snapshot', [])
+    assert.equal((await inxt(...leave, '--discard-earnings')).stakeWei, '0')
+    await network.chain.rpc.call('evm_revert', [snapshot])
+    await deposit(empty, 10n * one)
+    const { stakeWei, collectedWei } = await inxt(...leave)
+    assert.deepEqual([stakeWei, collectedWei], ['0', `${2n * one}`])
   })
 
   test('the simulated attacker gets the caps of allowed edges at most, and otherwise nothing', async () => {

@@ -217,6 +217,7 @@ export function addEdge(program: Command): void {
     .description('remove the edge from the registry; run again after the unbonding period to get the stake')
     .option('--undo', 'return an edge that has left to the registry', false)
     .option('--discard-copies', 'leave even if no other edge stores some versions of sites')
+    .option('--discard-earnings', 'withdraw the stake without collecting what owners still owe')
     .option(...yesOption)
     .action(async options => (await import('../commands/edge/leave.ts')).edgeLeave(options))
 

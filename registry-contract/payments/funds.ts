@@ -50,8 +50,8 @@ function stayingUntil({ balance, leaving, withdrawableAt }: Standing, time: numb
 }
 
 /** These bound the figures in docs/reference/contracts.md: the gas of a transaction, and that of each bill in it. */
-const claimGas = 70_000n
-const billGas = 80_000n
+export const claimGas = 70_000n
+export const billGas = 80_000n
 /** Without a reason to hurry, gas takes at most this part of a payment. */
 const gasPart = 100n
 /** Accounts keep the allowance of 30 days, so an edge waits no longer than 28. */

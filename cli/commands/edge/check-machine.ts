@@ -30,6 +30,7 @@ import {
   type EdgeState,
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
+import { billGas, claimGas } from '../../../registry-contract/payments/funds.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
@@ -171,7 +172,7 @@ export class MachineCheck {
     )
   }
 
-  async #checkFunds(chain: OpenChain): Promise<CheckResult> {
+  async checkFunds(chain: OpenChain): Promise<CheckResult> {
     const { operator, peerKey, settings } = this.#edge
     const name = 'funds'
     if (operator === undefined)
@@ -194,7 +195,16 @@ export class MachineCheck {
     ])
     const gas = BigInt(String(price)) * BigInt(guessGas(1.2 * registerGas, commitGas))
     const balance = `${amountText(inxt, 'down')} INXT, ${amountText(eth, 'down')} ETH`
-    if (state?.owner !== undefined) return checkStake(state)
+    if (state?.owner !== undefined) {
+      const stake = checkStake(state)
+      const fee = BigInt(String(price)) * BigInt(guessGas(Number(claimGas + billGas), commitGas))
+      if (stake.state !== 'ok' || eth >= fee) return stake
+      const hint = `Send ETH to ${operator}. A transaction costs about ${amountText(fee)} ETH.`
+      const what = `the wallet has ${amountText(eth, 'down')} ETH, so the edge cannot`
+      return settings['payments.prices'] === ''
+        ? warning(name, `${what} register a new address`, hint)
+        : failed(name, `${what} collect its earnings`, hint)
+    }
     const missing = [
       ...(inxt < stakeMin && owner === operator ? [`${amountText(stakeMin)} INXT for the stake`] : []),
       ...(eth < gas ? [`${amountText(gas)} ETH for the fee`] : []),
@@ -221,7 +231,7 @@ export class MachineCheck {
     if (isPrivateNetwork(chain.addresses)) return [ok('endpoint', 'the built-in chain answers')]
     return [
       await attempt('endpoint', () => this.#checkEndpoint(chain)),
-      await attempt('funds', () => this.#checkFunds(chain)),
+      await attempt('funds', () => this.checkFunds(chain)),
     ]
   }
 }

@@ -11,6 +11,7 @@ import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
+import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
@@ -26,7 +27,7 @@ import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { printerFor } from '../../request-for.ts'
+import { chainRequestFor, printerFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireNoCopy, requireOriginalGone } from './find-original.ts'
 import { ownEndpoint, withUsualPaths } from './settings-file.ts'
@@ -34,6 +35,7 @@ import { ownEndpoint, withUsualPaths } from './settings-file.ts'
 interface LeaveOptions extends EdgeOptions {
   json: boolean
   discardCopies?: boolean
+  discardEarnings?: boolean
   undo: boolean
   yes: boolean
 }
@@ -72,6 +74,12 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
   if (step === 'unbond' && !options.discardCopies)
     await requireOtherCopies(chain, { peerKey }, printerFor(options))
+  let collected = 0n
+  if (step === 'withdraw' && !options.discardEarnings) {
+    const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings, options) })
+    const hasPrices = settings['payments.prices'] !== ''
+    collected = await collectLastEarnings({ ...request, data, openWallet: async () => wallet }, hasPrices)
+  }
   let transaction: string | undefined
   if (step === 'unbond' || step === 'withdraw' || step === 'rebond') {
     const call = operator.calls[step](peerKey)
@@ -81,7 +89,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (options.json) {
     const { stake, withdrawableAt } = after
     const left = { peerKey, stakeWei: `${stake}`, withdrawableAt, transaction: transaction ?? null }
-    return void printJson(left)
+    return void printJson({ ...left, collectedWei: `${collected}` })
   }
   print(before, after, wallet.address, transaction)
 }
@@ -117,7 +125,7 @@ function print(before: EdgeState, after: EdgeState, owner: string, transaction: 
       `  The same command returns its stake of ${inxt} from ${day} on. --undo puts the edge back before that.`,
     )
     line('  Stop its process when the TTL of its addresses is over.')
-    line('  If it has prices, run `inxt earnings claim` a period later, and before you take the stake back.')
+    line('  Keep its data folder: that command needs it to collect the last earnings.')
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)
   line()
