@@ -5,6 +5,7 @@ import { resolve, sep } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { neverExpires } from '../../base/text/name-expiry.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
@@ -216,18 +217,21 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
         browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network)) ??
       null,
   }))
+  for (const { name, expiresAt } of all) warnOfExpiry(name, { nameExpiresAt: expiresAt })
   if (options.json) return printJson(all)
   const terminal = createTerminal()
+  const hasTerms = all.some(({ expiresAt }) => !neverExpires(expiresAt))
   if (all.length === 0) return terminal.line('\n  You have no sites. Publish one: inxt publish FOLDER NAME\n')
   terminal.line()
   terminal.table(
-    ['site', 'address', 'version', 'domains', 'role'],
-    all.map(({ name, url, cid, follows, domains, isOwner, role }) => [
+    ['site', 'address', 'version', 'domains', 'role', ...(hasTerms ? ['expires'] : [])],
+    all.map(({ name, url, cid, follows, domains, isOwner, role, expiresAt }) => [
       name,
       url ?? '',
       cid ?? follows ?? 'no site',
       domains.join(' '),
       role ?? (isOwner ? 'owner' : 'publisher'),
+      ...(hasTerms ? [new Date(expiresAt).toISOString().slice(0, 10)] : []),
     ]),
   )
   terminal.line()

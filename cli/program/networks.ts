@@ -18,7 +18,7 @@ export function addNetworks(program: Command): void {
 
   addPrivateNetworks(network)
 
-  example(withJson(network.command('add')), 'inxt network add https://inxt.example.org/network.json')
+  example(withJson(network.command('add')), 'inxt network add inxt.example.org')
     .description('add a network after a check that its contracts are on its chain')
     .argument('<source>', 'URL, profile file, folder of a devnet, or domain that publishes its network')
     .option('--name <name>', 'name for the network (default: its suffix)')

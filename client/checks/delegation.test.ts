@@ -30,6 +30,30 @@ test('a delegation fails if it leads to no edge, and is a warning if it only dif
   }
 })
 
+test('an edge that DNS does not name is neither added to a delegation nor removed from it', () => {
+  const edges = [1, 2, 3].map(n => ({
+    peerKey: `0x${`${n}`.repeat(64)}`,
+    addresses: [`192.0.2.${n}`],
+    dnsPort: 53,
+  }))
+  const hosts = nameServersOf('cdn.example', edges.slice(0, 2)).map(({ host, addresses }) => ({
+    name: parseName(host),
+    addresses,
+  }))
+  const changes = (serving: string[]): number[] => {
+    const { missing, outdated } = compareDelegation(
+      'cdn.example',
+      edges,
+      { kind: 'delegated', hosts, ttlS: 60, ds: [] },
+      serving,
+    )
+    return [missing.length, outdated.length]
+  }
+  assert.deepEqual(changes(['192.0.2.1']), [0, 0])
+  assert.deepEqual(changes(['192.0.2.3']), [2, 0])
+  assert.deepEqual(changes([]), [2, 0])
+})
+
 test('an internal suffix needs no delegation', () => {
   const suffixes = ['inxt', 'cdn.internal', 'a.b.lan', 'cdn.home.arpa', 'internal.example.org', 'cdn.milan']
   assert.deepEqual(

@@ -25,6 +25,8 @@ export interface DelegationCheck {
 /** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
 const serversMax = 6
 
+const hostOf = (suffix: string, { peerKey }: Edge): string => `${serverName(peerKey)}.ns.${suffix}`
+
 /**
  * Chooses among the edges at port 53, because resolvers look for name servers nowhere else. The hosts that are
  * `delegated` already come first.
@@ -37,9 +39,18 @@ export function nameServersOf(
   const isDelegated = ({ host }: NameServer): number => Number(delegated.includes(host))
   return edges
     .filter(({ dnsPort }) => dnsPort === 53)
-    .map(({ peerKey, addresses }) => ({ host: `${serverName(peerKey)}.ns.${suffix}`, addresses }))
+    .map(edge => ({ host: hostOf(suffix, edge), addresses: edge.addresses }))
     .sort((a, b) => isDelegated(b) - isDelegated(a))
     .slice(0, Math.max(serversMax, delegated.length))
+}
+
+/**
+ * Returns edges that are unfit as new name servers, because DNS does not name them. `serving` has the addresses that
+ * it names, and is empty if they are unknown.
+ */
+export function unfitEdges(edges: readonly Edge[], serving: readonly string[]): Edge[] {
+  const unfit = edges.filter(({ addresses }) => !addresses.some(address => serving.includes(address)))
+  return unfit.length < edges.length ? unfit : []
 }
 
 export function delegationRecords(suffix: string, servers: readonly NameServer[]): string[] {
@@ -66,6 +77,7 @@ export function compareDelegation(
   suffix: string,
   edges: readonly Edge[],
   finding: LookupResult,
+  serving: readonly string[] = [],
 ): DelegationCheck {
   const servers = (finding.kind === 'delegated' ? finding.hosts : []).map(({ name, addresses }) => {
     const host = nameText(name).replace(/\.$/, '').toLowerCase()
@@ -73,11 +85,15 @@ export function compareDelegation(
     return { host, addresses: host.endsWith(`.${suffix}`) ? addresses : [] }
   })
   const present = delegationRecords(suffix, servers)
+  // An outage is no reason to change the parent zone, so a delegated edge stays.
+  const leftOut = unfitEdges(edges, serving).filter(
+    edge => !servers.some(({ host }) => host === hostOf(suffix, edge)),
+  )
   const wanted = delegationRecords(
     suffix,
     nameServersOf(
       suffix,
-      edges,
+      edges.filter(edge => !leftOut.includes(edge)),
       servers.map(({ host }) => host),
     ),
   )

@@ -144,8 +144,8 @@ export class ReaderPath {
   }
 
   async #checkDelegation(parent: LookupResult, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
-    const { suffix, edges } = this.#options
-    this.#delegation = compareDelegation(suffix, registered, parent)
+    const { suffix, edges, serving } = this.#options
+    this.#delegation = compareDelegation(suffix, registered, parent, serving)
     const result = delegationResult(suffix, this.#delegation)
     if (parent.kind === 'unclear') return unknown('readers', result.name, result.what, result.hint)
     if (result.state !== 'failed') return result

@@ -1,7 +1,9 @@
 // `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded, sent or signed, so no
 // passphrase is needed.
 
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { graceMs } from '../../base/text/name-expiry.ts'
+import { amountText } from '../../base/text/token-amount.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
 import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
@@ -52,6 +54,7 @@ export async function planPublication(
   })
   const rights = await readRights(chain, name)
   const { record, isFree } = rights
+  if (isFree) await requireReleased(chain, name, record)
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges, chain)
   const changes = await compareVersions(
@@ -70,6 +73,21 @@ export async function planPublication(
     gasWei: gas * gasPrice.now + layer1Fee({ expenses, gasPrice }),
     rentWei: expenses.reduce((sum, { inxt }) => sum + inxt, 0n),
   }
+}
+
+/** In its grace period, an expired name can only be renewed. The contract quotes the highest premium for it. */
+async function requireReleased(
+  { reader, addresses }: OpenChain,
+  name: string,
+  { owner, expiresAt }: SiteRights['record'],
+): Promise<void> {
+  if (expiresAt === 0 || addresses.builtIn || 1000 * (await reader.now()) >= expiresAt + graceMs) return
+  const { rent } = await readPrice(reader, addresses, name, 1)
+  const day = (at: number): string => new Date(at).toISOString().slice(0, 10)
+  throw new Fault('name/taken', `the term of ${name} ended on ${day(expiresAt)}`, {
+    meaning: `It belongs to ${owner} until ${day(expiresAt + graceMs)}, and cannot be published before a renewal.`,
+    hint: `If it is yours, renew it for ${amountText(rent)} INXT a year: inxt name renew ${name}`,
+  })
 }
 
 async function expensesOf(

@@ -39,4 +39,6 @@ test('all names are counted, and the soonest 50 are listed', async () => {
 test('the warning has the time and the command', () => {
   assert.equal(expiryWarning('mysite', now + 30 * dayMs, now), undefined)
   assert.match(expiryWarning('mysite', now + dayMs, now)!, /on 2027-01-02 00:00 UTC.*inxt name renew mysite$/)
+  assert.match(expiryWarning('mysite', now, now)!, /expired on .*inxt name renew mysite$/)
+  assert.match(expiryWarning('mysite', now - 90 * dayMs, now)!, /expired on .*inxt name register mysite$/)
 })

@@ -1,4 +1,4 @@
-// An open network with default settings on a test bed. Each operator has a wallet and an Ethereum endpoint of their own.
+// An open network with default settings on a test bed. Each operator has a wallet and an Ethereum endpoint.
 // Odd and even machines form two regions, each with a further machine for its resolver and its publishers.
 
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'

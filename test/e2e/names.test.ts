@@ -291,4 +291,18 @@ describe('names', () => {
     assert.match(last.stdout, /withdraw the stake[\s\S]*100 INXT are back at 0x[0-9a-f]{40}/)
     await fails([...leave, folder, '--yes'], /This edge is not registered/)
   })
+
+  test('sites shows the expiry, and a dry run for an expired name asks for its renewal', async () => {
+    const { expiresAt } = await show('welcome')
+    const day = new Date(expiresAt).toISOString().slice(0, 10)
+    assert.match(await works('sites'), new RegExp(`welcome .* owner +${day}`))
+    const rpc = createRpc({ url: network.rpc })
+    await rpc.call('evm_mine', [expiresAt / 1000 + 1])
+    await rpc.close()
+    const site = join(import.meta.dirname, '..', '..', 'examples', 'sites', 'welcome')
+    await fails(
+      ['publish', '--dry-run', site, 'welcome', '--data', data],
+      /for 1 INXT a year: inxt name renew welcome/,
+    )
+  })
 })

@@ -63,7 +63,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       .replace('chown -R inxt:', 'chown -R root:')
       .replaceAll(/(?<![\w.:/])\/(opt|etc|var|usr)\//g, `${home(host)}/$1/`)
       .replace(' -C / ', ` -C ${home(host)} `)
-      .replace('https://inxt.example.org/network.json', profileUrl)
+      .replace('network add inxt.example.org', `network add ${profileUrl}`)
       .replaceAll('inxt.example.org', suffix)
       .replaceAll('203.0.113.7', machines.address(host))
       .replace(/^(inxt edge init .*)$/, `$1 --authority ${authority.url}`)

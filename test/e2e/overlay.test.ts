@@ -260,6 +260,19 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
     t.diagnostic(`answers changed after ${Math.round(performance.now() - killedAt)} ms`)
   })
 
+  test('`network delegation` leaves out an edge that the others cannot reach', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-profile-'))
+    stack.defer(() => removeFolder(folder))
+    await writeNetwork(folder, network)
+    await untilAllSeen(living, addresses(living))
+    await until('the records name the living edges', deadlineMs, async () => {
+      const { stdout, stderr } = await inxt(['network', 'delegation', '--data', folder])
+      assert.deepEqual(stdout.match(/(?<= IN A ).*/g)?.sort(), addresses(living).sort())
+      assert.match(stderr, /so it is left out/)
+      return true
+    })
+  })
+
   test('after two more are killed at once, the other edges find all remaining providers', async t => {
     const victims = expendable(living, [...providersByRoot.values()])
     living = living.filter(edge => !victims.includes(edge))

@@ -1,6 +1,6 @@
 // `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--application] [--continue]`:
-// a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless operators run an
-// open network instead. The exit code is 1 after a violation.
+// a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless operators
+// run an open network instead. The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'

@@ -2,7 +2,7 @@
 
 import { isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
-import { delegationRecords, nameServersOf } from '../../../client/checks/delegation.ts'
+import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
 import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
 import {
   addNetwork,
@@ -14,6 +14,7 @@ import {
 } from '../../../client/io/network-list.ts'
 import { addressesOf, profileOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
+import { edgeReports } from '../../../client/status.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
@@ -86,8 +87,19 @@ export async function networkShow(options: NetworkOptions & { publicRpc?: string
 
 export async function networkDelegation(options: NetworkOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
-  const { suffix } = chain.addresses
-  const servers = nameServersOf(suffix, await listEdges(chain))
+  const { suffix, builtIn } = chain.addresses
+  const edges = await listEdges(chain)
+  const reports = edges.length === 0 ? [] : await edgeReports(await findEdges(options))
+  const unfit = unfitEdges(
+    edges,
+    reports.flatMap(({ status }) => status?.serving ?? []),
+  )
+  // A team repairs its own server, and should not have to change the parent zone twice.
+  const servers = nameServersOf(suffix, builtIn ? edges : edges.filter(edge => !unfit.includes(edge)))
+  for (const { addresses } of unfit)
+    printWarning(
+      `DNS does not name ${addresses[0]}${builtIn ? '' : ', so it is left out'}. \`inxt status\` shows why.`,
+    )
   if (options.json) return printJson({ suffix, servers })
   const { line } = createTerminal()
   if (servers.length === 0) return line(`\n  No edge of ${suffix} answers DNS at port 53 yet.\n`)

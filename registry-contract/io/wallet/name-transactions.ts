@@ -11,7 +11,7 @@ import { AbiCoder, Interface } from 'ethers/abi'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
-import { neverExpires } from '../../../base/text/name-expiry.ts'
+import { graceMs, neverExpires } from '../../../base/text/name-expiry.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { firstRegistrarCalls, registrarCalls } from '../../deployment/contract-functions.ts'
 import { requireLabel } from '../../names/label.ts'
@@ -55,9 +55,6 @@ export type Progress = (step: 'committing' | 'waiting' | 'registering', waitMs: 
 
 /** Clocks of chain and machine may differ, and a chain makes a block every 12 s. */
 const retries = { patienceMs: 120_000, pauseMs: 250 }
-
-/** GRACE of NameRegistry.sol. */
-const graceMs = 90 * 86_400_000
 
 /**
  * Gas of both transactions of an account's first registration. The second one cannot be estimated before the first one
