@@ -289,11 +289,12 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
   payments.onChange(withdraw)
   core.events.on('chain', withdraw)
   withdraw()
-  return { host, payments, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
+  const admission = openAdmission(context, core, payments.prices)
+  return { host, payments, admission, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, core: Core, { host, discovery }: Early) {
+async function openNaming(context: ServiceContext, core: Core, { host, discovery, admission }: Early) {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
   const previews = await openPreviews(context, network, () => events.emit('network'))
@@ -319,6 +320,7 @@ async function openNaming(context: ServiceContext, core: Core, { host, discovery
   const certificates = await openCertificates(context, network, {
     isPrivate,
     challenges,
+    namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {
       if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
       // The host of an edge has a certificate that only this edge gets.
@@ -391,8 +393,7 @@ function reportStatus(
 /** Opens what an edge does for the owners of sites: admission and the other services. */
 async function openSites(context: ServiceContext, core: Core, early: Early, naming: Naming) {
   const { events, network, content, access } = core
-  const { payments, discovery } = early
-  const admission = openAdmission(context, core, payments.prices)
+  const { payments, discovery, admission } = early
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),

@@ -34,6 +34,8 @@ interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'
 interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obtain' | 'challenge'> {
   /** If another edge has the first certificate of a host, the wait after a failed order ends. */
   readonly isIssuedElsewhere?: (host: string) => Promise<boolean>
+  /** Whether DNS has dropped an edge since an order failed. */
+  readonly hasLostEdge?: (host: string) => boolean
   readonly onStored?: (certificate: StoredCertificate) => void
   readonly onRemoved?: (host: string) => Promise<void>
   /** It is called at each check for renewals. */
@@ -68,6 +70,7 @@ export class AcmeAccount {
     onRemoved,
     onCheck,
     isIssuedElsewhere,
+    hasLostEdge,
     ...hosts
   }: ManagedHosts): Promise<CertificateManager> {
     const { settings, meter, log, stack } = this.#context
@@ -79,7 +82,9 @@ export class AcmeAccount {
       calendarNow: Date.now,
       after: realClock.after,
       isCauseGone: async (host, old) =>
-        (old === undefined && (await isIssuedElsewhere?.(host))) || this.#orders!.isCauseGone(host),
+        (old === undefined && (await isIssuedElsewhere?.(host))) ||
+        hasLostEdge?.(host) ||
+        this.#orders!.isCauseGone(host),
       waitsForDns,
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {

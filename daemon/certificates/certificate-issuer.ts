@@ -5,6 +5,7 @@
 // publisher has a certificate: an edge that is responsible later requests that one before it orders another. This file
 // loads a large X.509 library, so it is imported only on demand.
 
+import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
@@ -40,6 +41,9 @@ export interface IssuerOptions {
   readonly requestFrom: (edge: LiveEdge, host: string) => Promise<Uint8Array>
   /** Returns the live edges that DNS may name for `host`. */
   readonly edgesOf: (host: string) => readonly LiveEdge[]
+  /** Returns the edges that DNS names for `host` now, to which the authority sends its challenges. */
+  readonly namedFor: (host: string) => readonly LiveEdge[]
+  readonly isPrivate: boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
 }
 
@@ -54,6 +58,8 @@ export class CertificateIssuer {
   readonly #dns: PublicDns
   /** Holds the challenge of each own order, by host. */
   readonly #challenges = new Map<string, string>()
+  /** Peers that DNS named when the first order for a host failed, and has named ever since. */
+  readonly #namedAtFailure = new LRUCache<string, ReadonlySet<string>>({ max: 1000 })
 
   constructor(options: IssuerOptions) {
     this.#options = options
@@ -80,19 +86,22 @@ export class CertificateIssuer {
     old: StoredCertificate | undefined,
     begin: () => void,
   ): Promise<StoredCertificate | undefined> {
-    const { network, edgesOf } = this.#options
+    const { network, edgesOf, isPrivate } = this.#options
     const edges = new Map(edgesOf(host).map(edge => [edge.peer, edge]))
     let failure: unknown
-    for (const peer of rendezvous(recordKey(host), [...edges.keys()], orderersMax)) {
+    const named = this.#namedPeers(host)
+    const ranked = rendezvous(recordKey(host), [...edges.keys()], edges.size)
+    ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
+    for (const peer of ranked.slice(0, orderersMax)) {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
         const certificate = await this.fetchFrom(edges.get(peer)!, host)
         return old === undefined || certificate.notAfter > old.notAfter ? certificate : undefined
       } catch (error) {
-        if (peer !== network.overlay.peer && isFault(error))
-          await this.account.adoptPause(host, error.message)
-        // Only unreachable edges are skipped. A rejection is valid for all.
-        if (!isFault(error, 'net/unreachable')) throw error
+        const isOfOther = peer !== network.overlay.peer && isFault(error)
+        if (isOfOther) await this.account.adoptPause(host, error.message)
+        // A rejection is valid for all edges of a team. That of a stranger may be due to its own server.
+        if (!isFault(error, 'net/unreachable') && (isPrivate || !isOfOther)) throw error
         failure = error
       }
     }
@@ -106,6 +115,19 @@ export class CertificateIssuer {
   async isIssuedElsewhere(host: string): Promise<boolean> {
     const records = await this.#recordsOf(host).catch(withoutFault)
     return (await this.#fetchIssued(records ?? [], host)) !== undefined
+  }
+
+  /** Whether an edge that may have failed a challenge has left DNS. Each edge counts once, however often it returns. */
+  hasLostEdge(host: string): boolean {
+    const before = this.#namedAtFailure.get(host)
+    if (before === undefined) return false
+    const remaining = before.intersection(this.#namedPeers(host))
+    this.#namedAtFailure.set(host, remaining)
+    return remaining.size < before.size
+  }
+
+  #namedPeers(host: string): ReadonlySet<string> {
+    return new Set(this.#options.namedFor(host).map(({ peer }) => peer))
   }
 
   /** Answers TLS-ALPN-01, for orders of any edge. */
@@ -170,11 +192,14 @@ export class CertificateIssuer {
       throw new Fault('certificate/refused', `another edge is ordering ${host}`)
     const issued = old === undefined ? await this.#fetchIssued(published, host) : undefined
     if (issued !== undefined) return issued
+    const named = this.#namedPeers(host)
     try {
       const certificate = await this.account.order(host, old, begin)
+      this.#namedAtFailure.delete(host)
       await records.publish(recordKey(host), encodeCertificate(issuedMark), dayMs)
       return certificate
     } catch (error) {
+      if (!this.#namedAtFailure.has(host)) this.#namedAtFailure.set(host, named)
       await this.withdraw(host)
       throw error
     }

@@ -37,6 +37,8 @@ export interface CertificateSources {
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
   /** Returns the addresses of the edges that have a tunnel to a host. */
   readonly carriersOf: (host: string) => readonly string[]
+  /** Returns the edges that DNS names for a host now. */
+  readonly namedFor: (host: string) => readonly LiveEdge[]
   readonly subdomains: CidSubdomains | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
@@ -137,7 +139,7 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, challenges, isPending, isPrivate }: CertificateSources,
+  { domains, challenges, isPending, isPrivate, namedFor }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -172,11 +174,21 @@ async function openAuthority(
     table: challenges,
     mayOrder: sharing.mayHave,
   })
-  const issuer = new CertificateIssuer({ context, network, seal, requestFrom, edgesOf, dnsChallenges })
+  const issuer = new CertificateIssuer({
+    context,
+    network,
+    seal,
+    requestFrom,
+    edgesOf,
+    namedFor,
+    isPrivate,
+    dnsChallenges,
+  })
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
     isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
+    hasLostEdge: host => issuer.hasLostEdge(host),
     challenge: host => issuer.tlsChallenge(host),
     onRemoved: host => issuer.withdraw(host),
     onStored: certificate => offer?.([certificate]),

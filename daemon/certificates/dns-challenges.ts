@@ -19,6 +19,8 @@ export interface NameServer {
   readonly port: number
   /** It is undefined unless the server is a live edge. */
   readonly peer: PeerId | undefined
+  /** True for an edge that DNS leaves out. It gets the value, but an order does not wait for it. */
+  readonly isLeftOut?: boolean
 }
 
 export interface DnsChallengesOptions {
@@ -66,7 +68,7 @@ export class DnsChallenges {
     const waiting = (): readonly NameServer[] =>
       serversOf(hasAlias ? suffix : parentHost(host)).filter(({ address }) => !confirmed.has(address))
     const confirm = async (server: NameServer): Promise<void> => {
-      if (await this.#confirm(server, host, name, value)) confirmed.add(server.address)
+      if ((await this.#confirm(server, host, name, value)) || server.isLeftOut) confirmed.add(server.address)
     }
     await poll({ withinMs: confirmMs, pauseMs: retryMs, time: { now, pause } }, async () => {
       await Promise.all(waiting().map(confirm))

@@ -25,10 +25,11 @@ export function openDnsChallenges(
   const mayQuery = allowedServers(settings['domains.roots'].split(','))
   const serversOf = (host: string): readonly NameServer[] => {
     const edges = network.members()
+    const named = new Set(network.liveEdges().map(({ peer }) => peer))
     if (host === settings['edge.suffix']) {
       return edges
         .slice(0, suffixServersMax)
-        .map(({ address, dnsPort, peer }) => ({ address, port: dnsPort, peer }))
+        .map(({ address, dnsPort, peer }) => ({ address, port: dnsPort, peer, isLeftOut: !named.has(peer) }))
     }
     const hosts = domains.statusOf(host)?.confirmed?.delegation.hosts
     if (hosts === undefined) return host.includes('.') ? serversOf(parentHost(host)) : []
@@ -36,7 +37,12 @@ export function openDnsChallenges(
       .flatMap(({ addresses }) => addresses)
       .map(address => {
         const edge = edges.find(one => one.address === address || one.ipv6 === address)
-        return { address, port: edge?.dnsPort ?? 53, peer: edge?.peer }
+        return {
+          address,
+          port: edge?.dnsPort ?? 53,
+          peer: edge?.peer,
+          isLeftOut: edge !== undefined && !named.has(edge.peer),
+        }
       })
       .filter(({ address, peer }) => peer !== undefined || mayQuery(address))
   }
