@@ -43,8 +43,17 @@ export const contentSettings = {
     unit: 'count',
     min: 1,
     max: 300,
-    description: 'Number of blocks that this edge requests of another one every ten seconds, to verify them.',
-    advice: 'With fewer, an edge that sends wrong data is found later.',
+    description:
+      'Number of blocks after which an audit of another edge ends. Audits are ten seconds or more apart.',
+    advice: 'Raise content.auditBytesPerS first, which usually ends an audit sooner.',
+  },
+  'content.auditBytesPerS': {
+    default: 512,
+    unit: 'bytes',
+    min: 64,
+    max: 16 * 1024 ** 2,
+    description: 'Average traffic per second of the audits with which this edge verifies the data of others.',
+    advice: 'With more, an edge that sends wrong data is found sooner. Other operators pay for the traffic.',
   },
   'content.siteBytesMax': {
     default: 2 * gib,

@@ -43,6 +43,8 @@ export const presets = {
     'store.memoryBytesMax': 32 * 1024 ** 2,
     // One person runs all edges. With 40, audits are a third of the CPU time of an idle one.
     'content.auditRequests': 4,
+    // Traffic on loopback is free.
+    'content.auditBytesPerS': 1024 ** 2,
     // A developer may try a site with a whole film.
     'content.siteBytesMax': 4 * 1024 ** 3,
     'chain.pollMs': 300,

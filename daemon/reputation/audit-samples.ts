@@ -1,12 +1,10 @@
-// Selects blocks for audits: small ones of sites that the audited edge is responsible for, or says that it has.
+// Selects sites for audits: those that the audited edge is responsible for, or says that it has.
 
 import type { CID } from 'multiformats/cid'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { integerBelow, shuffle } from '../../base/random.ts'
 import { parseCid } from '../../content/dag/cid.ts'
-import { decodeNode } from '../../content/dag/decode-node.ts'
-import type { ContentPart } from '../content/content.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 
@@ -17,9 +15,13 @@ const lookupsMax = 10
 const hashesMax = 20_000
 /** Reading so many roots takes less than a millisecond. */
 const skippedMax = 10_000
-const smallBytes = 64 * 1024
 
-export type Sample = { readonly root: CID; readonly cids: readonly [CID, ...CID[]] }
+export interface Sample {
+  readonly edge: LiveEdge
+  readonly root: CID
+  /** Edges that audit, for each edge that stores a site; at least 1. */
+  readonly auditorsPerHolder: number
+}
 
 /** Returns up to `rootsTriedMax` consecutive roots from a random position. */
 function someRoots(roots: Iterable<string>): string[] {
@@ -34,34 +36,23 @@ function someRoots(roots: Iterable<string>): string[] {
 }
 
 export interface Sampler {
-  /** Picks small blocks of any site, and the holder whose last audit is the oldest. */
-  any(
-    auditedAt: (edge: LiveEdge) => number,
-  ): Promise<{ readonly edge: LiveEdge; readonly sample: Sample } | undefined>
-  /** Picks small blocks that `edge` must have. */
-  of(edge: LiveEdge): Promise<Sample | undefined>
+  /** Picks any site, and the holder whose data was verified longest ago. */
+  any(checkedAt: (edge: LiveEdge) => number): Promise<Sample | undefined>
+  /** Picks a root that `edge` must have. */
+  of(edge: LiveEdge): Promise<CID | undefined>
 }
 
-export function createSampler(
-  network: Network,
-  blocks: ContentPart['blocks'],
-  replicas: number,
-  signal: AbortSignal,
-): Sampler {
+export function createSampler(network: Network, replicas: number): Sampler {
   const { peer: self } = network.overlay
-  const sampleOf = async (site: string): Promise<Sample> => {
-    const root = parseCid(site)
-    const bytes = await blocks.get(root, { signal })
-    const small = decodeNode(root, bytes).links.filter(({ totalBytes }) => totalBytes <= smallBytes)
-    return { root, cids: [root, ...small.map(({ cid }) => cid)] }
-  }
   return {
-    async any(auditedAt) {
-      const [root] = shuffle(realRandom, someRoots(network.named))
-      if (root === undefined) return undefined
-      const others = (await network.providers(root)).filter(({ peer }) => peer !== self)
-      const [edge] = shuffle(realRandom, others).sort((a, b) => auditedAt(a) - auditedAt(b))
-      return edge && { edge, sample: await sampleOf(root) }
+    async any(checkedAt) {
+      const roots = shuffle(realRandom, someRoots(network.named))
+      if (roots[0] === undefined) return undefined
+      const holders = await network.providers(roots[0])
+      const others = holders.filter(({ peer }) => peer !== self)
+      const [edge] = shuffle(realRandom, others).sort((a, b) => checkedAt(a) - checkedAt(b))
+      const auditorsPerHolder = Math.max(1, network.members().length / (holders.length * roots.length))
+      return edge && { edge, root: parseCid(roots[0]), auditorsPerHolder }
     },
     async of(edge) {
       const isIt = ({ peer }: LiveEdge): boolean => peer === edge.peer
@@ -75,9 +66,9 @@ export function createSampler(
         return undefined
       }
       const assigned = await runInSlices(findAssigned())
-      if (assigned !== undefined) return sampleOf(assigned)
+      if (assigned !== undefined) return parseCid(assigned)
       for (const root of roots.slice(0, lookupsMax))
-        if ((await network.providers(root)).some(isIt)) return sampleOf(root)
+        if ((await network.providers(root)).some(isIt)) return parseCid(root)
       return undefined
     },
   }

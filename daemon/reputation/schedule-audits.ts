@@ -1,12 +1,12 @@
 // Audits: this edge requests blocks of other edges that these must have, and verifies them.
 //
 // The requests are those with which edges fetch content for readers, so an edge cannot serve auditors well and readers
-// badly. Every ten seconds one edge is asked for small blocks, one after the other: forty requests in a row take less
-// CPU time than forty apart. An accused edge is asked for many signed ones, until one is wrong. DNS answers are
-// checked as well (`check-dns-answers.ts`).
+// badly. Regular audits have a budget in bytes, and prefer edges from which no real transfer was verified lately. An
+// accused edge is asked for many signed blocks, until one is wrong. DNS answers are checked as well
+// (`check-dns-answers.ts`).
 
 import { isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
+import { dateOf, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { integerBelow } from '../../base/random.ts'
@@ -26,6 +26,7 @@ const turnMs = 2000
 const auditMs = 10_000
 /** An edge that falsifies one answer in a hundred passes so many requests with a probability of 5 %. */
 const requestsPerAccusation = 300
+const bytesPerAccusation = 16 * 1024 * 1024
 /** Distant edges would take too long to answer one request after the other. */
 const accusationConcurrency = 8
 /** An accused edge that could not be audited is tried again after this time. */
@@ -34,7 +35,7 @@ const retryMs = 15_000
 export function startAudits(
   context: EdgeContext,
   network: Network,
-  { blocks, gateway }: Pick<ContentPart, 'blocks' | 'gateway'>,
+  { gateway }: Pick<ContentPart, 'gateway'>,
   reputation: Reputation,
   keepEvidence: KeepEvidence,
 ): void {
@@ -43,21 +44,27 @@ export function startAudits(
   const stopped = new AbortController()
   const { signal } = stopped
   const answers = createAnswerAudit(context, network)
-  const sampler = createSampler(network, blocks, settings['content.replicas'], signal)
-  const audit = createAuditor({ meter, gateway, rttMs, reputation, keepEvidence, signal })
+  const sampler = createSampler(network, settings['content.replicas'])
+  const audit = createAuditor({ meter, gateway, rttMs, reputation, keepEvidence, random: realRandom, signal })
   const auditedAt = new Map<PeerId, number>()
   const triedAt = new Map<PeerId, number>()
+  /** Time at which the budget has paid for the past audits. */
+  let paidAt = 0
+  const verifiedAt = ({ peer }: LiveEdge): number =>
+    reputation.of(peer).evidence.find(({ kind }) => kind === 'verified-data')?.at ?? 0
+  const checkedAt = (edge: LiveEdge): number => Math.max(auditedAt.get(edge.peer) ?? 0, verifiedAt(edge))
 
   const checkAnswer = async (edge: LiveEdge): Promise<void> => {
     if (await answers.run(edge)) reputation.observe(edge.peer, 'wrong-data')
   }
   const auditAccused = async (edge: LiveEdge): Promise<void> => {
     triedAt.set(edge.peer, realClock.now())
-    const [sample] = await Promise.all([sampler.of(edge), checkAnswer(edge)])
-    if (sample === undefined) return
+    const [root] = await Promise.all([sampler.of(edge), checkAnswer(edge)])
+    if (root === undefined) return
     await audit({
       edge,
-      sample,
+      root,
+      bytes: bytesPerAccusation,
       requests: requestsPerAccusation,
       concurrency: accusationConcurrency,
       isSigned: true,
@@ -68,10 +75,15 @@ export function startAudits(
   const auditNext = async (edges: readonly LiveEdge[]): Promise<void> => {
     const asked = edges[integerBelow(realRandom, edges.length)]
     await Promise.all(edges.filter(edge => edge === asked || answers.isDoubted(edge.peer)).map(checkAnswer))
-    const next = await sampler.any(({ peer }) => auditedAt.get(peer) ?? 0)
+    const next = realClock.now() < paidAt ? undefined : await sampler.any(checkedAt)
     if (next === undefined) return
-    auditedAt.set(next.edge.peer, realClock.now())
-    await audit({ ...next, requests: settings['content.auditRequests'], concurrency: 1, isSigned: false })
+    // Scores and payments need some evidence about each edge soon, and one large block takes minutes of the budget.
+    const isRootOnly = checkedAt(next.edge) === 0
+    auditedAt.set(next.edge.peer, dateOf(realClock.now()))
+    const bytesPerMs = settings['content.auditBytesPerS'] / 1000 / next.auditorsPerHolder
+    const limits = { requests: settings['content.auditRequests'], bytes: bytesPerMs * auditMs, isRootOnly }
+    const startedAt = realClock.now()
+    paidAt = startedAt + (await audit({ ...next, ...limits, concurrency: 1, isSigned: false })) / bytesPerMs
     const peers = new Set(edges.map(({ peer }) => peer))
     for (const times of [auditedAt, triedAt])
       for (const peer of times.keys()) if (!peers.has(peer)) times.delete(peer)

@@ -212,7 +212,7 @@ async function openEdge(
     chain: { rpc, addresses: addressesFile },
     content: {
       graceMs: number === referenceEdge ? referenceGraceMs : uploadGraceMs,
-      // Some edges lie here, so audits are those of a real network.
+      // Some edges lie here, and must be found within a test's time.
       auditRequests: 40,
     },
     store: { bytesMax: storeBytesMax, memoryBytesMax: Math.ceil(storeBytesMax / 16) },

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { pino } from 'pino'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
+import { realRandom } from '../../../base/io/secure-random.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { cidOf, formatCid, rawCodec } from '../../../content/dag/cid.ts'
@@ -91,6 +92,7 @@ test('an edge that signs wrong data loses its stake, and an honest one cannot be
     return files.at(-1)
   }
   const audit = createAuditor({
+    random: realRandom,
     meter: context.meter,
     gateway,
     rttMs: () => 1,
@@ -100,7 +102,7 @@ test('an edge that signs wrong data loses its stake, and an honest one cannot be
   })
   const statements = [undefined, 'nonsense', signAnything(block), signAnything(wrong)]
   for (statement of statements)
-    await audit({ edge, sample: { root: cid, cids: [cid] }, requests: 1, concurrency: 1, isSigned: true })
+    await audit({ edge, root: cid, bytes: 1e6, requests: 1, concurrency: 1, isSigned: true })
   assert.deepEqual(files.slice(0, 2), [undefined, undefined])
 
   const options = { rpc: chain.anvil.url, addresses: join(folder, 'addresses.json'), yes: true, json: true }
