@@ -10,6 +10,9 @@ const certificatesShown = 5
 
 export const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
 
+const droppedHint =
+  'Check that edge.address is the present public address of this machine, and that overlay.port is open for UDP and TCP.'
+
 const dataHint =
   'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
 
@@ -17,6 +20,7 @@ const dataHint =
 function checkNamed(
   { closedPorts = [], isExcluded, serving, address, chain, problems = [] }: EdgeStatus,
   isPrivate: boolean,
+  isLeftOut: boolean,
 ): CheckResult[] {
   const name = 'reachability'
   if (closedPorts.length > 0)
@@ -25,15 +29,20 @@ function checkNamed(
     return [
       failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint),
     ]
-  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
-  if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
+  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin' || kind === 'probes')) return []
+  if (serving.includes(address))
+    return [
+      isLeftOut
+        ? failed(name, 'the other edges do not name this edge in DNS', droppedHint)
+        : ok(name, 'DNS names this edge'),
+    ]
   if (chain.isOld) return []
   const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
   return [failed(name, 'DNS does not name this edge', hint)]
 }
 
-/** The status of a running edge, as the edge reports it. */
-export function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResult[] {
+/** Judges the status that a running edge reports. `isLeftOut` is what most other edges say about it. */
+export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut = false): CheckResult[] {
   const { problems = [] } = status
   const { healthy, height } = status.chain
   return [
@@ -48,7 +57,7 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResul
         printableText(one.hint),
       ),
     ),
-    ...checkNamed(status, isPrivate),
+    ...checkNamed(status, isPrivate, isLeftOut),
     ...checkStore(status),
     ...status.certificates.problems
       .slice(0, certificatesShown)

@@ -31,8 +31,10 @@ export interface RegistryAnswersOptions {
   readonly services?: SiteServices
   /** `near` is a gateway on this machine, for the addresses of all sites. */
   readonly isGateway?: boolean
-  /** Returns the live edges, the nearest first. It never waits. */
-  readonly near: () => readonly EdgeAddress[]
+  /** Returns the live edges, or those that DNS names for `site`, the nearest first. It never waits. */
+  readonly near: (site?: string) => readonly EdgeAddress[]
+  /** Resolves when `near` knows the edges of the site. */
+  readonly loadEdgesOf?: ((site: string) => Promise<void>) | undefined
   /** Resolves when edges were measured; called when `near` returns none. */
   readonly awaitEdges: () => Promise<void>
   readonly meter: Meter
@@ -61,8 +63,9 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
       ...(options.services && { service: options.services.service }),
     },
     edges: {
-      near: (_site, _client, countMax, hasIpv6) =>
-        near()
+      near: (site, _client, countMax, hasIpv6, admitted) =>
+        near(site)
+          .filter(({ ipv4 }) => ipv4 === undefined || (admitted?.has(ipv4) ?? true))
           .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
           .slice(0, countMax),
       servers: () =>
@@ -106,6 +109,8 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
       }
     }
     if (near().length === 0) await awaitEdges()
+    if (label !== undefined && siteTypes.has(type) && names.latest(label)?.site)
+      await options.loadEdgesOf?.(label)
     const answer = ask(siteTypes.has(type) ? respondSites : respond, name, type, source)
     return { ...answer, isProved }
   }

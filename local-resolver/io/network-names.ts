@@ -10,6 +10,7 @@ import type { Log } from '../../base/io/log.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { ResolverStatus } from '../../base/resolver-api.ts'
+import { askForShares } from '../../client/checks/named-edges.ts'
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -19,6 +20,7 @@ import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/h
 import { discoveryApi } from '../../services/discovery/api.ts'
 import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
 import { RegistryNames } from '../registry-names.ts'
+import { SiteEdges } from '../site-edges.ts'
 import type { SiteServices } from '../site-services.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
 import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
@@ -164,6 +166,7 @@ export async function openNetworkNames(
     opened = await zones
     await opened.load(label)
   }
+  const siteEdges = siteEdgesAmong(network.edges, () => near().map(({ edge }) => edge))
   const { answer } = createRegistryAnswers({
     services: loadedWhenAsked(site => readRegistrations(near(), site)),
     zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
@@ -172,9 +175,10 @@ export async function openNetworkNames(
     meter,
     awaitEdges: times.refresh,
     isGateway: sites !== undefined,
-    near: () =>
+    loadEdgesOf: gatewayOptions ? undefined : site => siteEdges.load(site),
+    near: (site = '') =>
       gatewayOptions === undefined
-        ? near().map(({ edge: { address, httpsPort } }) => addressed(address, httpsPort))
+        ? siteEdges.of(site).map(({ address, httpsPort }) => addressed(address, httpsPort))
         : [addressed(gatewayOptions.http.address, gatewayOptions.httpsPort())],
   })
   return {
@@ -182,6 +186,19 @@ export async function openNetworkNames(
     sites,
     status: () => statusOf(suffix, names, times),
   }
+}
+
+function siteEdgesAmong(
+  all: ResolverNetwork['edges'],
+  near: ResolverNetwork['edges'],
+): SiteEdges<MeasuredEdge> {
+  return new SiteEdges({
+    all,
+    near,
+    ask: site => askForShares(near(), site),
+    now: realClock.now,
+    random: realRandom,
+  })
 }
 
 function statusOf(

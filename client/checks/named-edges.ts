@@ -1,0 +1,73 @@
+// Asks several edges which edges DNS names. Most of them must agree, so no single edge decides about itself or another.
+
+import { isDeepStrictEqual } from 'node:util'
+import { type EdgeStatus, edgeApi, type WhyResponse } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+
+/** Part of its usual answers that each edge gets, by its address; 0 if DNS leaves it out. */
+export type Shares = ReadonlyMap<string, number>
+
+type Candidate = Pick<WhyResponse['candidates'][number], 'address' | 'reason' | 'share'>
+
+const askedMax = 7
+const timeoutMs = 1500
+/** Edges of release 0.4.0 state no share. With these reasons, they leave an edge out. */
+const earlierReasons = [
+  'not admitted by the owner',
+  'refused by its operator',
+  'cannot serve all of the site',
+  'excluded for its reputation',
+  'ports closed',
+  'not alive',
+]
+
+/** Asks the first of `edges` about a site. The result is empty if none knows it. */
+export async function askForShares(edges: readonly EdgeEndpoint[], name: string): Promise<Shares> {
+  const asked = edges.slice(0, askedMax)
+  const answers: (readonly Candidate[])[] = []
+  const decided = Promise.withResolvers<void>()
+  const ask = async (edge: EdgeEndpoint): Promise<void> => {
+    const answer = await callEdge(edge, edgeApi.why, { query: { name }, timeoutMs }).catch(withoutFault)
+    if (answer === undefined) return
+    answers.push(answer.candidates)
+    const shares = sharesIn(answer.candidates)
+    // The remaining answers could not change the result, so a slow edge delays nobody.
+    if (2 * answers.filter(other => isDeepStrictEqual(sharesIn(other), shares)).length > asked.length)
+      decided.resolve()
+  }
+  await Promise.race([decided.promise, Promise.all(asked.map(ask))])
+  return agreedShares(answers)
+}
+
+function sharesIn(candidates: readonly Candidate[]): Shares {
+  return new Map(
+    candidates.map(({ address, share, reason }) => [
+      address,
+      share ?? (earlierReasons.includes(reason) ? 0 : 1),
+    ]),
+  )
+}
+
+/** Takes the upper median of each edge that most answers list. Answers of large networks list only near edges. */
+export function agreedShares(answers: readonly (readonly Candidate[])[]): Shares {
+  const votes = answers.flatMap(candidates => [...sharesIn(candidates)])
+  const middle = Math.floor(answers.length / 2)
+  const shares = new Map<string, number>()
+  for (const [address, group] of Map.groupBy(votes, ([address]) => address)) {
+    const median = group.map(([, share]) => share).sort((a, b) => a - b)[middle]
+    if (median !== undefined) shares.set(address, median)
+  }
+  return shares
+}
+
+/** Whether most other edges leave this one out for all sites. An edge that they have dropped may not know it. */
+export function isLeftOut(
+  address: string,
+  statuses: readonly (Pick<EdgeStatus, 'address' | 'serving'> | undefined)[],
+): boolean {
+  const others = statuses.flatMap(status =>
+    status === undefined || status.address === address ? [] : status,
+  )
+  return 2 * others.filter(({ serving }) => !serving.includes(address)).length > others.length
+}

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { Fault } from '../../base/fault.ts'
+import type { Report } from '../reputation/port-observers.ts'
+import { FaultReports } from './fault-reports.ts'
+import { type Faults, noFaults } from './verdicts.ts'
+
+/** Edges `e10`, `e11`, … on a virtual clock. `sees` says what one edge gets from another. A closed port takes 4 s. */
+function createNetwork(count: number, earlier: readonly string[] = []) {
+  const members = Array.from({ length: count }, (_, i) => `e${10 + i}`)
+  const draw = { seed: '0x01', entrants: new Set(members) } as never
+  const timeouts = new Map<number, PromiseWithResolvers<void>>()
+  const edges = new Map<string, FaultReports>()
+  let now = 0
+  const network = {
+    sees: (_from: string, _to: string): Partial<Faults> => ({}),
+    records: new Map<string, Report[]>(),
+    probes: 0,
+    reports: 0,
+    edges,
+    async pass(seconds: number): Promise<void> {
+      for (let i = 0; i < seconds; i++) {
+        timeouts.get((now += 1000))?.resolve()
+        for (const edge of edges.values()) void edge.turn()
+        await setImmediate()
+      }
+    },
+    assertVerdicts(expected: Record<string, Partial<Faults>>): void {
+      const all = new Map(Object.entries(expected).map(([peer, some]) => [peer, { ...noFaults, ...some }]))
+      for (const edge of edges.values()) assert.deepEqual(edge.verdicts(), all)
+    },
+  }
+  const probe = async (from: string, to: string): Promise<Faults> => {
+    network.probes++
+    const faults = { ...noFaults, ...network.sees(from, to) }
+    if (!timeouts.has(now + 4000)) timeouts.set(now + 4000, Promise.withResolvers())
+    if (faults.closed.length > 0) await timeouts.get(now + 4000)!.promise
+    return faults
+  }
+  for (const self of members.filter(peer => !earlier.includes(peer))) {
+    const reports = new FaultReports({
+      self,
+      members: () => members,
+      draw: () => draw,
+      now: () => now,
+      recordedPorts: () => network.records,
+      proberOf: peer => ({
+        ports: () => probe(self, peer).then(({ closed, failing }) => ({ closed, failing })),
+        site: async label => ((await probe(self, peer)).sites.includes(label) ? 'failed' : 'passed'),
+        speed: async () => ((await probe(self, peer)).isSlow ? 'failed' : 'passed'),
+      }),
+      async send(peer, report) {
+        if (!edges.has(peer)) throw new Fault('net/unreachable', 'no such service')
+        network.reports++
+        edges.get(peer)!.receive(self, report)
+      },
+    })
+    edges.set(self, reports)
+  }
+  return network
+}
+
+const rows: [name: string, faults: Partial<Faults>, foundS: number, endedS: number][] = [
+  ['a firewall that drops packets', { closed: ['HTTP', 'HTTPS'] }, 28, 15],
+  ['a front with errors', { failing: ['HTTP'] }, 22, 10],
+  ['a stale site', { sites: ['shop'] }, 15, 10],
+  ['a slow link', { isSlow: true }, 55, 30],
+]
+for (const [name, faults, foundS, endedS] of rows)
+  test(`all edges know of ${name} within ${foundS} s, and of its end within ${endedS} s`, async () => {
+    for (const count of [3, 7, 20])
+      for (let beginS = 10; beginS < (count === 3 ? 20 : 11); beginS++) {
+        const network = createNetwork(count)
+        await network.pass(beginS + (count === 3 ? 10 : 0))
+        network.sees = (_, to) => (to === 'e11' ? faults : {})
+        for (const edge of network.edges.values()) edge.siteChanged('shop')
+        await network.pass(foundS)
+        network.assertVerdicts({ e11: faults })
+        network.sees = () => ({})
+        await network.pass(endedS)
+        network.assertVerdicts({})
+      }
+  })
+
+test('three of seven edges cannot push one out, even if they are all of its observers', async () => {
+  const network = createNetwork(7)
+  const liars = ['e11', 'e12', 'e13']
+  network.sees = from => (liars.includes(from) ? { closed: ['HTTP', 'HTTP'] } : {})
+  network.records.set(
+    'e10',
+    liars.map(publisher => ({ publisher, closed: ['HTTP'] })),
+  )
+  for (let i = 0; i < 100; i++) {
+    await network.pass(1)
+    for (const honest of ['e10', 'e14', 'e15', 'e16'])
+      assert.equal(network.edges.get(honest)!.verdicts().size, 0)
+  }
+  assert.ok(network.reports > 0)
+})
+
+test('short outages are not reported, and the probes of an edge do not grow with the network', async () => {
+  const network = createNetwork(30)
+  await network.pass(120)
+  assert.ok(network.probes / 30 <= 3 * 14, `${network.probes}`)
+  for (let i = 0; i < 10; i++) {
+    network.sees = () => ({ failing: ['HTTP'] })
+    await network.pass(7)
+    network.sees = () => ({})
+    await network.pass(4)
+  }
+  assert.equal(network.reports, 0)
+})
+
+test('among edges of release 0.4.0, a closed port counts once this edge has seen it too', async () => {
+  const network = createNetwork(7, ['e10', 'e11', 'e12', 'e13', 'e14', 'e15'])
+  network.records.set(
+    'e10',
+    ['e11', 'e12'].map(publisher => ({ publisher, closed: ['DNS'] })),
+  )
+  await network.pass(30)
+  network.assertVerdicts({})
+  network.sees = (_, to) => (to === 'e10' ? { closed: ['DNS'] } : {})
+  await network.pass(30)
+  network.assertVerdicts({ e10: { closed: ['DNS'] } })
+})
