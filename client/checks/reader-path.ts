@@ -221,7 +221,10 @@ export class ReaderPath {
     const call = { query: { name: site ? `${site}.${suffix}` : host }, timeoutMs: 2000 }
     const { candidates = [] } =
       (helper && (await callEdge(helper, edgeApi.why, call).catch(withoutFault))) ?? {}
-    const willing = candidates.filter(({ isChosen, reason }) => isChosen || namedElsewhere.includes(reason))
+    const willing = candidates.filter(
+      ({ isChosen, reason, share = 1 }) =>
+        isChosen || namedElsewhere.includes(reason) || (share > 0 && share < 1),
+    )
     const isRefused = willing.length === 0 && candidates.some(({ reason }) => reason.startsWith('refused'))
     if (isRefused && !needsPage) return []
     const answers = zone.hosts.get(host)!

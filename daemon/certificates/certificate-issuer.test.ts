@@ -30,3 +30,26 @@ test('a certificate is issued elsewhere only if an edge announces it and hands i
   assert.equal(await isIssued('other', `${'a'.repeat(43)}.${'b'.repeat(43)}`, true), false)
   assert.equal(await isIssued('stranger', '', true), false)
 })
+
+test('edges that DNS names order first, and the refusal of a stranger does not count for the others', async () => {
+  const host = 'shop.example.org'
+  const certificate = await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now())
+  for (const isPrivate of [false, true]) {
+    const asked: string[] = []
+    const issuer = new CertificateIssuer({
+      context: { folder: 'unused', settings: { 'domains.roots': '' } },
+      network: { follower: {}, overlay: { peer: 'self' } },
+      isPrivate,
+      edgesOf: () => [...'abcdefg'].map(peer => ({ peer })),
+      namedFor: () => [{ peer: 'c' }, { peer: 'f' }],
+      async requestFrom({ peer }: { peer: string }) {
+        if (asked.push(peer) === 1) throw new Fault('certificate/refused', 'the authority cannot be reached')
+        return utf8(JSON.stringify(certificate))
+      },
+    } as never)
+    issuer.account.adoptPause = async () => {}
+    const obtaining = issuer.obtain(host, undefined, assert.fail)
+    if (isPrivate) await assert.rejects(obtaining, { code: 'certificate/refused' })
+    else assert.deepEqual([(await obtaining)?.host, asked.sort()], [host, ['c', 'f']])
+  }
+})

@@ -14,6 +14,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
 import { checkRunning } from '../../../client/check-running-edge.ts'
+import { isLeftOut } from '../../../client/checks/named-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
@@ -71,7 +72,7 @@ export class MachineCheck {
       await this.#checkAddress(),
       ...(status === undefined
         ? await checkPorts(settings, others)
-        : checkRunning(status, isEdgeUrls(settings['chain.rpc']))),
+        : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
       ...(await this.#checkChain()),
@@ -79,6 +80,12 @@ export class MachineCheck {
       ...(await checkSandbox(settings, status)),
       await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
     ]
+  }
+
+  async #isLeftOut(address: string): Promise<boolean> {
+    const ask = (edge: EdgeEndpoint) =>
+      callEdge(edge, edgeApi.status, { timeoutMs: 2000 }).catch(() => undefined)
+    return isLeftOut(address, await Promise.all(this.#edge.others.slice(0, 7).map(ask)))
   }
 
   async #checkAddress(): Promise<CheckResult> {

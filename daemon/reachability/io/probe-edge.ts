@@ -25,12 +25,12 @@ export interface ProberOptions {
   readonly nextSite: () => string | undefined
   /** Returns the sequence number that the edge must have reached, or undefined if it need not serve the site. */
   readonly sequenceOf: (label: string) => number | undefined
-  readonly timeoutMs?: number
 }
 
 type PortState = 'open' | 'closed' | 'failing'
 type Reply = (HttpResponse & { readonly excessMs: number }) | 'closed' | 'failing'
 
+const timeoutMs = 4000
 /** The padding takes this long at about 650 kbit/s. */
 const slowMs = 400
 /** The request and two windows of TCP's slow start, with one round trip to spare. */
@@ -51,7 +51,6 @@ const client = createHttpClient({ connectionsMax: 1 })
 
 export class EdgeProber implements Prober {
   readonly #options: ProberOptions
-  readonly #timeoutMs: number
   /** A host that is no site and gets no certificate, so that a probe causes no order and moves no key. */
   readonly #neutralHost: string
   #hasRoute = false
@@ -59,7 +58,6 @@ export class EdgeProber implements Prober {
 
   constructor(options: ProberOptions) {
     this.#options = options
-    this.#timeoutMs = options.timeoutMs ?? 4000
     this.#neutralHost = `probe.ns.${options.suffix}`
   }
 
@@ -67,8 +65,8 @@ export class EdgeProber implements Prober {
     const { address, dnsPort, httpPort, browserPorts } = this.#options.target()
     const label = this.#options.nextSite()
     const [hasDns, hasApi, page, tls] = await Promise.all([
-      dnsPort === 0 || reachesDns(address, dnsPort, this.#timeoutMs),
-      httpPort === browserPorts.http || reachesTcp(address, httpPort, this.#timeoutMs),
+      dnsPort === 0 || reachesDns(address, dnsPort, timeoutMs),
+      httpPort === browserPorts.http || reachesTcp(address, httpPort, timeoutMs),
       this.#page(label),
       this.#tls(),
     ])
@@ -96,7 +94,7 @@ export class EdgeProber implements Prober {
     clearInterval(timer)
     tick()
     if (reply === 'closed') return 'unclear'
-    const excessMs = reply === 'failing' ? this.#timeoutMs : reply.excessMs
+    const excessMs = reply === 'failing' ? timeoutMs : reply.excessMs
     if (excessMs <= slowMs) return 'passed'
     return lateMs < busyMs || excessMs - lateMs > slowMs ? 'failed' : 'unclear'
   }
@@ -148,7 +146,7 @@ export class EdgeProber implements Prober {
   async #tls(): Promise<PortState> {
     const { address, browserPorts } = this.#options.target()
     if (browserPorts.https === 0) return 'open'
-    const socket = await connected(address, browserPorts.https, this.#timeoutMs)
+    const socket = await connected(address, browserPorts.https)
     if (socket === undefined) return 'closed'
     // The default key share is over a kilobyte larger.
     const options = {
@@ -168,7 +166,7 @@ export class EdgeProber implements Prober {
 
   async #get(host: string, path: string, port = this.#options.target().browserPorts.http): Promise<Reply> {
     const startedAt = realClock.now()
-    const socket = await connected(this.#options.target().address, port, this.#timeoutMs)
+    const socket = await connected(this.#options.target().address, port)
     if (socket === undefined) return 'closed'
     const rttMs = realClock.now() - startedAt
     return this.#request(socket, host, path).then(
@@ -178,7 +176,7 @@ export class EdgeProber implements Prober {
   }
 
   #request(stream: Socket, host: string, path: string): Promise<HttpResponse> {
-    const limits = { bytesMax: 2 * probePaddingBytes, totalMs: this.#timeoutMs }
+    const limits = { bytesMax: 2 * probePaddingBytes, totalMs: timeoutMs }
     const headers = { host: host.includes(':') ? `[${host}]` : host }
     return client
       .request(`http://probe${path}`, { stream, headers, ...limits })
@@ -199,7 +197,7 @@ function versionIn({ status, body }: HttpResponse): v.InferOutput<typeof version
   return status === 200 && parsed.success ? parsed.output : undefined
 }
 
-function connected(host: string, port: number, timeoutMs: number): Promise<Socket | undefined> {
+function connected(host: string, port: number): Promise<Socket | undefined> {
   return new Promise(resolve => {
     const socket = connect({ host, port, timeout: timeoutMs })
     socket.on('connect', () => resolve(socket.setTimeout(0)))

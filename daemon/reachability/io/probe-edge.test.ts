@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { EdgeProber } from './probe-edge.ts'
+
+async function portOf(t: TestContext, server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  return (server.address() as AddressInfo).port
+}
+
+const answer =
+  (
+    status: number,
+    body: unknown,
+    headers: Record<string, string> = { 'x-inxt-edge': 'edge' },
+  ): RequestListener =>
+  (_, response) =>
+    response.writeHead(status, headers).end(JSON.stringify(body))
+const current = answer(200, { state: 'served', sequence: 7 })
+const badGateway = answer(502, 'Bad Gateway', {})
+
+/** The registered port answers as `edge`, and the port of browsers as `front`. */
+async function probe(t: TestContext, front: RequestListener, edge = current, https = 0): Promise<string> {
+  const [httpPort, http] = [await portOf(t, createServer(edge)), await portOf(t, createServer(front))]
+  const { closed, failing, failedSite } = await new EdgeProber({
+    suffix: 'inxt',
+    target: () => ({ address: '127.0.0.1', dnsPort: 0, httpPort, browserPorts: { http, https } }),
+    nextSite: () => 'shop',
+    sequenceOf: () => 7,
+  }).ports()
+  return [...closed.map(port => `closed ${port}`), ...failing, failedSite].join('')
+}
+
+test('a probe tells the failure of an edge from that of one site', async t => {
+  const rows: [RequestListener, string][] = [
+    [current, ''],
+    [answer(200, { state: 'served', sequence: 8 }), ''],
+    [answer(429, ''), ''],
+    [answer(308, '', { location: 'https://shop.inxt/' }), ''],
+    [answer(200, { state: 'served', sequence: 6 }), 'shop'],
+    [answer(200, { state: 'unreadable', sequence: 7 }), 'shop'],
+    [
+      (request, response) => (request.headers.host === 'shop.inxt' ? badGateway : current)(request, response),
+      'shop',
+    ],
+    [badGateway, 'HTTP'],
+    [answer(200, 'Welcome to a web server', {}), 'HTTP'],
+    [answer(200, 'x'.repeat(1e6), {}), 'HTTP'],
+    [request => request.destroy(), 'HTTP'],
+  ]
+  for (const [i, [front, expected]] of rows.entries())
+    assert.equal(await probe(t, front), expected, `row ${i}`)
+})
+
+test('an edge of release 0.4.0 is asked for a receipt, and gets no request for a site', async t => {
+  const hosts = new Set<string | undefined>()
+  const earlier: RequestListener = (request, response) => {
+    hosts.add(request.headers.host)
+    answer(request.url === '/inxt/receipts/shop' ? 200 : 404, { sequence: 6 })(request, response)
+  }
+  assert.equal(await probe(t, earlier, earlier), 'shop')
+  assert.deepEqual([...hosts], ['127.0.0.1'])
+})
+
+test('the port of HTTPS must speak TLS', async t => {
+  const unrecognizedName = Buffer.of(21, 3, 3, 0, 2, 2, 112)
+  for (const [reply, expected] of [
+    [unrecognizedName, ''],
+    ['', 'HTTPS'],
+    ['HTTP/1.1 502 Bad Gateway\r\n\r\n', 'HTTPS'],
+  ] as const) {
+    const server = createTcpServer(socket =>
+      socket.on('error', () => {}).once('data', () => socket.end(reply)),
+    )
+    assert.equal(await probe(t, current, current, await portOf(t, server)), expected)
+  }
+})

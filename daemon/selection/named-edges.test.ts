@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { noFaults } from '../../overlay/health/verdicts.ts'
+import { Withdrawals } from '../../overlay/health/withdrawals.ts'
+import { parseEdgePolicy } from '../../resolver/selection/edge-policy.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import { scoreWith, standingsOf } from '../reputation/edge-scores.ts'
+import { policyFilter } from './admitted-edges.ts'
+import { NamedEdges } from './named-edges.ts'
+import { regionCount } from './rank-edges.ts'
+
+const edges = [...'abc'].map(peer => ({ peer, address: peer, ipv6: peer === 'a' ? '::1' : '' }) as LiveEdge)
+const countries = new Map(Object.entries({ a: 'DE', b: 'US', c: 'US' }))
+const letters = (some: readonly LiveEdge[]): string => some.map(({ peer }) => peer).join('')
+
+/** Each text but `policy` lists edges by their letters. */
+type Situation = Partial<
+  Record<'broken' | 'stale' | 'slow' | 'unpaid' | 'denied' | 'signed' | 'policy', string>
+>
+
+function open({ broken, stale, slow, unpaid, denied, policy }: Situation): NamedEdges {
+  const sites = (text: string | undefined, peer: string): string[] => (text?.includes(peer) ? ['shop'] : [])
+  const withdrawals = new Withdrawals()
+  const healthy = { hasWrongClock: false, hasFullDisk: false, deniedRoots: [] }
+  for (const { peer } of edges)
+    withdrawals.set(peer, {
+      ...healthy,
+      deniedSites: sites(denied, peer),
+      incompleteSites: sites(unpaid, peer),
+    })
+  const verdicts = new Map(
+    edges.map(({ peer }) => [
+      peer,
+      { ...noFaults, sites: sites(stale, peer), isSlow: slow?.includes(peer) === true },
+    ]),
+  )
+  const standings = standingsOf([...'abc'], verdicts, peer => scoreWith(0.95, verdicts.get(peer)!))
+  const live = edges.filter(({ peer }) => !broken?.includes(peer))
+  const rules = policy === undefined ? undefined : parseEdgePolicy(policy)
+  return new NamedEdges({
+    liveEdges: () => live,
+    members: () => edges,
+    registered: () => edges,
+    withdrawals,
+    standings: () => standings,
+    policyOf: label => (label === 'shop' ? rules : undefined),
+    admission: policyFilter(() => countries),
+  })
+}
+
+test('a site gets the working edges that its owner admits, and never loses the last one to a verdict', () => {
+  const rows: [Situation, string][] = [
+    [{}, 'abc'],
+    [{ stale: 'a', unpaid: 'b' }, 'c'],
+    [{ stale: 'abc' }, 'abc'],
+    [{ stale: 'a', unpaid: 'bc' }, 'a'],
+    [{ unpaid: 'abc' }, 'abc'],
+    [{ denied: 'abc' }, ''],
+    [{ stale: 'a', policy: 'prefer DE' }, 'bc'],
+    [{ stale: 'a', policy: 'allow DE' }, 'a'],
+    [{ broken: 'a', policy: 'allow DE' }, 'a'],
+    [{ policy: 'allow FR' }, ''],
+    [{ broken: 'a', signed: 'ab' }, 'b'],
+    [{ broken: 'a', signed: 'a' }, 'a'],
+  ]
+  for (const [situation, expected] of rows) {
+    const named = open(situation)
+    const only = situation.signed === undefined ? undefined : new Set(situation.signed)
+    assert.equal(letters(named.of('shop', only)), expected, JSON.stringify(situation))
+    assert.equal(named.of('shop', only), named.of('shop', only), 'the list is made once')
+    assert.equal(letters(named.of('other')), situation.broken ? 'bc' : 'abc')
+  }
+})
+
+test('a slow edge is in a fifth of the answers, unless no better one can replace it', () => {
+  const rows: [Situation, hasIpv6: boolean, share: number][] = [
+    [{ slow: 'a' }, false, 0.2],
+    [{ slow: 'a' }, true, 1],
+    [{ slow: 'abc' }, false, 1],
+    [{ slow: 'a', policy: 'allow DE' }, false, 1],
+  ]
+  for (const [situation, hasIpv6, share] of rows) {
+    const named = open(situation)
+    const answers = Array.from({ length: 1000 }, () => letters(named.forAnswer('shop', undefined, hasIpv6)))
+    assert.equal(Math.round(answers.filter(text => text.includes('a')).length / 20) / 50, share)
+  }
+})
+
+test('a client without a location gets the edges of one region, and at least two', () => {
+  const count = (...rtts: number[]): number => regionCount([edges], peer => rtts['abc'.indexOf(peer)])
+  assert.deepEqual([count(0, 9, 100), count(0, 100, 100), count(0, 9, 30), count(0)], [2, 2, 3, 3])
+})
