@@ -78,7 +78,8 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     every(intervalMs, what, task) {
       stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))
     },
-    openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
+    openStateFile: (name, codec) =>
+      openStateFile(join(folder, name), { ...codec, damage: context.damage }, log),
     registry: network.follower.registry,
     team: network.team,
     sites: registeredSites(network),

@@ -2,6 +2,7 @@
 // opened.
 
 import { Fault } from '../base/fault.ts'
+import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
 import { isIpAddress } from '../base/ip-address.ts'
 import type { LimitMonitor } from '../base/limits/limit-monitor.ts'
@@ -22,8 +23,13 @@ export interface EdgeContext {
   readonly stack: AsyncDisposableStack
 }
 
+/** Context of the parts that store irreplaceable data. */
+export interface StorageContext extends EdgeContext {
+  readonly damage: DamagedFiles
+}
+
 /** The parts that work for the visitors or the owners of sites also report usage. */
-export interface ServiceContext extends EdgeContext {
+export interface ServiceContext extends StorageContext {
   readonly limits: LimitMonitor
   readonly usage: UsageStore
   /** It has a file of its own, so that the paths of visitors never displace what is billed. */

@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test'
 import * as v from 'valibot'
 import { silentLog } from '../base/io/log.ts'
 import { type Labelled, StatementTable } from '../services/statement-table.ts'
+import { openDamagedFiles } from './health/watch-damage.ts'
 import { tableFiles } from './open-statements.ts'
 
 /** The first letter of a statement is its subject. */
@@ -17,7 +18,8 @@ async function setUp(t: TestContext) {
     await rm(folder, { recursive: true })
   })
   const open = async () => {
-    const files = tableFiles({ folder, log: silentLog, stack })
+    const damage = await openDamagedFiles({ folder, log: silentLog })
+    const files = tableFiles({ folder, damage, log: silentLog, stack })
     const table = new StatementTable({ files, isRegistered: label => label !== 'expired', bytesMax: 40_000 })
     const statements = await table.open<string>({
       name: 'words',

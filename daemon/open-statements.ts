@@ -2,17 +2,15 @@
 
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
-import { fileLimits, readJson } from '../base/io/file.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { realRandom } from '../base/io/secure-random.ts'
-import { openStateFile } from '../base/io/state-file.ts'
+import { openStateFile, readState } from '../base/io/state-file.ts'
 import { runInSlices } from '../base/io/yield.ts'
 import { openJsonRequests } from '../overlay/io/json-requests.ts'
 import { StatementExchange, statementMessages, tickMs } from '../services/statement-exchange.ts'
 import { StatementTable, type TableFiles } from '../services/statement-table.ts'
-import type { EdgeContext } from './edge-context.ts'
+import type { StorageContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
 
 export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
@@ -26,30 +24,28 @@ export function tableFiles({
   folder,
   log,
   stack,
-}: Pick<EdgeContext, 'folder' | 'log' | 'stack'>): TableFiles {
+  damage,
+}: Pick<StorageContext, 'damage' | 'folder' | 'log' | 'stack'>): TableFiles {
   return {
     async open(name, codec) {
       // The URL of a webhook is a secret.
-      const file = await openStateFile(join(folder, name), { ...codec, mode: 0o600 }, log)
+      const file = await openStateFile(join(folder, name), { ...codec, damage, mode: 0o600 }, log)
       stack.defer(() => file.close())
       return file
     },
-    read: name =>
-      readJson(join(folder, name), fileLimits.large).catch(error => {
-        if (!isFault(error)) throw error
-        log.warn({ file: join(folder, name) }, 'the saved state cannot be used')
-      }),
+    read: name => readState(join(folder, name), json => json, damage),
     // A file that stays is migrated again, which changes nothing.
     remove: name => rm(join(folder, name)).catch(() => {}),
   }
 }
 
 /** Call it long before the HTTP port opens. Until then, other edges take this one for a release without the table. */
-export function openStatements(context: EdgeContext, network: Network, isPrivate: boolean): StatementPart {
+export function openStatements(context: StorageContext, network: Network, isPrivate: boolean): StatementPart {
   const { log, stack } = context
   const onBug = (err: unknown): void => log.error({ err }, 'exchanging statements failed because of a bug')
   const table = new StatementTable({
     files: tableFiles(context),
+    damage: context.damage,
     isRegistered: label => network.name(label) !== undefined,
   })
   const exchange: StatementExchange = new StatementExchange({

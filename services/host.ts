@@ -6,6 +6,7 @@
 
 import type { CID } from 'multiformats/cid'
 import type { Clock } from '../base/io/clock.ts'
+import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import type { LimitReports } from '../base/limits/limit-monitor.ts'
@@ -55,6 +56,8 @@ export interface BaseHost {
   readonly isPrivateNetwork: boolean
   /** The edge stores its state in this folder. */
   readonly folder: string
+  /** Damaged files of the folder. A service refuses what depends on them. */
+  readonly damage: DamagedFiles
   /** Behind address translation, the announced addresses differ from those at which the edge listens. */
   readonly addresses: { readonly announced: readonly string[]; readonly listening: readonly string[] }
   readonly log: Log

@@ -66,6 +66,10 @@ export const statementMessages = {
     digests: v.optional(upTo(id, bucketCount)),
     ids: v.optional(v.array(id)),
     rows: v.optional(rows),
+    /** Kinds of which the edge may have lost statements. */
+    damaged: v.optional(upTo(word, batchMax)),
+    /** The edge has not opened all its kinds yet. */
+    isStarting: v.optional(v.boolean()),
   }),
   bytesMax: batchMax * (statementBytesMax + 1024),
 }
@@ -114,6 +118,7 @@ export class StatementExchange {
   /** This edge has compared with these members since they appeared. */
   #met = new Set<string>()
   #roundAt = 0
+  #isStarting = true
 
   constructor(options: ExchangeOptions) {
     this.#options = options
@@ -133,8 +138,14 @@ export class StatementExchange {
     const sent = (found: readonly (Row | undefined)[]): Sent[] =>
       found.flatMap(row => (row ? [[row.kind, row.label, row.statement] as const] : [])).slice(0, batchMax)
     switch (request.ask) {
-      case 'compare':
-        return request.digest === table.index.digest() ? {} : { digests: table.index.digests() }
+      case 'compare': {
+        const damaged = table.damagedKinds()
+        return {
+          ...(request.digest !== table.index.digest() && { digests: table.index.digests() }),
+          ...(damaged.length > 0 && { damaged }),
+          ...(this.#isStarting && { isStarting: true }),
+        }
+      }
       case 'list':
         return { ids: request.buckets.flatMap(one => table.index.idsIn(one)) }
       case 'give':
@@ -158,6 +169,7 @@ export class StatementExchange {
   /** Call it every `tickMs`, once all kinds are open. */
   async tick(): Promise<void> {
     const { clock, random } = this.#options
+    this.#isStarting = false
     const others = this.#others()
     const appeared = others.filter(({ peer }) => !this.#met.has(peer))
     this.#met = new Set(others.map(({ peer }) => peer))
@@ -168,12 +180,18 @@ export class StatementExchange {
   }
 
   async #compare(edge: Peer): Promise<void> {
-    const { table, ask, clock } = this.#options
+    const { table, ask } = this.#options
     const answer = await orEarlier(ask(edge.peer, { ask: 'compare', digest: table.index.digest() }))
     if (answer === undefined) return this.#readAllOfEarlier(edge)
-    if (answer.digests === undefined) return
+    const isWhole = answer.digests === undefined || (await this.#takeMissing(edge, answer.digests))
+    if (isWhole && !answer.isStarting) await table.caughtUp(answer.damaged ?? [])
+  }
+
+  /** Returns false if the time ran out. */
+  async #takeMissing(edge: Peer, digests: readonly string[]): Promise<boolean> {
+    const { table, ask, clock } = this.#options
     const endsAt = clock.now() + comparisonMsMax
-    const differing = table.index.digests().flatMap((own, i) => (own === answer.digests![i] ? [] : i))
+    const differing = table.index.digests().flatMap((own, i) => (own === digests[i] ? [] : i))
     const isWanted = (one: string): boolean =>
       table.index.get(one) === undefined && (this.#refused.get(one)?.until ?? 0) <= clock.now()
     for (const buckets of batches(differing, bucketsListed)) {
@@ -182,9 +200,10 @@ export class StatementExchange {
         const { rows: given = [] } = await ask(edge.peer, { ask: 'give', ids })
         await this.#addAll(given)
         for (const one of ids) this.#remember(one)
-        if (clock.now() > endsAt) return
+        if (clock.now() > endsAt) return false
       }
     }
+    return true
   }
 
   #remember(given: string): void {

@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { Fault } from '../base/fault.ts'
+import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import { parse } from '../base/schema.ts'
 
@@ -40,6 +41,8 @@ export interface Statements<S> {
   delete(label: string, statement: S): void
   /** Resolves when the added statements are on the disk. Faults: store/full, state/unwritten. */
   saved(): Promise<void>
+  /** Throws Fault net/unreachable while the file of this kind is damaged. `add` does so too. */
+  requireIntact(): void
 }
 
 export interface Row {
@@ -60,6 +63,7 @@ export interface TableFiles {
 
 export interface TableOptions {
   readonly files: TableFiles
+  readonly damage?: DamagedFiles
   readonly isRegistered: (label: string) => boolean
   /** Each kind may have this size. Names with a few statements may together use as much again. */
   readonly bytesMax?: number
@@ -72,6 +76,7 @@ const kindBytesMax = 64 * 1024 * 1024
 const shareBytes = 8 * 1024
 const savedFile = v.object({ version: v.literal(1), statements: v.array(v.tuple([v.string(), v.unknown()])) })
 
+const fileOf = (kind: string): string => `statements/${kind}.json`
 const digestOf = (text: string): string => hash('sha256', text).slice(0, 24)
 const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16)
 
@@ -128,7 +133,7 @@ class KindRows<S> implements Statements<S> {
   async restore(): Promise<void> {
     const { files } = this.#options
     const { name, released } = this.#kind
-    const file = await files.open<Labelled<unknown>>(`statements/${name}.json`, {
+    const file = await files.open<Labelled<unknown>>(fileOf(name), {
       parse: json => (v.is(savedFile, json) ? json.statements : undefined),
       text: () => `{"version":1,"statements":[${this.#rows().map(({ text }) => text)}]}`,
     })
@@ -164,7 +169,17 @@ class KindRows<S> implements Statements<S> {
     return [...this.#names.keys()]
   }
 
+  requireIntact(): void {
+    const { name } = this.#kind
+    this.#options.damage?.requireIntact(fileOf(name), `the list of ${name}`)
+  }
+
   add(label: string, json: unknown, isVouched = false): Verdict {
+    this.requireIntact()
+    return this.addFromEdge(label, json, isVouched)
+  }
+
+  addFromEdge(label: string, json: unknown, isVouched: boolean): Verdict {
     const kind = this.#kind
     const statement = parse(kind.schema, json, 'bytes/malformed', 'the statement') as S
     const row = rowOf(kind.name, label, statement)
@@ -233,7 +248,7 @@ export class StatementTable {
   readonly #index = new RowIndex()
   readonly index: Omit<RowIndex, 'set'> = this.#index
   readonly #options: TableOptions
-  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'add' | 'rowsOf' | 'prune'>>()
+  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune'>>()
 
   constructor(options: TableOptions) {
     this.#options = options
@@ -251,7 +266,21 @@ export class StatementTable {
     const rows = this.#kinds.get(kind)
     if (rows === undefined)
       throw new Fault('bytes/malformed', 'this edge does not know the kind of statement')
-    return rows.add(label, statement, isVouched)
+    return rows.addFromEdge(label, statement, isVouched)
+  }
+
+  damagedKinds(): string[] {
+    return [...this.#kinds.keys()].filter(kind => this.#options.damage?.has(fileOf(kind)))
+  }
+
+  /** Call it when this table has what another edge has, whose files are intact but for `damagedThere`. */
+  async caughtUp(damagedThere: readonly string[]): Promise<void> {
+    const { damage } = this.#options
+    for (const [kind, rows] of this.#kinds) {
+      if (damagedThere.includes(kind) || !damage?.list(fileOf(kind)).some(one => one.hadPeers)) continue
+      await rows.saved()
+      damage.resolve(fileOf(kind))
+    }
   }
 
   rowsOf(kind: string, label: string): Row[] {

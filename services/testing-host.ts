@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { toHex } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
+import { DamagedFiles } from '../base/io/damaged-files.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { silentLog } from '../base/io/log.ts'
 import { noLimitReports } from '../base/limits/limit-monitor.ts'
@@ -112,6 +113,12 @@ export class TestNetwork {
       settings: { ...settingsFrom([]), ...options.settings },
       ...(folder !== undefined && { folder }),
       ...(usage && { usage }),
+      damage:
+        folder === undefined
+          ? DamagedFiles.ofCaches(silentLog)
+          : Object.assign(new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(), {
+              hasPeers: () => this.#registered.size > 1,
+            }),
       onReload() {},
       beforeLeaving() {},
       networkId: 'test',

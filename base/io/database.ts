@@ -1,13 +1,14 @@
 // SQLite files, in Node's built-in SQLite. Decision 0011 explains the choice.
 //
-// A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file. A
-// file that is not a valid database is moved aside and replaced by a new one.
+// A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file.
+// A damaged file is set aside (damaged-files.ts), and replaced by a new one.
 
-import { rename, rm, stat } from 'node:fs/promises'
+import { open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { Fault } from '../fault.ts'
-import { makeFolder } from './file.ts'
+import { Fault, isFault } from '../fault.ts'
+import { type DamagedFiles, keepAside } from './damaged-files.ts'
+import { makeFolder, syncFolder, unlessMissing } from './file.ts'
 
 export interface DatabaseOptions {
   readonly path: string
@@ -22,8 +23,12 @@ export interface DatabaseOptions {
    * data that nobody was promised, or that can be rebuilt.
    */
   readonly mayLoseLatest?: boolean
-  /** It is called when a damaged file has been moved aside. */
-  readonly onBroken: (event: { what: string; movedTo: string }) => void
+  /** Policy of the data folder. Without it, the file is rebuildable. */
+  readonly damage?: DamagedFiles | undefined
+  /** Called when a file without `damage` has been set aside. */
+  readonly onBroken?: ((event: { what: string; movedTo: string }) => void) | undefined
+  /** The caller verifies the rows and salvages them, so opening reads only the schema. */
+  readonly isVerifiedLater?: boolean
 }
 
 const pageBytes = 4096
@@ -55,26 +60,87 @@ const environmental: ReadonlySet<number> = new Set(Object.values(codes))
 
 /** Throws `state/locked` if another process uses the file, `config/unreadable` if the file cannot be used. */
 export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSync> {
-  const { path, onBroken } = options
+  const { path, damage, onBroken } = options
+  const attempt = async (): Promise<DatabaseSync> => {
+    if (damage !== undefined && damage.classOf(path) !== 'rebuildable') {
+      if (!(await requireHeaders(path))) await create(options)
+    }
+    return openWhole(options)
+  }
   try {
     await makeFolder(dirname(path))
     try {
-      return openWhole(options)
+      return await attempt()
     } catch (error) {
-      if (codeOf(error) !== codes.corrupt && codeOf(error) !== codes.notDatabase) throw error
-      const movedTo = `${path}.broken`
-      await rename(path, movedTo)
-      await rm(`${path}-wal`, { force: true })
-      onBroken({ what: reason(error), movedTo })
-      return openWhole(options)
+      if (!isDamage(error)) throw error
+      if (damage === undefined) {
+        const movedTo = keepAside(path, false)
+        onBroken?.({ what: reason(error), movedTo })
+      } else await damage.setAside(path, reason(error))
+      return await attempt()
     }
   } catch (cause) {
+    if (isFault(cause)) throw cause
     if (codeOf(cause) === codes.busy) throw new Fault('state/locked', `${path} is in use`, { cause })
     throw new Fault('config/unreadable', `${path}: ${reason(cause)}`, { cause })
   }
 }
 
-function openWhole({ path, bytesMax, schema, isShared, mayLoseLatest }: DatabaseOptions): DatabaseSync {
+/**
+ * SQLite takes an empty file for a new database, and ignores a log with a wrong header. Neither results from a power
+ * cut: `create` renames a whole file, and SQLite flushes that header before the first frame. Returns false for a
+ * missing file. Throws `DatabaseDamage`.
+ */
+export async function requireHeaders(path: string): Promise<boolean> {
+  const size = (await stat(path).catch(unlessMissing))?.size
+  if (size === undefined) return false
+  if (size < pageBytes) throw new DatabaseDamage(size === 0 ? 'it is empty' : 'it is cut off')
+  await using log = await open(`${path}-wal`).catch(unlessMissing)
+  const start = await log?.read(Buffer.alloc(pageBytes), 0, pageBytes, 0)
+  if (start?.bytesRead === pageBytes && !isLogHeader(start.buffer))
+    throw new DatabaseDamage('its write-ahead log has no valid header')
+  return true
+}
+
+/** See sqlite.org/fileformat.html#checksum_algorithm. */
+function isLogHeader(header: Buffer): boolean {
+  const magic = header.readUInt32BE(0)
+  const word = (at: number): number => (magic & 1 ? header.readUInt32BE(at) : header.readUInt32LE(at))
+  let [a, b] = [0, 0]
+  for (let at = 0; at < 24; at += 8) {
+    a = (a + word(at) + b) >>> 0
+    b = (b + word(at + 4) + a) >>> 0
+  }
+  return (magic | 1) === 0x377f0683 && a === header.readUInt32BE(24) && b === header.readUInt32BE(28)
+}
+
+async function create(options: DatabaseOptions): Promise<void> {
+  const draft = await clearDraft(options.path)
+  openWhole({ ...options, path: draft }).close()
+  await placeDraft(options.path)
+}
+
+/** Returns the path at which a replacement of a database is built. */
+export async function clearDraft(path: string): Promise<string> {
+  for (const end of ['', '-wal']) await rm(`${path}.half${end}`, { force: true })
+  return `${path}.half`
+}
+
+/** The draft must be closed. */
+export async function placeDraft(path: string): Promise<void> {
+  await rm(`${path}-wal`, { force: true })
+  await rename(`${path}.half`, path)
+  await syncFolder(dirname(path))
+}
+
+/** Reads the whole file. Throws an error for which `isDamage` holds. */
+export function checkStructure(database: DatabaseSync): void {
+  const result = database.prepare('PRAGMA quick_check(1)').get()?.['quick_check']
+  if (result !== 'ok') throw new DatabaseDamage(`${result}`.split('\n').at(-1))
+}
+
+function openWhole(options: DatabaseOptions): DatabaseSync {
+  const { path, bytesMax, schema, isShared, mayLoseLatest, isVerifiedLater } = options
   const database = new DatabaseSync(path, { timeout: isShared ? sharedWaitMs : 0 })
   try {
     // An exclusive lock needs no shared-memory file, and a second process fails immediately.
@@ -87,8 +153,7 @@ function openWhole({ path, bytesMax, schema, isShared, mayLoseLatest }: Database
       PRAGMA max_page_count = ${Math.ceil(bytesMax / pageBytes)};
       PRAGMA journal_size_limit = ${2 * checkpointPages * pageBytes};
       ${schema}`)
-    const check = database.prepare('PRAGMA quick_check(1)').get()
-    if (check?.['quick_check'] !== 'ok') throw new Damage(String(check?.['quick_check']))
+    if (!isVerifiedLater) checkStructure(database)
     if (path !== ':memory:') followPauses(database, path)
     return database
   } catch (error) {
@@ -134,8 +199,12 @@ export function isFull(error: unknown): boolean {
   return codeOf(error) === codes.full
 }
 
-/** Damage found by SQLite's own check. */
-class Damage extends Error {
+export function isDamage(error: unknown): error is Error {
+  return codeOf(error) === codes.corrupt || codeOf(error) === codes.notDatabase
+}
+
+/** Damage found by a check. */
+export class DatabaseDamage extends Error {
   readonly errcode = codes.corrupt
 }
 

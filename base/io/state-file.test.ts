@@ -30,16 +30,3 @@ test('a change is confirmed only when it is written, also after a failed write',
   assert.equal(await readFile(join(parent, 'state.json'), 'utf8'), '2')
   await file.close()
 })
-
-test('an unusable file counts as empty, unless it is essential', async () => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-state-'))
-  const [path, log] = [join(folder.path, 'state.json'), { warn() {} } as unknown as Log]
-  const parse = (json: unknown) => (Array.isArray(json) ? json : undefined)
-  const open = (isEssential: boolean) => openStateFile(path, { parse, text: () => '[]', isEssential }, log)
-  assert.deepEqual((await open(true)).restored, [])
-  for (const text of ['[1', '{}']) {
-    await writeFile(path, text)
-    assert.deepEqual((await open(false)).restored, [])
-    await assert.rejects(open(true), { code: 'state/broken' })
-  }
-})

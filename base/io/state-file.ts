@@ -1,13 +1,14 @@
-// A file with the state that an edge served last, so that it answers from that state at once after a start. If the
-// file is unusable, the edge starts without it and finds the state again, unless the file is essential.
+// A JSON file with state that an edge keeps in memory. It has a checksum, and damaged-files.ts handles its damage.
 //
 // Only one write runs at a time. Changes during a write cause one more write, and a failed write is repeated.
 
-import { rename } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { parseChecksummed, withChecksum } from '../checksummed-json.ts'
 import { batchRuns } from '../concurrency/batched-runs.ts'
-import { Fault, isFault } from '../fault.ts'
+import { Fault, isFault, withoutFault } from '../fault.ts'
 import { realClock } from './clock.ts'
-import { fileLimits, readJson, writeWhole } from './file.ts'
+import { DamagedFiles } from './damaged-files.ts'
+import { errorCodeOf, fileLimits, readOptionalText, writeWhole } from './file.ts'
 import type { Log } from './log.ts'
 
 /** Maximum age of the file when only times have changed. */
@@ -37,22 +38,21 @@ export interface StateCodec<T> {
   text(): string
   /** Without it, the umask of the process decides. */
   readonly mode?: number
-  /** Nothing else has this state. An unusable file is then a Fault: state/broken, config/unreadable. */
-  readonly isEssential?: boolean
+  /** Policy of the data folder. Without it, the file is rebuildable. */
+  readonly damage?: DamagedFiles
 }
 
-export async function openStateFile<T>(
-  file: string,
-  { parse, text, mode, isEssential }: StateCodec<T>,
-  log: Log,
-): Promise<StateFile<T>> {
-  const json = await readJson(file, fileLimits.large).catch(error => {
-    if (isEssential || !isFault(error)) throw error
-    return 'broken'
+export const mirrorOf = (file: string): string => `${file}.mirror`
+
+/** Faults for an irreplaceable file: config/unreadable, state/unwritten, store/full. */
+export async function openStateFile<T>(path: string, codec: StateCodec<T>, log: Log): Promise<StateFile<T>> {
+  const { parse, text, mode, damage = DamagedFiles.ofCaches(log) } = codec
+  const file = resolve(path)
+  const restored = await readState(file, parse, damage).catch(error => {
+    if (!isFault(error) || damage.classOf(file) !== 'rebuildable') throw error
+    log.warn({ file, what: error.message }, 'the saved state cannot be read')
+    return undefined
   })
-  const restored = json === undefined ? [] : parse(json)
-  if (restored === undefined && isEssential) throw new Fault('state/broken', `${file} has an unknown format.`)
-  if (restored === undefined) log.warn({ file }, 'the saved state cannot be used')
   let writtenAt = realClock.now()
   let last = Promise.resolve()
   let hasFailed = false
@@ -61,7 +61,7 @@ export async function openStateFile<T>(
     cancelRetry()
     writtenAt = realClock.now()
     try {
-      await writeWhole(file, text(), mode === undefined ? {} : { file: mode })
+      await writeState(file, text(), damage, mode)
       hasFailed = false
     } catch (error) {
       if (!hasFailed) log.warn({ what: String(error) }, 'saving the state failed')
@@ -74,6 +74,7 @@ export async function openStateFile<T>(
     last = save()
     last.catch(() => {})
   }
+  const unwatch = watchState(file, damage, save)
   return {
     restored: restored ?? [],
     write,
@@ -85,6 +86,7 @@ export async function openStateFile<T>(
       if (realClock.now() - writtenAt >= maxAgeMs) write()
     },
     async close() {
+      unwatch()
       write()
       await last.catch(() => {})
       cancelRetry()
@@ -92,22 +94,74 @@ export async function openStateFile<T>(
   }
 }
 
-/**
- * Reads state that an operator may want to repair. If it is no JSON, or `parse` throws a Fault, the file is renamed to
- * `<file>.damaged`, and the result is that of `onDamaged`. A missing file gives undefined. Fault config/unreadable.
- */
-export async function readOrSetAside<T>(
+/** Returns undefined for a missing file, and a Fault for a damaged one. Throws Fault config/unreadable. */
+export async function checkState<T>(
   file: string,
-  parse: (json: unknown) => T,
-  onDamaged: (cause: Fault) => T | Promise<T>,
-): Promise<T | undefined> {
+  parse: (json: unknown) => T | undefined,
+): Promise<{ readonly state: T; readonly text: string } | Fault | undefined> {
   try {
-    const json = await readJson(file, fileLimits.large)
-    return json === undefined ? undefined : parse(json)
+    const text = await readOptionalText(file, fileLimits.large)
+    if (text === undefined) return undefined
+    const state = parse(parseChecksummed(text))
+    return state === undefined ? new Fault('state/broken', 'its format is unknown') : { state, text }
   } catch (error) {
-    if (!isFault(error) || error.code === 'config/unreadable') throw error
-    // An edge must also start on a disk that accepts no change.
-    await rename(file, `${file}.damaged`).catch(() => {})
-    return onDamaged(error)
+    if (!isFault(error) || (error.code === 'config/unreadable' && errorCodeOf(error) !== 'EIO')) throw error
+    return error
   }
 }
+
+/**
+ * Returns undefined for a missing file, and for a damaged one, which is set aside. `parse` refuses a format with
+ * undefined or a Fault. Faults: config/unreadable, and those of `DamagedFiles.setAside`.
+ */
+export async function readState<T>(
+  path: string,
+  parse: (json: unknown) => T | undefined,
+  damage: DamagedFiles,
+): Promise<T | undefined> {
+  const file = resolve(path)
+  const copies = copiesOf(file, damage)
+  const found = await Promise.all(copies.map(copy => checkState(copy, parse)))
+  const [good] = found.flatMap(one => (one === undefined || isFault(one) ? [] : one))
+  const fault = found.find(one => isFault(one))
+  if (good === undefined) {
+    if (fault !== undefined) await damage.setAside(file, fault.message)
+    if (isFault(found[1])) await damage.setAside(mirrorOf(file), found[1].message, new Map())
+    return undefined
+  }
+  for (const [i, one] of found.entries()) {
+    if (isFault(one)) await damage.setAside(copies[i]!, one.message, new Map())
+    else if (one?.text === good.text) continue
+    await writeWhole(copies[i]!, good.text, { file: 0o600 }).catch(withoutFault)
+  }
+  return good.state
+}
+
+/** Faults: store/full, state/unwritten. */
+export async function writeState(
+  file: string,
+  json: string,
+  damage: DamagedFiles,
+  mode?: number,
+): Promise<void> {
+  const text = withChecksum(json)
+  for (const copy of copiesOf(resolve(file), damage))
+    await writeWhole(copy, text, mode === undefined ? {} : { file: mode })
+}
+
+/** Calls `rewrite` if the file is damaged while its state is in memory. The returned function ends that. */
+export function watchState(file: string, damage: DamagedFiles, rewrite: () => Promise<void>): () => void {
+  const ends = copiesOf(resolve(file), damage).map(copy =>
+    damage.watch(copy, async () => {
+      if (!isFault(await checkState(copy, json => json))) return
+      await rewrite()
+      damage.noteRepaired(copy)
+    }),
+  )
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+const copiesOf = (file: string, damage: DamagedFiles): string[] =>
+  damage.classOf(file) === 'mirrored' ? [file, mirrorOf(file)] : [file]

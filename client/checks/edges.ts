@@ -7,8 +7,8 @@ import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
 import { changesFail, readersFail, summarise } from './verdict.ts'
 
-/** An edge knows all its certificates and zones, of which the reader's path takes only a sample. */
-const kindsForReaders = ['certificate', 'signature']
+/** An edge knows all its certificates, zones and files, of which the reader's path takes only a sample. */
+const kindsForReaders = ['certificate', 'signature', 'damage']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']
 

@@ -40,6 +40,8 @@ export type DiskStoreOptions = {
   readonly shell?: Shell
   /** Returns the free bytes that the store may use. By default, the disk is measured. */
   readonly spareBytes?: () => Promise<number>
+  /** Called for each damaged or missing file. Returns whether to keep it under another name. */
+  readonly onDamaged?: (key: string, roots: readonly string[]) => boolean
   /** Receives the roots that pin a lost block: a damaged or missing file. */
   readonly onLost?: (roots: readonly string[]) => void
 }
@@ -117,6 +119,11 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   }
   const lose = async (key: string): Promise<void> => {
     const roots = eviction.lose(key)
+    const path = blockPathOf(folder, key)
+    if (options.onDamaged?.(key, roots))
+      await serialise(key, async () => {
+        if (!eviction.has(key)) await rename(path, keptBlockPathOf(folder, key)).catch(() => {})
+      })
     await erase(key)
     if (roots.length > 0) options.onLost?.(roots)
   }
@@ -277,6 +284,7 @@ async function restoreBlocks(
     const isUnflushed = flusher.mayBeTorn(writtenAt)
     if ((isUnflushed || sizeBytes === 0) && verified.get(key) === undefined && isTorn(path, key, sizeBytes)) {
       options.meter.count('store.corrupt')
+      if (!isUnflushed) options.onDamaged?.(key, [])
       await rm(path, { force: true })
       continue
     }
@@ -308,6 +316,8 @@ function isBlockName(file: Dirent, shard: string): boolean {
 export function blockPathOf(folder: string, key: string): string {
   return `${folder}/shards/${shardOf(key)}/${key}`
 }
+
+const keptBlockPathOf = (folder: string, key: string): string => `${folder}/${key}.damaged`
 
 function shardOf(key: string): string {
   return key.slice(-3, -1)

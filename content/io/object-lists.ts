@@ -2,22 +2,24 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { checkState } from '../../base/io/state-file.ts'
 import { PinnedObjects } from '../replication/pinned-objects.ts'
 import type { BlockStore } from '../store/block-store.ts'
-import { createPinnedRootsFile } from './pinned-roots-file.ts'
+import { createPinnedRootsFile, parseRoots } from './pinned-roots-file.ts'
 
 export class ObjectLists {
   readonly #folder: string
   readonly #store: BlockStore
-  readonly #onDamaged: (fault: Fault) => void
+  readonly #damage: DamagedFiles
   readonly #spaces = new Map<string, PinnedObjects>()
   #findUnshared = (): readonly string[] => this.spaces()
 
-  constructor(folder: string, store: BlockStore, onDamaged: (fault: Fault) => void) {
+  constructor(folder: string, store: BlockStore, damage: DamagedFiles) {
     this.#folder = folder
     this.#store = store
-    this.#onDamaged = onDamaged
+    this.#damage = damage
   }
 
   /** Fault config/unreadable. */
@@ -32,7 +34,7 @@ export class ObjectLists {
   /** A space is two words without dots. */
   of(space: string): PinnedObjects {
     if (!this.#spaces.has(space)) {
-      const file = createPinnedRootsFile(pathOf(this.#folder, space), this.#onDamaged)
+      const file = createPinnedRootsFile(pathOf(this.#folder, space), this.#damage)
       this.#spaces.set(space, new PinnedObjects(space, this.#store, file))
     }
     return this.#spaces.get(space)!
@@ -47,8 +49,9 @@ export class ObjectLists {
     this.#findUnshared = find
   }
 
-  blockLost(owners: readonly string[]): void {
-    for (const pins of this.#spaces.values()) pins.blockLost(owners)
+  /** Returns the spaces that have lost the block. */
+  blockLost(owners: readonly string[]): string[] {
+    return [...this.#spaces].flatMap(([space, pins]) => (pins.blockLost(owners) ? space : []))
   }
 
   /** Fault state/unwritten. */
@@ -64,8 +67,8 @@ export class ObjectLists {
 export async function readObjectLists(folder: string): Promise<Map<string, readonly string[]>> {
   const lists = new Map<string, readonly string[]>()
   for (const space of await spacesIn(folder)) {
-    const roots = await createPinnedRootsFile(pathOf(folder, space)).read()
-    if (roots.length > 0) lists.set(space, roots)
+    const list = await checkState(pathOf(folder, space), parseRoots)
+    if (!isFault(list) && list?.state.length) lists.set(space, list.state)
   }
   return lists
 }

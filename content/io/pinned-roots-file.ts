@@ -1,9 +1,11 @@
 // The list of pinned roots: one small JSON file that is replaced as a whole.
 
+import { existsSync } from 'node:fs'
 import * as v from 'valibot'
-import { Fault } from '../../base/fault.ts'
-import { writeWhole } from '../../base/io/file.ts'
-import { readOrSetAside } from '../../base/io/state-file.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { readState, writeState } from '../../base/io/state-file.ts'
 import { parse } from '../../base/schema.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { PinnedRootsFile } from '../replication/pinned-sites.ts'
@@ -11,24 +13,24 @@ import type { PinnedRootsFile } from '../replication/pinned-sites.ts'
 const version = 1
 const rootList = v.object({ version: v.literal(version), roots: v.array(v.string()) })
 
-/**
- * `read` returns an empty list without a file. A damaged file is renamed to `<path>.damaged`, reported, and counts as
- * empty.
- */
+/** A damaged list starts empty. The names, their notes and the indexes of objects then pin their roots again. */
 export function createPinnedRootsFile(
   path: string,
-  onDamaged: (fault: Fault) => void = () => {},
+  damage = DamagedFiles.ofCaches(silentLog),
 ): PinnedRootsFile {
+  const write: PinnedRootsFile['write'] = roots =>
+    writeState(path, `${JSON.stringify({ version, roots })}\n`, damage)
   return {
     async read() {
-      const read = (json: unknown) =>
-        parse(rootList, json, 'state/broken', path).roots.map(root => formatCid(parseCid(root)))
-      const roots = await readOrSetAside(path, read, cause => {
-        onDamaged(new Fault('state/broken', `${path} is not a list of pinned roots`, { cause }))
-        return []
-      })
+      const exists = existsSync(path)
+      const roots = await readState(path, parseRoots, damage)
+      // The name of the file tells the next start which index to read.
+      if (exists && roots === undefined) await write([]).catch(withoutFault)
       return roots ?? []
     },
-    write: roots => writeWhole(path, `${JSON.stringify({ version, roots }, undefined, 2)}\n`),
+    write,
   }
 }
+
+export const parseRoots = (json: unknown): string[] =>
+  parse(rootList, json, 'state/broken', 'the list').roots.map(root => formatCid(parseCid(root)))

@@ -128,13 +128,16 @@ export class PinnedObjects {
     for (const cid of blocks) await this.#store.delete(cid)
   }
 
-  /** Takes the owners of the pins of a block that the store has lost. */
-  blockLost(owners: readonly string[]): void {
+  /** Takes the owners of the pins of a block that the store has lost. Returns whether a part had it. */
+  blockLost(owners: readonly string[]): boolean {
+    let isAffected = false
     for (const [root, owner] of this.#owners) {
       if (!owners.includes(formatCid(owner))) continue
       this.#pinned.blockLost(parseCid(root))
       this.#others?.onLost()
+      isAffected = true
     }
+    return isAffected
   }
 
   #ownerOf(root: CID): CID {

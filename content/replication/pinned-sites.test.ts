@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { formatCid } from '../dag/cid.ts'
 import { buildFixture, type Fixture, noise } from '../dag/testing-dags.ts'
@@ -247,9 +249,9 @@ describe('after a restart', () => {
     const path = join(home, 'damaged.json')
     for (const text of ['', '{', 'null', '{"version":9,"roots":[]}', '{"version":1,"roots":["x"]}']) {
       await writeFile(path, text)
-      const faults: string[] = []
-      assert.deepEqual(await createPinnedRootsFile(path, ({ code }) => faults.push(code)).read(), [], text)
-      assert.deepEqual(faults, ['state/broken'])
+      const damage = new DamagedFiles(home, silentLog, () => 'rebuildable')
+      assert.deepEqual(await createPinnedRootsFile(path, damage).read(), [], text)
+      assert.deepEqual(damage.repaired(), ['damaged.json'])
       assert.equal(await readFile(`${path}.damaged`, 'utf8'), text)
     }
     await createPinnedRootsFile(path).write([])

@@ -1,9 +1,12 @@
-// Every file of a data folder, and whether a backup contains it. A file in neither list is backed up, and fails a test.
+// Every file of a data folder, by what its damage means (decision 0065) and whether a backup contains it. A file in
+// no list is irreplaceable, and fails a test.
 //
 // A path stands for all files below it, unless a longer path is listed. `*` stands for any part of one name.
 
-/** These files cannot be rebuilt, or only with the help of other edges, the chain or a certificate authority. */
-const backedUp = [
+import type { FileClass } from '../../base/io/damaged-files.ts'
+
+/** Files that only a backup or another edge can bring back. */
+const irreplaceable = [
   // Keys and settings
   'identity.pem',
   'operator.json',
@@ -11,65 +14,23 @@ const backedUp = [
   'contracts.json',
   'network.json',
   'edge.json',
-  'chosen-addresses.json',
-  'format.json',
   'own.deny',
   'restored',
   'authority',
-  'certificates',
+  'gateway/authority',
   'backup-schedule.json',
-  // The chain, and what lets an edge serve while the chain does not answer
-  'chain/blocks*',
-  'chain/role.json',
-  'registry.bin',
-  'changes.bin',
-  'teams.json',
-  'access-rules.json',
-  'checkpoint',
-  'ens',
-  'following',
-  'transactions',
-  // Sites
-  'blocks/shards',
-  'sites.json',
-  'versions.json',
-  'live-history.json',
-  'previews.json',
-  'followed-roots.json',
-  'advertisements.json',
-  'statements',
-  'tenures.json',
-  'deny-lists',
-  // Records
-  'domains',
-  'domains.json',
-  'aliases.json',
-  'zones',
-  'zones.json',
-  'srp-names.json',
   'discovery.json',
-  // Secrets and stores
+  // Data of the network and its sites
+  'chain/blocks*',
+  'blocks/shards',
+  'statements',
+  'domains',
   'values.sqlite',
   'stores.sqlite',
-  'former-homes.json',
-  'former-values.json',
-  'objects',
-  'former-objects.json',
-  // Applications
-  'hosting/applications.json',
-  'hosting/exits.json',
-  'hosting/offer.json',
-  'hosting/claims.json',
   'hosting/volumes/*/vote.json',
-  'hosting/volumes/*/unused',
-  // Usage and payments
-  'usage.sqlite',
-  'traffic.sqlite',
   'payments.sqlite',
   'evidence',
-  'gateway/authority',
-  'gateway/certificates',
-  'gateway/ens',
+  'damage',
   // Earlier releases wrote these, and the edge migrates them
   'kept-versions.json',
   'pins.json',
@@ -77,7 +38,60 @@ const backedUp = [
   'values',
 ]
 
-/** The edge makes these again by itself. */
+/** Irreplaceable files with a second copy beside them. No other edge has them, or damage is reported through them. */
+const mirrored = [
+  'chain/role.json',
+  'tenures.json',
+  'followed-roots.json',
+  'former-homes.json',
+  'srp-names.json',
+  'statements/notifications.json',
+  'hosting/applications.json',
+  'hosting/claims.json',
+]
+
+/** Rebuildable files that a backup contains, so that a restored edge serves at once. */
+const rebuildable = [
+  'chosen-addresses.json',
+  'format.json',
+  'certificates',
+  'gateway/certificates',
+  // From the chain
+  'registry.bin',
+  'changes.bin',
+  'teams.json',
+  'access-rules.json',
+  'checkpoint',
+  'ens',
+  'gateway/ens',
+  'following',
+  'transactions',
+  'versions.json',
+  'live-history.json',
+  // From names, statements and stores
+  'sites.json',
+  'previews.json',
+  'advertisements.json',
+  'objects',
+  'zones',
+  'zones.json',
+  // From DNS, downloads and settings
+  'domains.json',
+  'aliases.json',
+  'deny-lists',
+  'hosting/offer.json',
+  // Waiting times and statistics, which begin again
+  'former-values.json',
+  'former-objects.json',
+  'hosting/exits.json',
+  'hosting/volumes/*/unused',
+  'usage.sqlite',
+  'traffic.sqlite',
+]
+
+const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
+
+/** Rebuildable files that a backup leaves out. */
 const leftOut = [
   'lock',
   'edge.log',
@@ -113,13 +127,14 @@ const leftOut = [
 ]
 
 /** A database is copied with its log. The others are being written, or were found to be damaged. */
-const temporary = /\.(half|broken|damaged|sqlite-(wal|shm|pause))$/
+const temporary = /\.((half|damaged)(-wal)?|broken|sqlite-(wal|shm|pause))$/
 
 const rules = [backedUp, leftOut]
   .flatMap(list => list.map(path => ({ path, isBackedUp: list === backedUp })))
   .sort((a, b) => b.path.length - a.path.length)
   .map(({ path, isBackedUp }) => ({
-    pattern: new RegExp(`^${path.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '[^/]*')}(/|$)`),
+    path,
+    pattern: new RegExp(`^${path.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '[^/]*')}(/|(\\.mirror)?$)`),
     isBackedUp,
   }))
 
@@ -128,9 +143,17 @@ export function isBackedUp(path: string): boolean | undefined {
   return temporary.test(path) ? false : rules.find(({ pattern }) => pattern.test(path))?.isBackedUp
 }
 
+export function classOfFile(file: string): FileClass {
+  const path = rules.find(({ pattern }) => pattern.test(file))?.path
+  if (path === undefined || irreplaceable.includes(path)) return 'irreplaceable'
+  return mirrored.includes(path) ? 'mirrored' : 'rebuildable'
+}
+
 /** Whether an edge writes a file or folder with this name directly in its data folder. */
 export function isEdgeFile(name: string): boolean {
-  const plain = name.replace(/\.sqlite-\w+$/, '.sqlite').replace(/(\.\d+)?\.(half|broken|damaged)$/, '')
+  const plain = name
+    .replace(/\.sqlite-\w+$/, '.sqlite')
+    .replace(/(\.\d+)?\.(half|broken|damaged)(-wal)?$/, '')
   return (
     name !== 'lost+found' &&
     (isBackedUp(plain) !== undefined || [...backedUp, ...leftOut].some(path => path.startsWith(`${name}/`)))

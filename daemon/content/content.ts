@@ -43,10 +43,11 @@ import { type Blocks, createBlocks, type Source } from '../../content/store/get-
 import type { Content } from '../../edge/dependencies.ts'
 import { memoized } from '../../edge/semantics/memoized.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext, StorageContext } from '../edge-context.ts'
 import { type LiveEdge, nearestStable } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { evidenceOf, type Reputation } from '../reputation/reputation.ts'
+import { DamagedBlocks } from './damaged-blocks.ts'
 import { DenyListEnforcer } from './enforce-deny-list.ts'
 import { createAnnouncer, createProviders, providerOf } from './find-providers.ts'
 import { followVersions } from './follow-versions.ts'
@@ -90,7 +91,7 @@ function startShell({ stack }: EdgeContext): Shell {
 
 /** Faults: config/unreadable, config/invalid. */
 export async function openContent(
-  context: EdgeContext,
+  context: StorageContext,
   network: Network,
   reputation: Pick<Reputation, 'of' | 'observe' | 'suspect'>,
 ): Promise<ContentPart> {
@@ -98,6 +99,7 @@ export async function openContent(
   const enforcer = new DenyListEnforcer(context, network)
   const { denied } = enforcer
   await loadDenyList(context, list => enforcer.apply(list))
+  const damaged = new DamagedBlocks(context)
   const disk = await openDiskStore({
     shell: startShell(context),
     folder: join(folder, 'blocks'),
@@ -105,11 +107,8 @@ export async function openContent(
       return settings['store.bytesMax']
     },
     meter,
-    onLost(roots) {
-      log.warn({ roots }, 'the disk lost a block: its sites are fetched again')
-      for (const root of roots) pinnedSites.blockLost(parseCid(root))
-      objects.blockLost(roots)
-    },
+    onDamaged: (key, roots) => damaged.found(key, roots),
+    onLost: roots => damaged.lost({ pinnedSites, objects }, roots),
   })
   const store = guardStore(disk, denied)
   stack.defer(() =>
@@ -133,9 +132,7 @@ export async function openContent(
     else if (isFault(error, 'content/denied') && !denied.hasRoot(root)) denied.markPartial(root)
   })
   const bytesMax = settings['content.siteBytesMax']
-  const rootsFile = createPinnedRootsFile(join(folder, 'sites.json'), fault =>
-    log.warn({ what: fault.message }, 'the list of sites is damaged: they are assigned again'),
-  )
+  const rootsFile = createPinnedRootsFile(join(folder, 'sites.json'), context.damage)
   const pinnedSites = createPinnedSites({
     blocks,
     store,
@@ -152,11 +149,10 @@ export async function openContent(
       return true
     },
   })
-  const objects = new ObjectLists(join(folder, 'objects'), store, fault =>
-    log.warn({ what: fault.message }, 'a list of objects is damaged: the other edges restore it'),
-  )
+  const objects = new ObjectLists(join(folder, 'objects'), store, context.damage)
   await pinnedSites.restore()
   await objects.restore()
+  damaged.start({ pinnedSites, objects }, store)
   const isStored = (root: string): boolean => pinnedSites.isComplete(parseCid(root)) && !denied.hasRoot(root)
   const versions = await followVersions(context, network, guarded, isStored)
   enforcer.guard({ store, blocks: unguarded, pinnedSites, versions })
@@ -356,7 +352,7 @@ function assignRoots(network: Network, replicas: number, denied: DeniedContent):
 }
 
 function startReplication(
-  context: EdgeContext,
+  context: StorageContext,
   network: Network,
   parts: Pick<ContentPart, 'store' | 'pinnedSites' | 'denied' | 'versions'> & { assigned: Assigned },
 ): ReplicationController {
@@ -370,6 +366,7 @@ function startReplication(
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],
     hasOtherCopies: root => hasEnoughOtherCopies(network, root, settings['content.replicas']),
     mayRelease: () =>
+      !context.damage.has('statements/versions.json', 'statements/pins.json', 'followed-roots.json') &&
       network.follower.status().behindMs < behindMsMax &&
       !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&
       !isDiskFull(context.folder),

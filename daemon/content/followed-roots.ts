@@ -8,7 +8,7 @@ import * as v from 'valibot'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { StorageContext } from '../edge-context.ts'
 
 export interface FollowedRoots {
   get(label: string, source: string): string | undefined
@@ -31,13 +31,13 @@ export async function readFollowedSources(folder: string): Promise<string[]> {
 }
 
 export async function openFollowedRoots(
-  { folder, log, stack }: EdgeContext,
+  { folder, damage, log, stack }: StorageContext,
   registry: Pick<Registry, 'lookup'>,
 ): Promise<FollowedRoots> {
   const entries = new Map<string, readonly [label: string, source: string, root: string]>()
   const parse = (json: unknown) => (v.is(savedFile, json) ? json.sites : undefined)
   const text = (): string => JSON.stringify({ version: 1, sites: [...entries.values()] })
-  const file = await openStateFile(join(folder, fileName), { parse, text }, log)
+  const file = await openStateFile(join(folder, fileName), { parse, text, damage }, log)
   stack.defer(() => file.close())
   for (const [label, source, root] of file.restored) {
     // No term has ended at time 0, so a wrong clock drops nothing.

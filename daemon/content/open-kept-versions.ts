@@ -166,10 +166,10 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     },
     routes: {
       ...copyRoutes({ network, pinnedSites, replication, kept, statements }),
-      ...serve(publisherApi.keptVersions, ({ params }) => ({
-        notes: kept.notesOf(params.name),
-        listedAt: kept.listedAt(params.name),
-      })),
+      ...serve(publisherApi.keptVersions, ({ params }) => {
+        notes.requireIntact()
+        return { notes: kept.notesOf(params.name), listedAt: kept.listedAt(params.name) }
+      }),
       ...serve(publisherApi.keepVersions, async ({ params, body }) => {
         await (body.isPreview ? access.caughtUp() : access.confirmRights())
         const added = kept.add(params.name, body)

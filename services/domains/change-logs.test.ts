@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
@@ -35,6 +36,7 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
     ChangeLogs.open({
       ...context,
       network: 'test',
+      damage: new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(),
       standingOf: ({ domain }) => (domain === claimant.domain ? 'served' : undefined),
       rights: new ChangeRights(
         () => team,
@@ -65,7 +67,9 @@ test('a damaged log is missed until it is replaced', async t => {
   for (const name of await readdir(folder)) await writeFile(join(folder, name), '{')
   const restarted = await open()
   assert.equal(restarted.isUnstored(claimant), true)
-  await restarted.add(claimant, [signed])
+  await assert.rejects(restarted.add(claimant, [signed]), /is damaged/)
+  await assert.rejects((await open()).addFromEdge(claimant, [signed]), /is damaged/)
+  await restarted.repair(claimant, [signed])
   assert.equal(restarted.isUnstored(claimant), false)
 })
 

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -24,6 +25,7 @@ export type { Claimant }
 
 export interface ChangeLogsOptions extends Pick<BaseHost, 'settings' | 'folder' | 'log' | 'meter' | 'date'> {
   readonly network: string
+  readonly damage: DamagedFiles
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
   readonly rights?: ChangeRights
@@ -45,7 +47,7 @@ export class ChangeLogs {
   readonly #files = new Map<string, LogFile>()
   /** These keys of `#logs` are those of keys for programs. */
   readonly #ofKeys = new Set<string>()
-  /** Other edges have changes for these files, but this edge has no room for them or cannot read them. */
+  /** Other edges have changes for these files, but this edge has no room for them. */
   readonly #unstored = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
   readonly #mutex = createKeyedMutex()
@@ -104,7 +106,26 @@ export class ChangeLogs {
   }
 
   isUnstored(claimant: Claimant): boolean {
+    if (this.isDamaged(claimant)) return true
     return this.#unstored.size > 0 && this.#unstored.has(this.#fileOf(logKey(claimant)))
+  }
+
+  isDamaged(claimant: Claimant): boolean {
+    const { damage } = this.#options
+    return damage.list().length > 0 && damage.has(this.#fileOf(logKey(claimant)))
+  }
+
+  /** Fault net/unreachable. */
+  requireIntact(claimant: Claimant): void {
+    this.#options.damage.requireIntact(this.#fileOf(logKey(claimant)), `the records of ${claimant.domain}`)
+  }
+
+  /** Replaces a damaged log by all changes that another edge has. Faults as `add`. */
+  async repair(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    const log = await this.#add(claimant, before => this.#with(before, changes))
+    if (log.changes.length > 0) this.#options.damage.resolve(this.#fileOf(logKey(claimant)))
+    for (const subscriber of this.#subscribers) subscriber(claimant)
+    return log
   }
 
   onChange(subscriber: (claimant: Claimant) => void): void {
@@ -133,6 +154,7 @@ export class ChangeLogs {
     proposed?: SignedChange,
   ): Promise<ChangeLog> {
     const { access } = this.#options
+    this.requireIntact(claimant)
     const own = this.find(claimant)
     // Other edges take a change from this one on trust.
     if (proposed !== undefined || changes.some(one => !own?.has(idOfSigned(one))))
@@ -149,7 +171,8 @@ export class ChangeLogs {
    * Works like `add` for changes that another edge of the network has stored. That edge checked their authors when it
    * got them, so those of former members and their keys count.
    */
-  addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+  async addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
+    this.requireIntact(claimant)
     return this.#add(claimant, before => this.#with(before, changes))
   }
 
@@ -157,7 +180,17 @@ export class ChangeLogs {
     return this.rights.isKeyLog(claimant) ? 'served' : this.#options.standingOf(claimant)
   }
 
+  /** Writes a log again from memory if its file is damaged. */
+  #verify(key: string): Promise<void> {
+    return this.#mutex(key, async () => {
+      const [log, file] = [this.#logs.get(key), this.#fileOf(key)]
+      if (log !== undefined && (await this.#open(file).mend(log))) this.#options.damage.noteRepaired(file)
+    })
+  }
+
   #keep(log: ChangeLog): void {
+    const key = logKey(log.id)
+    if (!this.#logs.has(key)) this.#options.damage.watch(this.#fileOf(key), () => this.#verify(key))
     this.#logs.set(logKey(log.id), log)
     if (accountOfKeyLog(log.id) !== undefined) this.#ofKeys.add(logKey(log.id))
   }
@@ -269,14 +302,12 @@ export class ChangeLogs {
     return this.#files.get(file)!
   }
 
-  /** Other edges replace a damaged file. */
   async #restore(file: string): Promise<void> {
     try {
       this.#keep(await this.#open(file).read(this.#options.network))
     } catch (error) {
       if (!isFault(error)) throw error
-      this.#unstored.add(file)
-      this.#options.log.warn({ file, what: error.message }, 'the saved changes of a domain cannot be used')
+      await this.#options.damage.setAside(file, `records of a domain: ${error.message}`)
     }
   }
 }

@@ -34,6 +34,7 @@ export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: st
   }
   return {
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {
+      logs.requireIntact({ domain, owner })
       const log = logs.find({ domain, owner })
       if (log === undefined) logs.requireClaim({ domain, owner })
       const page = log?.page(known, from ?? 0, from === undefined ? unpagedBytes : undefined) ?? {

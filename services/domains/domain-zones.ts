@@ -137,7 +137,9 @@ export class DomainZones implements Service {
         .filter(({ address }) => !this.#permits(address))
         .map(({ address }) => `has the server ${address}, which is not checked: see origin.privateNetworks`)
       const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
-      if (domains.logs.isUnstored({ domain, owner }))
+      if (domains.logs.isDamaged({ domain, owner }))
+        problems.push('has damaged records: see `inxt edge repair`')
+      else if (domains.logs.isUnstored({ domain, owner }))
         problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
       return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
     })

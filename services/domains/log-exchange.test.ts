@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
 import { realClock } from '../../base/io/clock.ts'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -35,7 +36,13 @@ async function start(t: TestContext, { areApart = false, bytesMax = 2 ** 25 } = 
     stack.defer(() => rm(folder, { recursive: true }))
     const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
     const context = { settings, folder, log: silentLog, meter: createMeter(), stack, date: Date.now }
-    const reopen = () => ChangeLogs.open({ ...context, network: 'test', standingOf: () => 'served' })
+    const reopen = () =>
+      ChangeLogs.open({
+        ...context,
+        damage: DamagedFiles.ofCaches(context.log),
+        network: 'test',
+        standingOf: () => 'served',
+      })
     const logs = await reopen()
     const registry = { claims: () => [claimant], edges: () => [{ address: 'other' }] }
     const registered = () => all.map(({ peer }, i) => ({ peer, address: `10.0.0.${i}` }))

@@ -188,11 +188,14 @@ export class LogExchange {
       else this.#compacting.delete(peer)
       let isWhole = true
       for (const { domain, owner, digest } of logs) {
-        const own = this.#logs.find({ domain, owner })
+        const own = this.#logs.isDamaged({ domain, owner }) ? undefined : this.#logs.find({ domain, owner })
         if (!this.#logs.isClaimed({ domain, owner })) continue
         if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
         const changes = await this.#fetch(peer, { domain, owner })
-        await this.#take(peer, { domain, owner }, changes).catch(error => {
+        const taking = this.#logs.isDamaged({ domain, owner })
+          ? this.#logs.repair({ domain, owner }, changes)
+          : this.#take(peer, { domain, owner }, changes)
+        await taking.catch(error => {
           // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
           if (!isFault(error)) throw error
           if (error.code === 'access/denied') isWhole = false

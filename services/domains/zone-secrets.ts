@@ -42,7 +42,7 @@ export class ZoneSecrets {
       seal: (text: Uint8Array, purpose: string) => peers.seal(peers.self, text, purpose),
       open: peers.open,
     }
-    this.#files = openEncryptedFiles(join(host.folder, 'domains', 'secrets'), seal, host.log)
+    this.#files = openEncryptedFiles(join(host.folder, 'domains', 'secrets'), seal, host.log, host.damage)
     this.#ask = openJsonRequests(peers.channel, host.log, {
       name: 'domain-secrets',
       request,

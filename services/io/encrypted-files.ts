@@ -1,13 +1,14 @@
 // Secrets of an edge on disk, one file each, encrypted with the identity of the edge.
 //
 // They are safe in a backup and on a discarded disk that do not contain identity.pem; an edge that starts unattended
-// cannot protect more. A file that cannot be decrypted (the identity changed) is logged and skipped: its content can
-// be obtained again.
+// cannot protect more. A file that cannot be decrypted (the identity changed) is logged and skipped. With `damage`,
+// it also counts as damaged until it is written again.
 
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { readBytes, writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 
@@ -31,7 +32,12 @@ const fileBytesMax = 64 * 1024
  * Creates `folder` if it is missing. A name must have no slash and no leading dot. A server without an identity has no
  * seal: only their permissions protect its files.
  */
-export function openEncryptedFiles(folder: string, given: Seal | undefined, log: Log): EncryptedFiles {
+export function openEncryptedFiles(
+  folder: string,
+  given: Seal | undefined,
+  log: Log,
+  damage?: DamagedFiles,
+): EncryptedFiles {
   const [seal, extension] = given === undefined ? [plain, '.json'] : [given, '.sealed']
   const pathOf = (name: string): string => join(folder, `${name}${extension}`)
   return {
@@ -45,13 +51,15 @@ export function openEncryptedFiles(folder: string, given: Seal | undefined, log:
           if (box !== undefined) values.set(name, JSON.parse(fromUtf8(seal.open(box, name)) ?? ''))
         } catch (error) {
           log.warn({ file, what: String(error) }, 'an encrypted file cannot be read')
+          await damage?.setAside(join(folder, file), 'it cannot be decrypted')
         }
       }
       return values
     },
-    write: (name, value) => {
+    async write(name, value) {
       const box = seal.seal(utf8(JSON.stringify(value)), name)
-      return writeWhole(pathOf(name), box, { file: 0o600, folder: 0o700 })
+      await writeWhole(pathOf(name), box, { file: 0o600, folder: 0o700 })
+      damage?.resolve(pathOf(name))
     },
     remove: name => rm(pathOf(name), { force: true }),
   }

@@ -3,15 +3,17 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { silentLog } from '../../base/io/log.ts'
 import { ann, bob } from '../testing-host.ts'
 import { openTenures } from './tenure-file.ts'
 
 test('earlier data is adopted once, and a damaged file gives it to nobody', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-tenures-'))
   t.after(() => rm(folder, { recursive: true }))
-  let errors = 0
+  const damage = new DamagedFiles(folder, silentLog, () => 'irreplaceable')
   const keyAfterStart = async (owner: string): Promise<string> => {
-    const tenures = await openTenures({ folder, log: { error: () => void errors++ } }, () => owner)
+    const tenures = await openTenures({ folder, damage, log: silentLog }, () => owner)
     tenures.adopt(() => ['shop'])
     await tenures.endMigration()
     return tenures.keyOf('shop')
@@ -21,5 +23,5 @@ test('earlier data is adopted once, and a damaged file gives it to nobody', asyn
   assert.equal(await keyAfterStart(ann), 'shop')
   await writeFile(join(folder, 'tenures.json'), '{"ver')
   for (const _ of ['first start', 'restart']) assert.notEqual(await keyAfterStart(bob), 'shop')
-  assert.equal(errors, 1)
+  assert.ok(damage.refresh().has('tenures.json'))
 })

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { writeWhole } from '../../base/io/file.ts'
+import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
-import { readOrSetAside } from '../../base/io/state-file.ts'
+import { readState, watchState, writeState } from '../../base/io/state-file.ts'
 import { parse } from '../../base/schema.ts'
 import { type TenureOptions, type TenureRecord, Tenures } from '../tenures.ts'
 
@@ -21,28 +21,30 @@ const tenureFile = v.object({
 
 /** Fault config/unreadable. */
 export async function openTenures(
-  { folder, log }: { readonly folder: string; readonly log: Pick<Log, 'error'> },
+  {
+    folder,
+    log,
+    damage,
+  }: { readonly folder: string; readonly damage: DamagedFiles; readonly log: Pick<Log, 'error'> },
   lastOwnerOf: TenureOptions['lastOwnerOf'],
   successionOf?: TenureOptions['successionOf'],
 ): Promise<Tenures> {
   const file = join(folder, 'tenures.json')
+  const read = (json: unknown) => parse(tenureFile, json, 'state/broken', 'the list').names
+  let latest: readonly TenureRecord[] | undefined = await readState(file, read, damage)
   let lastWrite: Promise<void> = Promise.resolve()
   const save = (names: readonly TenureRecord[]): Promise<void> => {
-    const written = lastWrite.then(() => writeWhole(file, `${JSON.stringify({ version: 1, names })}\n`))
+    latest = names
+    const written = lastWrite.then(() =>
+      writeState(file, `${JSON.stringify({ version: 1, names })}\n`, damage),
+    )
     lastWrite = written.catch(error =>
       log.error({ file, what: `${error}` }, 'saving the owners of data failed'),
     )
     return written
   }
-  const read = (json: unknown) => parse(tenureFile, json, 'state/broken', file).names
-  const restored = await readOrSetAside(file, read, async () => {
-    // Guessing the owners could give a seller's data to a buyer.
-    await save([]).catch(() => {})
-    log.error(
-      { file, hint: 'Restore the file from a backup, and restart the edge.' },
-      'the list of the owners of data is damaged: migrated and handed-over data at this edge is not served',
-    )
-    return []
-  })
-  return new Tenures({ lastOwnerOf, successionOf, date: Date.now, restored, save })
+  // Without a file, the owners would be guessed, which could give a seller's data to a buyer.
+  if (latest === undefined && damage.has(file)) await save([]).catch(() => {})
+  watchState(file, damage, () => save(latest ?? []))
+  return new Tenures({ lastOwnerOf, successionOf, date: Date.now, restored: latest, save })
 }

@@ -32,6 +32,7 @@ export async function removeFormerValues(
   let since: ReadonlyMap<string, number> = new Map(file.restored)
   host.every(intervalMs, 'deleting the values of former owners', async () => {
     for (const space of stores?.moved() ?? []) await expireAll(store, space, date())
+    if (host.damage.has('tenures.json')) return
     const spaces = [...store.sites(), ...(stores?.spaces() ?? [])]
     const former = spaces.filter(space => isFormerSpace(tenures, space))
     if (former.length + since.size === 0) return

@@ -84,7 +84,7 @@ test('a damaged file is replaced', async t => {
   const store = await openUsageStore(optionsIn(folder))
   t.after(() => store.close())
   assert.deepEqual(store.days(), [])
-  assert.ok((await readdir(folder)).includes('usage.sqlite.broken'))
+  assert.ok((await readdir(folder)).includes('usage.sqlite.damaged'))
 })
 
 test('what was written survives a SIGKILL', async t => {

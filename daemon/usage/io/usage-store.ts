@@ -7,6 +7,7 @@
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { assert } from '../../../base/fault.ts'
+import type { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { inOneStep, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -18,6 +19,7 @@ import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
 export interface UsageStoreOptions {
   readonly folder: string
+  readonly damage?: DamagedFiles
   readonly log: Pick<Log, 'warn'>
   readonly meter: Meter
   /** Returns the system time in ms. */
@@ -71,7 +73,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
         day TEXT, site TEXT, service TEXT, unit TEXT, amount REAL, PRIMARY KEY (day, site, service, unit)
       ) STRICT, WITHOUT ROWID`,
     mayLoseLatest: true,
-    onBroken: event => log.warn(event, 'the usage file was damaged and has been replaced by an empty one'),
+    damage: options.damage,
   })
   const table = createTable(database, options.daysMax ?? daysMaxDefault)
   const unwritten = new Map<string, SiteSums>()

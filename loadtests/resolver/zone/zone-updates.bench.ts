@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { Wallet } from 'ethers'
+import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { runToEnd } from '../../../base/work-in-steps.ts'
@@ -86,7 +87,13 @@ async function importOf(logs: ChangeLogs, records: number) {
 
 async function measure(records: number, folder: string): Promise<string[]> {
   const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), date: Date.now }
-  const open = () => ChangeLogs.open({ ...context, network: 'bench', standingOf: () => 'served' })
+  const open = () =>
+    ChangeLogs.open({
+      ...context,
+      damage: DamagedFiles.ofCaches(context.log),
+      network: 'bench',
+      standingOf: () => 'served',
+    })
   const logs = await open()
   let built: BuiltZone | undefined
   logs.onChange(() => {

@@ -1,20 +1,24 @@
 // The file of a change log. It is one JSON object, as in release 0.3.0, but each line can be read by itself:
 //
-//   {"version":1,"domain":…,"owner":…,"lines":2,"changes":[      this many lines were written at once
+//   {"version":1,"seal":…,"domain":…,"owner":…,"lines":2,"changes":[    this many lines were written at once
 //   {"body":…,"signature":…}
 //   ,{"body":…,"signature":…}
 //   ,{"body":…,"signature":…,"forgotten":[…]}                    a later line, with the ids that the log then forgot
 //   ]}
 //
 // A new line is written over the closing brackets. So a power failure can damage only a line that was never confirmed.
+// The seal has the length and the CRC-32 of the confirmed part, and is updated after each flush. It tells such a torn
+// line from a file that was cut off or changed.
 
 import { open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import * as v from 'valibot'
 import { changeBytesMax, type SignedChange, signedChange } from '../../../base/api/domains.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { checksumText } from '../../../base/checksummed-json.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { fileLimits, isSystemError, readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
-import { runInSlices } from '../../../base/io/yield.ts'
+import { inSlice, runInSlices } from '../../../base/io/yield.ts'
 import { jsonPieces, writeJsonInSteps } from '../../../base/json-in-steps.ts'
 import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
@@ -35,6 +39,21 @@ const closing = ']}'
 const slackBytes = 64 * 1024
 const chunkBytes = 128 * 1024
 
+const sealOf = (end: number, sum: number): string =>
+  `{"version":1,"seal":"${checksumText(end)}${checksumText(sum)}",`
+const sealBytes = sealOf(0, 0).length
+
+/** Returns false for a file of release 0.4.0 or earlier, which has no seal. Fault state/broken. */
+function checkSeal(bytes: Buffer): boolean {
+  const seal = bytes.toString('latin1', 0, sealBytes)
+  if (seal.startsWith('{"version":1,"domain":')) return false
+  const end = Number.parseInt(seal.slice(-18, -10), 16)
+  if (bytes.length < sealBytes || end > bytes.length) throw new Fault('state/broken', 'the file is cut off')
+  if (seal !== sealOf(end, crc32(bytes.subarray(sealBytes, end))))
+    throw new Fault('state/broken', 'the checksum of the file is wrong')
+  return true
+}
+
 /** Fault config/unreadable. */
 export async function logFilesIn(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
@@ -54,6 +73,8 @@ export class LogFile {
   readonly #path: string
   /** The closing brackets begin at this offset. It is undefined unless a line can be added. */
   #end: number | undefined
+  /** CRC-32 of the bytes from the seal to `#end`. */
+  #sum = 0
 
   constructor(path: string) {
     this.#path = path
@@ -62,6 +83,15 @@ export class LogFile {
   /** Signatures were verified before the file was written. Faults: config/unreadable, state/broken, bytes/*. */
   async read(network: string): Promise<ChangeLog> {
     return runInSlices(this.#parse(await readWholeFile(this.#path, fileLimits.large), network))
+  }
+
+  /** Writes `log` again if the file is damaged or has no seal. Returns whether it was damaged. Faults as `write`. */
+  async mend(log: ChangeLog): Promise<boolean> {
+    const isSealed = await readWholeFile(this.#path, fileLimits.large).then(checkSeal).catch(withoutFault)
+    if (isSealed) return false
+    this.#end = undefined
+    this.#end = await this.#rewrite(log)
+    return isSealed === undefined
   }
 
   /** The file must have the log `before`. Resolves when `after` is on disk. Faults: store/full, state/unwritten. */
@@ -91,7 +121,11 @@ export class LogFile {
       if ((await file.stat()).size !== end + closing.length) return undefined
       const { bytesWritten } = await file.write(bytes, 0, bytes.length, end)
       await file.datasync()
-      return bytesWritten === bytes.length ? end + bytes.length - closing.length : undefined
+      if (bytesWritten !== bytes.length) return undefined
+      const next = end + bytes.length - closing.length
+      this.#sum = crc32(bytes.subarray(0, -closing.length), this.#sum)
+      await file.write(sealOf(next, this.#sum), 0)
+      return next
     } catch (error) {
       if (isSystemError(error)) return undefined
       throw error
@@ -99,29 +133,36 @@ export class LogFile {
   }
 
   async #rewrite({ id: { domain, owner }, changes }: ChangeLog): Promise<number> {
-    let size = 0
     function* chunks(): Generator<Uint8Array, void> {
-      const empty = JSON.stringify({ version: 1, domain, owner, lines: changes.length, changes: [] })
-      let text = `${empty.slice(0, -closing.length)}\n`
+      const empty = JSON.stringify({ domain, owner, lines: changes.length, changes: [] })
+      let text = `${empty.slice(1, -closing.length)}\n`
       for (const [i, { signed }] of changes.entries()) {
         if (i > 0) text += ','
         for (const piece of jsonPieces(signed)) {
           text += piece
           if (text.length < chunkBytes) continue
-          size += Buffer.byteLength(text)
           yield Buffer.from(text)
           text = ''
         }
         text += '\n'
       }
-      size += Buffer.byteLength(text)
-      yield Buffer.from(text + closing)
+      yield Buffer.from(text)
     }
-    await writeWhole(this.#path, chunks())
+    const parts: Uint8Array[] = []
+    let [size, sum] = [sealBytes, 0]
+    for (const part of chunks()) {
+      parts.push(part)
+      size += part.length
+      sum = crc32(part, sum)
+      await inSlice()
+    }
+    await writeWhole(this.#path, [Buffer.from(sealOf(size, sum)), ...parts, Buffer.from(closing)])
+    this.#sum = sum
     return size
   }
 
   *#parse(bytes: Buffer, network: string): Work<ChangeLog> {
+    const isSealed = checkSeal(bytes)
     let at = bytes.indexOf('\n') + 1
     // Release 0.3.0 wrote a single line.
     const first = at === 0 ? bytes.toString() : bytes.toString('utf8', 0, at) + closing
@@ -144,7 +185,8 @@ export class LogFile {
     const read: Change[] = []
     for (const signed of kept.values()) read.push(yield* readChangeInSteps(signed))
     const log = yield* new ChangeLog({ network, domain, owner }).withVerified(read)
-    if (count > 0 && bytes.toString('latin1', at) === closing) this.#end = at
+    this.#sum = crc32(bytes.subarray(sealBytes, at))
+    if (isSealed && count > 0 && bytes.toString('latin1', at) === closing) this.#end = at
     return log
   }
 

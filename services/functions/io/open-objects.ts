@@ -116,7 +116,7 @@ async function removeEnded(host: Host, onRemoved: (space: string) => void): Prom
   }
   host.every(3_600_000, 'deleting the objects of ended names', async () => {
     const ended = objects.spaces().filter(keptMsOf)
-    if (!host.isClockRight() || ended.length + since.size === 0) return
+    if (!host.isClockRight() || host.damage.has('tenures.json') || ended.length + since.size === 0) return
     since = new Map(ended.map(space => [space, since.get(space) ?? date()]))
     file.write()
     for (const [space, at] of since) {

@@ -68,7 +68,7 @@ export class ClusterVolumes {
     const text = () => `${JSON.stringify({ version: 1, tenures: Object.fromEntries(this.#kept) })}\n`
     this.#file = await openStateFile(
       join(this.#folder, stateFile),
-      { parse, text, isEssential: true },
+      { parse, text, damage: this.#host.damage },
       this.#host.log,
     )
     for (const [tenure, kept] of this.#file.restored) this.#kept.set(tenure, kept)
@@ -76,6 +76,7 @@ export class ClusterVolumes {
 
   /** Creates the claims of new volumes. Fault app/failed if a claim has vanished, because a new one would be empty. */
   async claim(tenure: string, { namespace: { metadata }, claims }: ApplicationObjects): Promise<void> {
+    if (claims.size > 0) this.#host.damage.requireIntact(join(this.#folder, stateFile), 'the volumes')
     const known = this.#kept.get(tenure)?.volumes ?? []
     const found = await this.#api.list<V1PersistentVolumeClaim>('PersistentVolumeClaim', metadata.name)
     const present = found.flatMap(({ metadata }) => (metadata!.deletionTimestamp ? [] : metadata!.name!))

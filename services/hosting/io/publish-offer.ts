@@ -8,6 +8,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { withoutFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { mirrorOf } from '../../../base/io/state-file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import {
@@ -24,7 +25,7 @@ import { clearRuntime } from '../privileged/open-runtime.ts'
 
 const ttlMs = 60 * 60_000
 /** Volumes under Podman, the list of those in a cluster, and the names without which both would count as unused. */
-const dataNames = ['volumes', 'claims.json', 'applications.json']
+const dataNames = ['volumes', 'claims.json', 'applications.json'].flatMap(name => [name, mirrorOf(name)])
 const nothing = { processors: 0, memoryBytes: 0, cpuHourInxt: 0, gbMonthInxt: 0 }
 
 /** The returned function replaces the offer. Without an offer, it withdraws the last one. */

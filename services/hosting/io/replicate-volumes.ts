@@ -184,7 +184,8 @@ export class Volumes implements Copies, EngineVolumes {
       const [folder, file] = [join(this.#folder, tenure), join(this.#folder, tenure, unusedFile)]
       const since = await readOptionalText(file)
       if (used.has(tenure) || this.#opened.has(tenure)) await rm(file, { force: true })
-      else if (since === undefined) await writeWhole(file, `${date}`)
+      // A damaged date would make the deletion due at once.
+      else if (!/^\d{13}$/.test(since ?? '')) await writeWhole(file, `${date}`)
       else if (date >= Number(since) + unusedMs) {
         await this.#runtime.call(volumeOperations.delete, { tenure })
         this.#stored.delete(tenure)

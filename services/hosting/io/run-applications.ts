@@ -62,8 +62,7 @@ export class Runner {
       {
         parse: json => [json as Kept | undefined],
         text: () => `${JSON.stringify({ version: 1, ...kept })}\n`,
-        // Without the names, their volumes would count as unused.
-        isEssential: true,
+        damage: host.damage,
       },
       host.log,
     )
@@ -246,7 +245,9 @@ export class Runner {
       usage.add({ service: 'hosting', site, unit: 'reserved-byte-hours', amount: memoryBytes * hours })
     }
     if (this.#isPruningDue) await this.#prune()
-    await this.#engine.volumes?.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
+    // Without these files, the volumes would count as unused.
+    if (!this.#host.damage.has('hosting/applications.json', 'tenures.json'))
+ await this.#engine.volumes?.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
     for (const { pod, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#engine.usage()) {
       const site = names.get(pod)
       if (site === undefined) continue

@@ -1,0 +1,209 @@
+// The one policy for damaged files (decision 0065). A damaged file is renamed and kept.
+//
+// A rebuildable file then starts empty. An irreplaceable one also gets a mark (damage-marks.ts), and whatever depends
+// on it is refused until another edge, a backup or the operator's consent resolves the mark.
+
+import { renameSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { relative, resolve, sep } from 'node:path'
+import { Fault, withoutFault } from '../fault.ts'
+import { realClock } from './clock.ts'
+import { type Damage, markNameOf, marksIn, readMarks, removeMark, writeMark } from './damage-marks.ts'
+import { isSystemError, syncFolder, unwritten } from './file.ts'
+import type { Log } from './log.ts'
+
+/** A `mirrored` file is irreplaceable, small and unknown to other edges, so it is written twice. */
+export type FileClass = 'rebuildable' | 'irreplaceable' | 'mirrored'
+
+interface Watched {
+  readonly verify: () => Promise<void>
+  version?: string
+  verifiedAt?: number
+}
+
+export const repairHint =
+  'Other edges repair it by themselves if they have a copy. Otherwise run `sudo inxt edge repair` on this server.'
+
+const dayMs = 86_400_000
+/** A file that keeps changing is verified at this average rate: 500 MB about every three hours. */
+const verifiedBytesPerMs = 50
+const repairedMax = 50
+
+/** Has the code that makes clients of all releases try another edge. */
+export class DamageFault extends Fault {
+  constructor(what: string) {
+    super('net/unreachable', what, {
+      meaning: 'The data is unavailable until the damage is repaired. Nothing was deleted.',
+      hint: repairHint.replace('this server', 'that server'),
+    })
+  }
+}
+
+/**
+ * Renames a file, with its write-ahead log if it has one, and returns the new path. Without `isUnique`, it replaces
+ * the copy of earlier damage. Faults: store/full, state/unwritten.
+ */
+export function keepAside(path: string, isUnique: boolean): string {
+  const kept = `${path}${isUnique ? `.${Date.now()}` : ''}.damaged`
+  for (const end of ['', '-wal']) {
+    try {
+      renameSync(path + end, kept + end)
+    } catch (cause) {
+      if (!isSystemError(cause) || cause.code !== 'ENOENT') throw unwritten(kept, cause)
+    }
+  }
+  return kept
+}
+
+/** Paths are absolute, or begin in the data folder. */
+export class DamagedFiles {
+  hasPeers = (): boolean => false
+  readonly #folder: string
+  readonly #log: Pick<Log, 'info' | 'warn'>
+  readonly #classOf: (file: string) => FileClass
+  #marks = new Map<string, Damage>()
+  /** Marks that the disk has refused so far. */
+  readonly #unsaved = new Map<string, Damage>()
+  readonly #repairedAt = new Map<string, number>()
+  readonly #watched = new Map<string, Watched>()
+
+  constructor(folder: string, log: Pick<Log, 'info' | 'warn'>, classOf: (file: string) => FileClass) {
+    this.#folder = folder
+    this.#log = log
+    this.#classOf = classOf
+  }
+
+  /** Returns the policy for files that are all rebuildable. */
+  static ofCaches(log: Pick<Log, 'info' | 'warn'>): DamagedFiles {
+    return new DamagedFiles('.', log, () => 'rebuildable')
+  }
+
+  /** Reads the marks, which `inxt edge repair` removes from outside. Fault config/unreadable. */
+  refresh(): this {
+    this.#saveMarks()
+    this.#marks = new Map([...readMarks(this.#folder), ...this.#unsaved])
+    return this
+  }
+
+  classOf(path: string): FileClass {
+    return this.#classOf(this.#nameOf(path))
+  }
+
+  /** Returns the unresolved damage of one file, or of all. */
+  list(path?: string): Damage[] {
+    if (this.#marks.size === 0) return []
+    const name = path === undefined ? undefined : this.#nameOf(path)
+    return [...this.#marks.values()].filter(({ file }) => file === (name ?? file))
+  }
+
+  has(...paths: string[]): boolean {
+    return paths.some(path => this.list(path).length > 0)
+  }
+
+  /** Throws a `DamageFault` that names `data`, such as "the records of example.org". */
+  requireIntact(path: string, data: string): void {
+    if (this.has(path)) throw new DamageFault(`${data} cannot be used: ${this.#nameOf(path)} is damaged`)
+  }
+
+  /** Returns the files that were rebuilt or repaired in the last day. */
+  repaired(): string[] {
+    return [...this.#repairedAt].flatMap(([file, at]) => (realClock.now() < at + dayMs ? file : []))
+  }
+
+  /** Marks a file or a part of it as lost, and leaves the file in place. */
+  mark(path: string, what: string, part = ''): void {
+    const damage = { file: this.#nameOf(path), part, what, hadPeers: this.hasPeers() }
+    const name = markNameOf(damage)
+    if (this.#marks.has(name)) return
+    this.#log.warn({ file: damage.file, part, what }, 'irreplaceable data is damaged')
+    this.#marks.set(name, damage)
+    this.#unsaved.set(name, damage)
+    this.#saveMarks()
+  }
+
+  /**
+   * Makes room for a new file. `lost` describes each lost part, and is empty if the caller has all the data. Faults
+   * for an irreplaceable file: store/full, state/unwritten.
+   */
+  async setAside(
+    path: string,
+    what: string,
+    lost: ReadonlyMap<string, string> = new Map([['', what]]),
+  ): Promise<void> {
+    const isLost = this.classOf(path) !== 'rebuildable' && lost.size > 0
+    if (isLost) {
+      for (const [part, text] of lost) this.mark(path, text, part)
+      // Without a mark on the disk, the next start would take the missing file for a new one.
+      if (![...readMarks(this.#folder).values()].some(({ file }) => file === this.#nameOf(path)))
+        throw new Fault(
+          'state/unwritten',
+          `${path} is damaged (${what}), and the disk refuses to record that`,
+        )
+      await syncFolder(marksIn(this.#folder))
+    } else this.noteRepaired(path)
+    try {
+      const keptAs = keepAside(resolve(this.#folder, path), isLost)
+      this.#log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
+    } catch (error) {
+      // An edge must also start on a disk that accepts no change.
+      if (isLost) throw error
+      this.#log.warn({ file: path, what }, 'a damaged file is ignored')
+    }
+  }
+
+  /** Call it when the data is on the disk again. Without `part`, all marks of the file end. */
+  resolve(path: string, part?: string): void {
+    for (const [name, damage] of this.#marks) {
+      if (damage.file !== this.#nameOf(path) || damage.part !== (part ?? damage.part)) continue
+      try {
+        removeMark(this.#folder, name)
+      } catch (error) {
+        withoutFault(error)
+        continue
+      }
+      this.#marks.delete(name)
+      this.#unsaved.delete(name)
+      this.noteRepaired(path)
+      this.#log.info({ file: damage.file, part: damage.part }, 'damaged data was repaired')
+    }
+  }
+
+  noteRepaired(path: string): void {
+    if (this.#repairedAt.size >= repairedMax) this.#repairedAt.delete(this.#repairedAt.keys().next().value!)
+    this.#repairedAt.set(this.#nameOf(path), realClock.now())
+  }
+
+  /** Lets `scrub` call `verify`, which handles the damage that it finds. The returned function ends that. */
+  watch(path: string, verify: () => Promise<void>): () => void {
+    this.#watched.set(path, { verify })
+    return () => void this.#watched.delete(path)
+  }
+
+  /** Verifies the watched files that have changed, and each of them daily. */
+  async scrub(): Promise<void> {
+    for (const [path, watched] of this.#watched) {
+      const stats = await stat(resolve(this.#folder, path)).catch(() => undefined)
+      if (stats === undefined || !this.#watched.has(path)) continue
+      const version = `${stats.ctimeMs} ${stats.size}`
+      const pauseMs = version === watched.version ? dayMs : Math.min(dayMs, stats.size / verifiedBytesPerMs)
+      if (realClock.now() < (watched.verifiedAt ?? -dayMs) + pauseMs) continue
+      Object.assign(watched, { version, verifiedAt: realClock.now() })
+      await watched.verify().catch(withoutFault)
+    }
+  }
+
+  #saveMarks(): void {
+    try {
+      for (const [name, damage] of this.#unsaved) {
+        writeMark(this.#folder, damage)
+        this.#unsaved.delete(name)
+      }
+    } catch (error) {
+      withoutFault(error)
+    }
+  }
+
+  #nameOf(path: string): string {
+    return relative(this.#folder, resolve(this.#folder, path)).replaceAll(sep, '/')
+  }
+}
