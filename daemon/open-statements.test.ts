@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import * as v from 'valibot'
+import { parseChecksummed } from '../base/checksummed-json.ts'
 import { silentLog } from '../base/io/log.ts'
 import { type Labelled, StatementTable } from '../services/statement-table.ts'
 import { openDamagedFiles } from './health/watch-damage.ts'
@@ -39,7 +40,7 @@ test('a statement is on the disk when it is confirmed', async t => {
   const { statements } = await open()
   statements.add('shop', 'a1')
   await statements.saved()
-  const json = JSON.parse(await readFile(join(folder, 'statements', 'words.json'), 'utf8'))
+  const json = parseChecksummed(await readFile(join(folder, 'statements', 'words.json'), 'utf8'))
   assert.deepEqual(json, { version: 1, statements: [['shop', 'a1']] })
 })
 
@@ -51,7 +52,7 @@ test('a released file is migrated without its invalid entries, and never replace
   ]) {
     await writeFile(join(folder, 'words.json'), '[["shop","a1"],["shop",7],["shop","b1"]]')
     const { statements } = await open()
-    assert.deepEqual([statements.of('shop'), await readdir(folder)], [expected, ['statements']])
+    assert.deepEqual([statements.of('shop'), await readdir(folder)], [expected, ['damage', 'statements']])
     statements.add('shop', 'a2')
     await statements.saved()
   }

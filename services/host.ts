@@ -82,7 +82,7 @@ export interface BaseHost {
   every(intervalMs: number, what: string, task: () => Promise<void>): void
   /** Opens the file `name` in the data folder. */
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
-  readonly registry: Pick<Registry, 'claims' | 'edges' | 'labelOf' | 'lookup'>
+  readonly registry: Pick<Registry, 'claims' | 'edges' | 'labelOf' | 'lookup' | 'names'>
   team(): Team
   readonly sites: RegisteredSites
   /** A service opens its kind of signed statements here. The edge stores them and shares them with the others. */

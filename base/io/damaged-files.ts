@@ -3,7 +3,7 @@
 // A rebuildable file then starts empty. An irreplaceable one also gets a mark (damage-marks.ts), and whatever depends
 // on it is refused until another edge, a backup or the operator's consent resolves the mark.
 
-import { renameSync } from 'node:fs'
+import { linkSync, renameSync, rmSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { relative, resolve, sep } from 'node:path'
 import { Fault, withoutFault } from '../fault.ts'
@@ -41,13 +41,16 @@ export class DamageFault extends Fault {
 
 /**
  * Renames a file, with its write-ahead log if it has one, and returns the new path. Without `isUnique`, it replaces
- * the copy of earlier damage. Faults: store/full, state/unwritten.
+ * the copy of earlier damage. With `staysInPlace`, the file keeps its first name too, so that a crash before its
+ * replacement leaves no gap. Faults: store/full, state/unwritten.
  */
-export function keepAside(path: string, isUnique: boolean): string {
+export function keepAside(path: string, isUnique: boolean, staysInPlace = false): string {
   const kept = `${path}${isUnique ? `.${Date.now()}` : ''}.damaged`
   for (const end of ['', '-wal']) {
     try {
-      renameSync(path + end, kept + end)
+      rmSync(kept + end, { force: true })
+      if (staysInPlace) linkSync(path + end, kept + end)
+      else renameSync(path + end, kept + end)
     } catch (cause) {
       if (!isSystemError(cause) || cause.code !== 'ENOENT') throw unwritten(kept, cause)
     }
@@ -59,7 +62,7 @@ export function keepAside(path: string, isUnique: boolean): string {
 export class DamagedFiles {
   hasPeers = (): boolean => false
   readonly #folder: string
-  readonly #log: Pick<Log, 'info' | 'warn'>
+  readonly log: Pick<Log, 'info' | 'warn'>
   readonly #classOf: (file: string) => FileClass
   #marks = new Map<string, Damage>()
   /** Marks that the disk has refused so far. */
@@ -69,7 +72,7 @@ export class DamagedFiles {
 
   constructor(folder: string, log: Pick<Log, 'info' | 'warn'>, classOf: (file: string) => FileClass) {
     this.#folder = folder
-    this.#log = log
+    this.log = log
     this.#classOf = classOf
   }
 
@@ -107,7 +110,9 @@ export class DamagedFiles {
 
   /** Returns the files that were rebuilt or repaired in the last day. */
   repaired(): string[] {
-    return [...this.#repairedAt].flatMap(([file, at]) => (realClock.now() < at + dayMs ? file : []))
+    return [...this.#repairedAt].flatMap(([file, at]) =>
+      realClock.now() < at + dayMs && !this.has(file) ? file : [],
+    )
   }
 
   /** Marks a file or a part of it as lost, and leaves the file in place. */
@@ -115,7 +120,7 @@ export class DamagedFiles {
     const damage = { file: this.#nameOf(path), part, what, hadPeers: this.hasPeers() }
     const name = markNameOf(damage)
     if (this.#marks.has(name)) return
-    this.#log.warn({ file: damage.file, part, what }, 'irreplaceable data is damaged')
+    this.log.warn({ file: damage.file, part, what }, 'irreplaceable data is damaged')
     this.#marks.set(name, damage)
     this.#unsaved.set(name, damage)
     this.#saveMarks()
@@ -129,6 +134,7 @@ export class DamagedFiles {
     path: string,
     what: string,
     lost: ReadonlyMap<string, string> = new Map([['', what]]),
+    { isReplacedAtOnce = false } = {},
   ): Promise<void> {
     const isLost = this.classOf(path) !== 'rebuildable' && lost.size > 0
     if (isLost) {
@@ -142,12 +148,12 @@ export class DamagedFiles {
       await syncFolder(marksIn(this.#folder))
     } else this.noteRepaired(path)
     try {
-      const keptAs = keepAside(resolve(this.#folder, path), isLost)
-      this.#log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
+      const keptAs = keepAside(resolve(this.#folder, path), isLost, isReplacedAtOnce)
+      this.log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
     } catch (error) {
       // An edge must also start on a disk that accepts no change.
       if (isLost) throw error
-      this.#log.warn({ file: path, what }, 'a damaged file is ignored')
+      this.log.warn({ file: path, what }, 'a damaged file is ignored')
     }
   }
 
@@ -164,7 +170,7 @@ export class DamagedFiles {
       this.#marks.delete(name)
       this.#unsaved.delete(name)
       this.noteRepaired(path)
-      this.#log.info({ file: damage.file, part: damage.part }, 'damaged data was repaired')
+      this.log.info({ file: damage.file, part: damage.part }, 'damaged data was repaired')
     }
   }
 

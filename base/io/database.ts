@@ -29,6 +29,8 @@ export interface DatabaseOptions {
   readonly onBroken?: ((event: { what: string; movedTo: string }) => void) | undefined
   /** The caller verifies the rows and salvages them, so opening reads only the schema. */
   readonly isVerifiedLater?: boolean
+  /** Migrates the tables and names all columns. An SQL error then means that the stored schema is damaged. */
+  readonly prepare?: (database: DatabaseSync) => void
 }
 
 const pageBytes = 4096
@@ -43,6 +45,9 @@ const pauseChecksMax = 15
 /** Checkpoints wait while another process renews the time of this file (base/io/copy-database.ts). */
 export const pauseFileOf = (path: string): string => `${path}-pause`
 
+/** A backup creates this file if its copy fails the check. The edge then salvages the database. */
+export const suspicionFileOf = (path: string): string => `${path}-suspect`
+
 /**
  * SQLite result codes (sqlite.org/rescode.html, without extensions) that are caused by the environment and not
  * by a bug.
@@ -56,6 +61,9 @@ const codes = {
   cantOpen: 14,
   notDatabase: 26,
 } as const
+const sqlError = 1
+/** SQLITE_IOERR_READ and SQLITE_IOERR_CORRUPTFS, which a bad sector causes. */
+const unreadableCodes = [266, 8458]
 const environmental: ReadonlySet<number> = new Set(Object.values(codes))
 
 /** Throws `state/locked` if another process uses the file, `config/unreadable` if the file cannot be used. */
@@ -153,12 +161,13 @@ function openWhole(options: DatabaseOptions): DatabaseSync {
       PRAGMA max_page_count = ${Math.ceil(bytesMax / pageBytes)};
       PRAGMA journal_size_limit = ${2 * checkpointPages * pageBytes};
       ${schema}`)
+    options.prepare?.(database)
     if (!isVerifiedLater) checkStructure(database)
     if (path !== ':memory:') followPauses(database, path)
     return database
   } catch (error) {
     database.close()
-    throw error
+    throw options.prepare && codeOf(error) === sqlError ? new DatabaseDamage(reason(error)) : error
   }
 }
 
@@ -200,6 +209,9 @@ export function isFull(error: unknown): boolean {
 }
 
 export function isDamage(error: unknown): error is Error {
+  const { code, errcode = 0 } = Object(error) as { code?: string; errcode?: number }
+  // Node refuses an integer above 2^53, which no table of ours is given.
+  if (code === 'ERR_OUT_OF_RANGE' || unreadableCodes.includes(errcode)) return true
   return codeOf(error) === codes.corrupt || codeOf(error) === codes.notDatabase
 }
 

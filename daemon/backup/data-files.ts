@@ -97,6 +97,8 @@ const leftOut = [
   'edge.log',
   'lost+found',
   'scrubbed',
+  'databases',
+  'cut-off-work.json',
   'records',
   'registry.bin.part',
   'chain/state.sqlite',
@@ -127,7 +129,7 @@ const leftOut = [
 ]
 
 /** A database is copied with its log. The others are being written, or were found to be damaged. */
-const temporary = /\.((half|damaged)(-wal)?|broken|sqlite-(wal|shm|pause))$/
+const temporary = /\.((half|damaged)(-wal)?|broken|sqlite-(wal|shm|pause|suspect))$/
 
 const rules = [backedUp, leftOut]
   .flatMap(list => list.map(path => ({ path, isBackedUp: list === backedUp })))

@@ -9,6 +9,7 @@ import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { DamageFault } from '../../base/io/damaged-files.ts'
 import { keyIdOf } from '../../content/private-files.ts'
 import {
   changedLater,
@@ -212,6 +213,7 @@ export function cacheSecrets(
       if (cause instanceof OutdatedSecrets) known.delete(label)
       const last = known.get(label)
       if (last !== undefined) return last.secrets
+      if (cause instanceof DamageFault) throw new Fault('function/unavailable', cause.message, cause)
       throw new Fault('function/unavailable', `this edge cannot read the secrets of ${labelOfSpace(label)}`, {
         cause,
       })

@@ -13,6 +13,7 @@ import { type AcceptClient, openRedis } from './io/open-redis-server.ts'
 import { openStores } from './io/open-stores.ts'
 import { openValueFiles } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
+import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import type { KeyValues } from './site-keys.ts'
 import { unsharedRoute } from './unshared-values.ts'
@@ -31,6 +32,7 @@ import type { ValueStore } from './value-store.ts'
 /** An edge knows after this time which others are alive. Until then, it also asks some that seem to be away. */
 const meetingMs = 30_000
 const unseenMax = 9
+const repairMs = 3000
 const leavingMs = 2000
 
 export interface SharedValues extends Service {
@@ -121,6 +123,7 @@ export async function replicateValues(
       return rendezvous(sharedNameOf(space), unseen, unseenMax)
     },
     isFormer,
+    requireIntact: space => requireIntactValues(host.damage, space),
     rttMs: peers.rttMs,
     onReplaced: () => copies.changed(),
     ask: async (peer, question) => exchange.ask(peer, toShared(host, question)),
@@ -129,6 +132,7 @@ export async function replicateValues(
   const onBug = (err: unknown): void => log.error({ err }, 'copying the values of sites failed')
   const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewHomes(), onBug))
   followHomes(host, values, copies)
+  host.every(repairMs, 'repairing damaged values', () => regainValues(host, values))
   return { store, values, routes: exchange.routes }
 }
 

@@ -38,6 +38,8 @@ export interface ReplicatedValuesOptions {
   readonly isClockRight?: () => boolean
   /** Whether values belong to a former owner. They are not copied. */
   readonly isFormer?: (site: string) => boolean
+  /** Throws Fault net/unreachable if damage has cost this edge values of the site. */
+  readonly requireIntact?: (site: string) => void
   /** Returns undefined if the round trip is unknown. */
   readonly rttMs?: (edge: string) => number | undefined
   /** Called when a home has missed a value of this edge: `copyToNewHomes` gives it to that home. */
@@ -105,6 +107,7 @@ export class ReplicatedValues {
 
   /** Answers another edge from the values of this one. Faults store/full, net/unreachable. */
   async answer(question: Question): Promise<Answer> {
+    this.#options.requireIntact?.(question.site)
     if (this.#former.has(question.site)) await this.#former.prepare(question)
     return answerFrom(this.#store, question)
   }
@@ -160,6 +163,7 @@ export class ReplicatedValues {
     await Promise.all((this.#isOwn(site) ? [self, ...awake] : awake).map(read))
     if (copies.length < countMin) await Promise.all(others.filter(edge => !awake.includes(edge)).map(read))
     const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
+    if (copies.length === 0) this.#options.requireIntact?.(site)
     if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noHome(site)
     return { copies, isBehind }
   }
@@ -191,6 +195,7 @@ export class ReplicatedValues {
       }
     }
     if (isAnswered) return undefined
+    this.#options.requireIntact?.(site)
     if (!this.#isOwn(site)) throw fault ?? noHome(site)
     return this.rankOf(site) < 0 ? this.#store.get(site, key) : undefined
   }
@@ -325,6 +330,25 @@ export class ReplicatedValues {
       }
     }
     return isComplete
+  }
+
+  /** Takes what the other homes have, after damage. Returns false if none of them could give all its values. */
+  async copyFromHomes(site: string): Promise<boolean> {
+    const others = this.#rankedHomesOf(site).filter(home => home !== this.#options.self)
+    if (others.length === homesMax) return true
+    const copyFrom = async (home: string): Promise<true> => {
+      for (let after: string | undefined = ''; after !== undefined; ) {
+        const range = { prefix: '', after, countMax: copiedMax }
+        const { keys = [] }: Answer = await this.#ask(home, { kind: 'list', site, range })
+        for (const { key } of keys) {
+          const { value } = await this.#ask(home, { kind: 'get', site, key })
+          if (value !== undefined) await this.#store.put(site, key, value)
+        }
+        after = keys.length < copiedMax ? undefined : keys.at(-1)!.key
+      }
+      return true
+    }
+    return (await Promise.all(others.map(home => copyFrom(home).catch(withoutFault)))).includes(true)
   }
 
   async #copyTo(home: string, site: string): Promise<boolean> {

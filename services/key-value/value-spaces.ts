@@ -46,3 +46,7 @@ export const inTenure = (tenure: string, space: string): string =>
 
 /** Returns the name that is the same at all edges and for all owners. Edges send it, and choose homes by it. */
 export const sharedNameOf = (space: string): string => inTenure(labelOfSpace(space), space)
+
+/** Names a space for people, such as "the databases of shop". */
+export const describeSpace = (space: string): string =>
+  `the ${space.split(' ')[1]?.replace('-', ' ') ?? 'key-value store'} of ${labelOfSpace(space)}`

@@ -49,10 +49,13 @@ test('changes are added to the file, which is written anew only when most of it 
 
 test('a torn last line loses no earlier change, and a missing earlier line is damage', async t => {
   const { path, file, log, idsOnDisk } = await start(t)
-  const { size } = await stat(path)
+  const before = await readFile(path)
+  const size = before.length
   const next = await edited(log, adding('b TXT second'))
   await file.write(log, next)
-  const whole = await readFile(path)
+  const confirmed = await readFile(path)
+  // The first line changes only after the flush.
+  const whole = Buffer.concat([before.subarray(0, size - 2), confirmed.subarray(size - 2)])
   const zeroed = Buffer.from(whole).fill(0, size, size + 20)
   for (const torn of [whole.subarray(0, size), whole.subarray(0, size + 50), whole.subarray(0, -3), zeroed]) {
     await writeFile(path, torn)
@@ -62,6 +65,9 @@ test('a torn last line loses no earlier change, and a missing earlier line is da
     await reopened.write(restored, next)
     assert.deepEqual(await idsOnDisk(), next.ids())
   }
-  await writeFile(path, whole.subarray(0, size - 10))
-  await assert.rejects(idsOnDisk(), { code: 'state/broken' })
+  const changed = `${confirmed}`.replace('second', 'secund')
+  for (const damaged of [whole.subarray(0, size - 10), confirmed.subarray(0, size + 50), changed]) {
+    await writeFile(path, damaged)
+    await assert.rejects(idsOnDisk(), { code: 'state/broken' })
+  }
 })

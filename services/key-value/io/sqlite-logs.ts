@@ -3,10 +3,8 @@
 // Deleting a large log takes seconds. So its entries are first marked as dropped, and then deleted in small steps.
 
 import { existsSync } from 'node:fs'
-import type { DatabaseSync, StatementSync } from 'node:sqlite'
-import { Fault } from '../../../base/fault.ts'
-import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
-import { parseJson } from '../../../base/schema.ts'
+import type { DatabaseSync } from 'node:sqlite'
+import { DatabaseDamage } from '../../../base/io/database.ts'
 import type { Position } from '../../lease.ts'
 import { isWritten } from '../leader/replica.ts'
 import {
@@ -14,24 +12,23 @@ import {
   compareIds,
   type Entry,
   entryBytesMax,
+  entryKinds,
   type Pointer,
-  peerList,
   type StoreLog,
   type StoreLogs,
-  snapshotEntry,
 } from '../leader/store-log.ts'
-import { GroupFlush } from './group-flush.ts'
+import { LogFile } from './log-file.ts'
+import {
+  entryOf,
+  entryRow,
+  insertEntry,
+  type LogFileOptions,
+  markOf,
+  type SavedStore,
+  saveStore,
+  storeRow,
+} from './log-tables.ts'
 
-/** A new layout uses new table names. */
-const schema = `
-  CREATE TABLE IF NOT EXISTS store1 (space TEXT PRIMARY KEY, pointer TEXT, state TEXT) WITHOUT ROWID;
-  CREATE TABLE IF NOT EXISTS entry1 (
-    space TEXT NOT NULL, place INTEGER NOT NULL, epoch INTEGER NOT NULL, kind TEXT NOT NULL, bytes BLOB NOT NULL
-  );
-  CREATE TABLE IF NOT EXISTS dropped1 (space TEXT PRIMARY KEY, up_to INTEGER NOT NULL) WITHOUT ROWID;
-  CREATE UNIQUE INDEX IF NOT EXISTS entry1_place ON entry1 (space, place);
-  CREATE INDEX IF NOT EXISTS entry1_marks ON entry1 (space, kind, place) WHERE kind IN ('members', 'snapshot');
-`
 /** A row and its index take about this much in addition to the bytes of an entry. */
 const rowBytes = 128
 const entriesMax = 1000
@@ -39,29 +36,24 @@ const sweptBytesMax = 1024 * 1024
 
 const statements = {
   stores: 'SELECT * FROM store1',
-  save: 'INSERT OR REPLACE INTO store1 VALUES (?, ?, ?)',
-  insert: 'INSERT INTO entry1 VALUES (?, ?, ?, ?, ?)',
+  save: saveStore,
+  insert: insertEntry,
   remove: 'DELETE FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?',
-  read: `SELECT epoch, kind, bytes FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?
+  read: `SELECT * FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?
          ORDER BY place LIMIT ${entriesMax}`,
   sizes: `SELECT place, length(bytes) AS bytes FROM entry1 WHERE space = ? AND place <= ?
           ORDER BY place LIMIT ${entriesMax}`,
-  dropped: 'SELECT up_to FROM dropped1 WHERE space = ?',
   drop: 'INSERT OR REPLACE INTO dropped1 VALUES (?, ?)',
   swept: 'DELETE FROM dropped1 WHERE space = ?',
   kind: 'SELECT kind FROM entry1 WHERE space = ? AND place = ?',
   epoch: 'SELECT epoch FROM entry1 WHERE space = ? AND place = ?',
   bounds: `SELECT min(place) AS first, max(place) AS last, total(length(bytes) + ${rowBytes}) AS bytes
            FROM entry1 WHERE space = ? AND place > ?`,
-  mark: `SELECT place, bytes FROM entry1 WHERE space = ? AND kind IN ('members', 'snapshot') AND kind = ?
+  mark: `SELECT * FROM entry1 WHERE space = ? AND kind IN ('members', 'snapshot') AND kind = ?
          AND place > ? ORDER BY place DESC LIMIT 1`,
 }
 
-interface File {
-  readonly sql: Readonly<Record<keyof typeof statements, StatementSync>>
-  /** Fault store/full. */
-  write(action: () => void, how?: 'synced' | 'one statement'): void
-}
+type File = LogFile<keyof typeof statements>
 
 export interface SqliteLogs extends StoreLogs {
   close(): Promise<void>
@@ -69,29 +61,44 @@ export interface SqliteLogs extends StoreLogs {
 
 /** `hasSpace` lets a simulation fill the disk. Faults: config/unreadable, state/locked. */
 export async function openSqliteLogs(
-  options: Omit<DatabaseOptions, 'schema'>,
+  options: LogFileOptions,
   hasSpace = (): boolean => true,
 ): Promise<SqliteLogs> {
   const isNew = !existsSync(options.path)
-  const database = await openDatabase({ ...options, schema, mayLoseLatest: true })
-  const file = fileOf(database, hasSpace)
-  const disk = new GroupFlush(database, options.path)
+  const { path, damage } = options
   const logs = new Map<string, SqliteLog>()
-  for (const { space, pointer, state } of file.sql.stores.all()) {
-    const [savedPointer, savedState] = [pointer, state].map(json => JSON.parse(`${json}`) ?? undefined)
-    const dropped = Number(file.sql.dropped.get(`${space}`)?.['up_to'] ?? 0)
-    logs.set(`${space}`, new SqliteLog(file, `${space}`, savedPointer, savedState, dropped))
+  const listeners: (() => void)[] = []
+  const of = (space: string): SqliteLog => {
+    const log = logs.get(space) ?? new SqliteLog(file, space)
+    logs.set(space, log)
+    return log
   }
-  return {
-    spaces: () => [...logs].flatMap(([space, { pointer, state }]) => (pointer || state ? [space] : [])),
-    of(space) {
-      const log = logs.get(space) ?? new SqliteLog(file, space)
-      logs.set(space, log)
-      return log
+  const spaces = (): string[] =>
+    [...logs].flatMap(([space, { pointer, state }]) => (pointer || state ? [space] : []))
+  const file: File = new LogFile(options, {
+    statements,
+    hasSpace,
+    suspend() {
+      for (const listener of listeners) listener()
+      return spaces().map(space => of(space).saved)
     },
+    load(stores) {
+      for (const store of stores) of(store.space).load(store)
+    },
+  })
+  await file.open()
+  return {
+    spaces,
+    of,
     isNew,
-    flush: () => disk.flush(),
-    close: () => disk.close(),
+    isSalvaging: () => file.isSalvaging,
+    onSalvage: listener => void listeners.push(listener),
+    // Without the list of tenures, the store may be there under another key.
+    hasLost: space =>
+      damage !== undefined &&
+      (damage.has('tenures.json') || damage.list(path).some(({ part }) => part === '' || part === space)),
+    flush: () => file.flush(),
+    close: () => file.close(),
   }
 }
 
@@ -108,33 +115,15 @@ export function storesElsewhere(database: DatabaseSync): string[] {
   })
 }
 
-function fileOf(database: DatabaseSync, hasSpace: () => boolean): File {
-  const sql = Object.fromEntries(
-    Object.entries(statements).map(([name, text]) => [name, database.prepare(text)]),
-  )
-  return {
-    sql: sql as File['sql'],
-    write(action, how) {
-      const isSynced = how === 'synced'
-      if (!database.isOpen || !hasSpace())
-        throw new Fault('store/full', 'the logs of stores cannot be written')
-      try {
-        if (isSynced) database.exec('PRAGMA synchronous = FULL')
-        if (how === 'one statement') action()
-        else inOneStep(database, action)
-      } catch (cause) {
-        if (!isEnvironmental(cause)) throw cause
-        throw new Fault('store/full', `the logs of stores cannot be written: ${(cause as Error).message}`, {
-          cause,
-        })
-      } finally {
-        if (isSynced) database.exec('PRAGMA synchronous = NORMAL')
-      }
-    },
-  }
-}
-
 type Summary = { -readonly [Name in 'first' | 'last' | 'bytes' | 'members' | 'snapshot']: StoreLog[Name] }
+
+const noEntries: Summary = {
+  first: 1,
+  last: { epoch: 0, index: 0 },
+  bytes: 0,
+  members: undefined,
+  snapshot: undefined,
+}
 
 class SqliteLog implements StoreLog {
   pointer: Pointer | undefined
@@ -144,18 +133,29 @@ class SqliteLog implements StoreLog {
   readonly #space: string
   /** It is read when it is first needed, and again after entries were removed. */
   #known: Summary | undefined
+  /** Stands in for the summary between the discovery of damage and the end of the replica. */
+  #lastKnown = noEntries
   /** For each follower, the leader reads what it has just written and the position before. */
   #recent: { readonly from: number; readonly entry: Entry; readonly before: Position | undefined } | undefined
   /** Last dropped entry whose row may still exist; 0 if all are deleted. */
   #dropped = 0
   #isSweeping = false
 
-  constructor(file: File, space: string, pointer?: Pointer, state?: CopyState, dropped = 0) {
+  constructor(file: File, space: string) {
     this.#file = file
     this.#space = space
+  }
+
+  get saved(): SavedStore {
+    return { space: this.#space, pointer: this.pointer, state: this.state, dropped: this.#dropped }
+  }
+
+  load({ pointer, state, dropped }: SavedStore): void {
     this.pointer = pointer
     this.state = state
-    if (dropped > 0) this.#sweepLater(dropped)
+    this.isFull = false
+    this.#known = this.#recent = undefined
+    this.#sweepLater(dropped)
   }
 
   get first(): number {
@@ -192,24 +192,35 @@ class SqliteLog implements StoreLog {
     const { first, last } = this.#summary
     if (index < first || index > last.index) return undefined
     if (index === this.#recent?.before?.index) return this.#recent.before.epoch
-    return index === last.index ? last.epoch : Number(this.#file.sql.epoch.get(this.#space, index)!['epoch'])
+    if (index === last.index) return last.epoch
+    const read = (): number =>
+      Number((this.#file.sql.epoch.get(this.#space, index) ?? missingEntry())['epoch'])
+    return this.#file.read<number | undefined>(read, () => undefined)
   }
 
   kindAt(index: number): Entry['kind'] | undefined {
-    if (index <= this.#dropped) return undefined
-    return this.#file.sql.kind.get(this.#space, index)?.['kind'] as Entry['kind'] | undefined
+    const { first, last } = this.#summary
+    return this.#file.read(() => {
+      if (index < first || index > last.index) return undefined
+      const kind = this.#file.sql.kind.get(this.#space, index)?.['kind']
+      return entryKinds.find(one => one === kind) ?? missingEntry()
+    })
   }
 
   read(from: number, to = Number.MAX_SAFE_INTEGER): Entry[] {
     if (from === this.#recent?.from) return [this.#recent.entry]
-    const entries: Entry[] = []
-    let bytes = 0
-    for (const row of this.#file.sql.read.iterate(this.#space, Math.max(from, this.#dropped + 1), to)) {
-      const entry = row as unknown as Entry
-      entries.push(entry)
-      if ((bytes += entry.bytes.length) >= entryBytesMax) break
-    }
-    return entries
+    const start = Math.max(from, this.first)
+    return this.#file.read(() => {
+      const entries: Entry[] = []
+      let bytes = 0
+      for (const row of this.#file.sql.read.iterate(this.#space, start, to)) {
+        if (row['place'] !== start + entries.length) missingEntry()
+        const entry = entryOf(row)
+        entries.push(entry)
+        if ((bytes += entry.bytes.length) >= entryBytesMax) break
+      }
+      return entries.length === 0 && start <= Math.min(to, this.last.index) ? missingEntry() : entries
+    })
   }
 
   write(from: number, entries: readonly Entry[], isStart = false): void {
@@ -218,13 +229,12 @@ class SqliteLog implements StoreLog {
     const begins = isStart || from <= this.#dropped
     const isAppended = !begins && from === summary.last.index + 1
     // A malformed entry must not reach the file.
-    const marks = Object.assign({}, ...entries.map(({ kind, bytes }, i) => markOf(kind, from + i, bytes)))
+    const marks = Object.assign({}, ...entries.map((entry, i) => markOf(entry, from + i)))
     let dropped = this.#dropped
     const insert = (): void => {
       if (!isAppended) sql.remove.run(this.#space, from, Number.MAX_SAFE_INTEGER)
       if (begins) dropped = this.#drop(from - 1)
-      for (const [i, { epoch, kind, bytes }] of entries.entries())
-        sql.insert.run(this.#space, from + i, epoch, kind, bytes)
+      for (const [i, entry] of entries.entries()) sql.insert.run(...entryRow(this.#space, from + i, entry))
     }
     this.#write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
     this.#sweepLater(dropped)
@@ -287,16 +297,25 @@ class SqliteLog implements StoreLog {
   }
 
   #save(pointer: Pointer | undefined, state: CopyState | undefined): void {
-    this.#file.sql.save.run(this.#space, JSON.stringify(pointer ?? null), JSON.stringify(state ?? null))
+    this.#file.sql.save.run(...storeRow({ space: this.#space, pointer, state }))
   }
 
   get #summary(): Summary {
-    if (this.#known !== undefined) return this.#known
+    this.#lastKnown =
+      this.#known ??
+      this.#file.read(
+        () => this.#summarize(),
+        () => this.#lastKnown,
+      )
+    return this.#lastKnown
+  }
+
+  #summarize(): Summary {
     const { sql } = this.#file
     const { first, last, bytes } = sql.bounds.get(this.#space, this.#dropped)!
     const [members, snapshot] = (['members', 'snapshot'] as const).map(kind => {
       const row = sql.mark.get(this.#space, kind, this.#dropped)
-      return row && markOf(kind, Number(row['place']), row['bytes'] as Uint8Array)
+      return row && markOf(entryOf(row), Number(row['place']))
     })
     const epoch = Number(sql.epoch.get(this.#space, last ?? 0)?.['epoch'] ?? 0)
     this.#known = {
@@ -310,10 +329,6 @@ class SqliteLog implements StoreLog {
   }
 }
 
-/** Fault bytes/malformed. */
-function markOf(kind: Entry['kind'], index: number, bytes: Uint8Array): Partial<Summary> | undefined {
-  if (kind !== 'members' && kind !== 'snapshot') return undefined
-  const where = [Buffer.from(bytes).toString(), 'bytes/malformed', 'an entry of a store'] as const
-  if (kind === 'members') return { members: { index, list: parseJson(peerList, ...where) } }
-  return { snapshot: { index, ...parseJson(snapshotEntry, ...where) } }
+function missingEntry(): never {
+  throw new DatabaseDamage('an entry is missing')
 }

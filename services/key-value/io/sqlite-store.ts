@@ -5,7 +5,7 @@
 import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
-import { type DatabaseOptions, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
+import { type DatabaseOptions, isEnvironmental, isFull } from '../../../base/io/database.ts'
 import { isDiskFull } from '../../../content/io/disk-space.ts'
 import { isCachedSpace } from '../value-spaces.ts'
 import {
@@ -17,6 +17,7 @@ import {
 } from '../value-store.ts'
 import { GroupCommit } from './group-commit.ts'
 import { GroupFlush } from './group-flush.ts'
+import { checksumOf, checkValueRow, insertValue, openValueTable, type Row } from './value-table.ts'
 
 /** With the path ':memory:' nothing is kept. */
 export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'bytesMax' | 'onBroken'> {
@@ -32,16 +33,6 @@ export interface SqliteStore extends ValueStore {
   list(site: string, range: KeyRange): ListedKey[]
 }
 
-type Row = Readonly<Record<string, SQLOutputValue>>
-
-/** A new layout uses a new table name. */
-const schema = `
-  CREATE TABLE IF NOT EXISTS value1 (
-    site TEXT NOT NULL, key BLOB NOT NULL, value BLOB, metadata TEXT, expires REAL, version REAL NOT NULL,
-    PRIMARY KEY (site, key)
-  ) WITHOUT ROWID;
-  CREATE INDEX IF NOT EXISTS value1_expires ON value1 (expires) WHERE expires IS NOT NULL;
-`
 /** Written after this many values, expired ones are removed. */
 const cleaningInterval = 100
 /** At most this many expired values are removed at once, so that nothing waits long. */
@@ -54,11 +45,10 @@ const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(
 
 /** Faults: config/unreadable, state/locked. */
 export async function openSqliteStore(options: SqliteStoreOptions): Promise<SqliteStore> {
-  const { path, bytesMax, onBroken } = options
-  return createStore(await openDatabase({ path, bytesMax, schema, onBroken, mayLoseLatest: true }), options)
+  return createSqliteStore(await openValueTable(options), options)
 }
 
-function createStore(database: DatabaseSync, options: SqliteStoreOptions): SqliteStore {
+export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOptions): SqliteStore {
   const { now } = options
   const isLive = '(expires IS NULL OR expires > ?)'
   const one = database.prepare(`SELECT * FROM value1 WHERE site = ? AND key = ? AND ${isLive}`)
@@ -67,7 +57,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
      WHERE site = ? AND key > ? AND key >= ? AND substr(key, 1, ?) = ? AND ${isLive} ORDER BY key LIMIT ?`,
   )
   const write = database.prepare(
-    `INSERT INTO value1 VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
+    `${insertValue} ON CONFLICT DO UPDATE SET crc32 = excluded.crc32,
      value = excluded.value, metadata = excluded.metadata, expires = excluded.expires, version = excluded.version
      WHERE excluded.version > version OR expires <= ?`,
   )
@@ -92,9 +82,9 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
       before = space.ofKey(site, name).bytes
       if (isTooMuch()) throw siteIsFull(site, bytesMax)
     }
-    const row = [site, name, value ?? null, metadata ?? null, expiresAt ?? null, version, now()]
+    const row = [site, name, value ?? null, metadata ?? null, expiresAt ?? null, version]
     try {
-      const { result, committed } = transaction.run(() => write.run(...row))
+      const { result, committed } = transaction.run(() => write.run(...row, checksumOf(row), now()))
       if (result.changes > 0) space.add(site, bytes - before)
       return committed.then(() => (isCachedSpace(site) ? undefined : disk.flush()), failedWrite)
     } catch (cause) {
@@ -115,7 +105,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
   const file: SqliteStore = {
     get(site, key) {
       const row = one.get(site, Buffer.from(key), now())
-      return row && storedValue(row)
+      return row && storedValue(checkValueRow(row))
     },
     async swap(site, key, expected, value) {
       space.countWrite(now())

@@ -39,6 +39,7 @@ export async function foundStore(
   // An answer proves that a pointer leads nowhere only if the pointer was known before the question.
   const again = named.size === 0 ? survey : await Survey.take(context, space, named)
   const isEmpty = survey.isEmpty && again.isEmpty && again.named.isSubsetOf(named)
+  if (survey.damagedEdges !== undefined) return 'refused'
   if (isForced ? survey.bestCopy !== undefined : !isEmpty) return 'refused'
   // An edge of release 0.2.0 would go on changing keys that the store has taken over.
   if (survey.hasEarlierEdge) return 'has an earlier edge'

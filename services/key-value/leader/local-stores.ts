@@ -3,6 +3,7 @@
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
+import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { leaseMs } from '../../lease.ts'
 import { foundStore, nextId } from './found-store.ts'
 import { FullDiskReads } from './full-disk-reads.ts'
@@ -25,7 +26,7 @@ const unusedCopyMs = 60_000
 export class LocalStores {
   readonly fullDiskReads: FullDiskReads
   readonly #context: StoreContext
-  readonly #startedAt: number
+  #startedAt: number
   readonly #copies = new Map<string, StoreCopy>()
   readonly #foundings = createSingleFlight<StoreReply>()
   /** This edge has sent claims for these stores, and may still create them. */
@@ -37,6 +38,11 @@ export class LocalStores {
     this.#context = context
     this.fullDiskReads = new FullDiskReads(context)
     this.#startedAt = context.clock.now()
+    // To the other edges, a salvage looks like a restart.
+    context.logs.onSalvage(() => {
+      for (const space of this.#copies.keys()) this.#close(space)
+      this.#startedAt = context.clock.now()
+    })
   }
 
   /** Returns the leader of a store if it is this edge, and can serve clients now. */
@@ -53,7 +59,7 @@ export class LocalStores {
 
   receive(from: string, space: string, id: StoreId, message: MemberMessage): void {
     const { self, logs, edgesOf, stores } = this.#context
-    if (this.#isClosed || !this.mayTakePart(from, space)) return
+    if (this.#isClosed || logs.isSalvaging() || !this.mayTakePart(from, space)) return
     const log = logs.of(space)
     const order = log.state === undefined ? 1 : compareIds(id, log.state.id)
     const isReplaced =
@@ -189,11 +195,23 @@ export class LocalStores {
     const unseen = state === undefined ? witnesses.filter(peer => peer !== self && isUnseen(peer)) : []
     const waitsFor = own === undefined || own.isCurrent ? unseen : own.waitsFor
     const isFounding = this.#claiming.has(space)
-    return { engine, copy, leads, pointer: log.pointer, isFounding, waitsFor, isFull: log.isFull }
+    if (this.#context.logs.isSalvaging()) throw new DamageFault('the file of stores is damaged')
+    const hasLostCopy = (!copy?.isComplete && this.#context.logs.hasLost(space)) || undefined
+    return {
+      engine,
+      copy,
+      leads,
+      hasLostCopy,
+      pointer: log.pointer,
+      isFounding,
+      waitsFor,
+      isFull: log.isFull,
+    }
   }
 
   #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): boolean {
     const log = this.#context.logs.of(space)
+    if (this.#context.logs.hasLost(space)) return false
     const { pointer } = log
     const isFree = pointer === undefined || replaces.some(id => compareIds(id, pointer.id) === 0)
     return isFree && !isComplete(log) && isWritten(() => log.setPointer({ ...claim, index: 0 }))
@@ -222,7 +240,8 @@ export class LocalStores {
   }
 
   #copyOf(space: string): StoreCopy | undefined {
-    if (this.#isClosed || this.#context.logs.of(space).state === undefined) return undefined
+    const { logs } = this.#context
+    if (this.#isClosed || logs.isSalvaging() || logs.of(space).state === undefined) return undefined
     const copy = this.#copies.get(space) ?? new StoreCopy(this.#context, space, this.#startedAt)
     this.#copies.set(space, copy)
     return copy

@@ -214,7 +214,9 @@ export class Replica implements StateMachine<MemberMessage, never> {
     const appends: Append[] = []
     while (!progress.isProbing && progress.unanswered < unansweredMax && progress.next <= log.last.index) {
       const from = Math.max(progress.next, log.first)
-      const entries = log.read(from)
+      let entries: Entry[] = []
+      // A damaged log refuses, and this replica is about to end.
+      if (!isWritten(() => (entries = log.read(from)))) return []
       progress.next = from + entries.length
       progress.unanswered++
       progress.sentAt = now

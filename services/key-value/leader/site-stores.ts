@@ -4,6 +4,8 @@ import { LRUCache } from 'lru-cache'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { DamageFault } from '../../../base/io/damaged-files.ts'
+import { describeSpace } from '../value-spaces.ts'
 import { LocalStores } from './local-stores.ts'
 import { isWritten } from './replica.ts'
 import { pause, type StoreContext, witnessesMax } from './store-context.ts'
@@ -26,6 +28,13 @@ const provenMax = 100
 const causeMs = 300
 /** Redis clients and the log get no hint, so this names the way too. */
 const earlierEdge = 'an edge of the site runs a release before 0.3.0: upgrade all edges to 0.3.0 first'
+
+const salvaging = 'the file of stores is damaged, and its intact stores are being copied'
+
+function damageOf(space: string, { damagedEdges }: Survey): Fault | undefined {
+  if (damagedEdges === undefined) return undefined
+  return new DamageFault(`${describeSpace(space)} cannot be used: a file on ${damagedEdges} is damaged`)
+}
 
 type Known = { readonly untilAt: number; readonly outcome: Location | Fault }
 
@@ -144,7 +153,9 @@ export class SiteStores {
   async recover(space: string): Promise<'intact' | 'recovered' | 'emptied'> {
     this.#known.delete(space)
     if ((await this.locate(space).catch(withoutFault)) !== undefined) return 'intact'
-    const best = (await this.#survey(space, true)).bestCopy
+    const survey = await this.#survey(space, true)
+    const [best, damage] = [survey.bestCopy, damageOf(space, survey)]
+    if (damage !== undefined) throw damage
     const { isGranted } = await (best === undefined
       ? this.local.found(space, true)
       : this.#context.ask(best.peer, space, { kind: 'recover', id: best.copy.pointer.id }))
@@ -154,9 +165,16 @@ export class SiteStores {
     return best === undefined ? 'emptied' : 'recovered'
   }
 
+  /** Like `locate`, but wakes the members even if this edge knew a leader. */
+  wake(space: string): Promise<Location> {
+    this.#known.delete(space)
+    return this.locate(space)
+  }
+
   /** Whether any edge that answers has heard of the store. */
   async isKnown(space: string): Promise<boolean> {
-    return (await this.#survey(space, true)).pointers.length > 0
+    const { pointers, damagedEdges } = await this.#survey(space, true)
+    return pointers.length > 0 || damagedEdges !== undefined
   }
 
   /** Waits for a reply that may take long. Fault net/unreachable. */
@@ -188,7 +206,9 @@ export class SiteStores {
         const before = this.#context.logs.of(space).pointer
         const survey = await this.#survey(space, tries > 0 || before === undefined)
         if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
-        const obstacle = survey.obstacle(space)
+        const damage = tries > 0 ? damageOf(space, survey) : undefined
+        if (damage !== undefined) return remember(damage, failureMs)
+        const obstacle = this.#context.logs.isSalvaging() ? salvaging : survey.obstacle(space)
         if (obstacle !== undefined) why = obstacle
         else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs

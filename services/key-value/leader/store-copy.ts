@@ -124,6 +124,7 @@ export class StoreCopy {
   /** A follower confirms entries only when they are on its disk. */
   #send(to: string, message: MemberMessage): void {
     const { send, logs } = this.#context
+    if (logs.isSalvaging()) return
     const { id } = this.#log.state!
     if (message.kind !== 'appended') send(to, this.#space, id, message)
     else logs.flush().then(() => this.#isClosed || send(to, this.#space, id, message), withoutFault)

@@ -93,6 +93,11 @@ export interface StoreLogs {
   flush(): Promise<void>
   /** The file was created by this process, so it is no backup. */
   readonly isNew: boolean
+  /** Whether the file is being replaced after damage. Logs then throw Faults or are out of date. */
+  isSalvaging(): boolean
+  onSalvage(listener: () => void): void
+  /** Whether damage may have cost this edge its copy, so that the store must not be created anew. */
+  hasLost(space: string): boolean
 }
 
 export const jsonBytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))

@@ -121,6 +121,8 @@ export const storeReply = v.object({
   waitsFor: v.optional(v.pipe(v.array(text), v.maxLength(20))),
   /** The edge's disk has no room for the store. */
   isFull: v.optional(v.boolean()),
+  /** A damaged file may have cost the edge its copy. */
+  hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
   /** It is the format that the edge's engine writes. */
   engine: v.optional(wholeNumber),

@@ -85,7 +85,7 @@ export class Survey {
   /** Whether the site certainly has no store: no edge has a copy, and every pointer leads nowhere. */
   get isEmpty(): boolean {
     const isUnused = [...this.replies.values()].every(
-      ({ copy, isFounding }) => !copy?.isComplete && !isFounding,
+      ({ copy, isFounding, hasLostCopy }) => !copy?.isComplete && !isFounding && !hasLostCopy,
     )
     return isUnused && [...this.named].every(peer => this.#isAccountedFor(peer))
   }
@@ -124,6 +124,12 @@ export class Survey {
   mayHideStore(witnesses: readonly string[]): boolean {
     const silent = witnesses.filter(peer => !this.replies.has(peer))
     return this.awaited.length > 0 && 2 * (silent.length + 1) > witnesses.length
+  }
+
+  /** Names the edges that have lost their copy to damage, if no edge that answers has another. */
+  get damagedEdges(): string | undefined {
+    const damaged = [...this.replies].flatMap(([peer, { hasLostCopy }]) => (hasLostCopy ? peer : []))
+    return damaged.length === 0 || this.bestCopy ? undefined : damaged.map(this.#context.nameOf).join(' and ')
   }
 
   /** Names the edges whose disk has refused the store, if there are any. */
