@@ -7,6 +7,7 @@
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
 
+import { resolve } from 'node:path'
 import { toHex } from '../base/bytes.ts'
 import { realClock } from '../base/io/clock.ts'
 import { makeFolder } from '../base/io/file.ts'
@@ -58,6 +59,7 @@ import { isThisMachine } from './health/public-status.ts'
 import { watchSandboxes } from './health/try-sandboxes.ts'
 import { zoneEnds } from './health/warnings.ts'
 import { type CheckSuffix, Watch } from './health/watch.ts'
+import { openDamagedFiles, watchDamage } from './health/watch-damage.ts'
 import { openHttp } from './http/http.ts'
 import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
@@ -111,7 +113,8 @@ export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 
 export const handoverMsMax = 60_000
 
 /** Throws the Faults of every part; nothing is left open then. */
-export async function startEdge({ dashboard, checkSuffix, ...options }: StartOptions): Promise<Edge> {
+export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptions): Promise<Edge> {
+  const options = { ...given, folder: resolve(given.folder) }
   const stack = new AsyncDisposableStack()
   const settings = { ...options.settings }
   const reloaded: (() => void)[] = []
@@ -123,9 +126,10 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
     await markFolder(options.folder, options.log)
     const onReload = (apply: () => void): void => void reloaded.push(apply)
     const meter = createMeter()
-    const usage = await openUsageStore({ ...options, meter })
+    const damage = await openDamagedFiles(options)
+    const usage = await openUsageStore({ ...options, meter, damage })
     stack.defer(() => usage.close())
-    const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter })
+    const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter, damage })
     stack.defer(() => trafficDetails.close())
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
     const limits = new LimitMonitor(realClock.now)
@@ -135,6 +139,7 @@ export async function startEdge({ dashboard, checkSuffix, ...options }: StartOpt
       settings,
       onReload,
       beforeLeaving,
+      damage,
       meter,
       usage,
       trafficDetails,
@@ -188,6 +193,7 @@ async function start(
   const sites = await openSites(context, core, early, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
   watchCopy(context, core)
+  watchDamage(context, core.health.problems)
   await openListeners(context, { core, early, naming, reports, sites }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
@@ -230,6 +236,7 @@ async function joinNetwork(context: ServiceContext) {
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const proofs = createProofs(context, chain, await openHeaders(context, chain))
   await awaitNames(context, chain)
+  context.damage.hasPeers = () => chain.follower.registry.edges().length > 1
   await refuseTwin(context, chain.follower.registry, copy)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   chain.builtIn?.possibleEdges.watch(overlay)

@@ -247,7 +247,9 @@ export class Runner {
     if (this.#isPruningDue) await this.#prune()
     // Without these files, the volumes would count as unused.
     if (!this.#host.damage.has('hosting/applications.json', 'tenures.json'))
- await this.#engine.volumes?.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
+      await this.#engine.volumes?.clean(
+        new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))),
+      )
     for (const { pod, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#engine.usage()) {
       const site = names.get(pod)
       if (site === undefined) continue

@@ -14,6 +14,7 @@ import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
+import { regainStores } from '../leader/regain-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
@@ -90,6 +91,9 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     await Promise.all([...servers.values()].map(server => server.close()))
   })
   host.every(reviewMs, 'reviewing the stores of sites', () => stores.review())
+  host.every(reviewMs, 'repairing damaged stores', () =>
+    regainStores(context, stores, host.damage, () => allSpaces(host)),
+  )
   const onPeers = (): void => {
     const before = seen.size
     for (const { peer } of peers.members()) seen.add(peer)
@@ -115,6 +119,11 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
         isWritten(() => logs.of(space).setPointer(undefined))
     },
   }
+}
+
+function* allSpaces({ registry, tenures }: Host): Generator<string> {
+  for (const { label } of [...registry.names()])
+    for (const kind of [undefined, ...internalKinds]) yield spaceOf(tenures.keyOf(label), kind)
 }
 
 async function* recordsOf(values: ReplicatedValues, space: string): AsyncGenerator<Reply> {
