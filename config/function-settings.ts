@@ -19,13 +19,12 @@ export const functionSettings = {
     advice: 'Use `optional` only if you trust every publisher, as a devnet on macOS or Windows does.',
   },
   'functions.processesMax': {
-    default: 16,
+    default: 64,
     unit: 'count',
     min: 1,
     max: 10_000,
-    description:
-      'Maximum number of sites whose functions run at a time. The sites of one owner can use a quarter of this.',
-    advice: 'Each process takes about 60 MB, plus the memory of its functions.',
+    description: 'Maximum number of sites whose functions run at a time. Previews count as sites.',
+    advice: 'A process also needs free memory to start.',
   },
   'functions.processorMs': {
     default: 50,
@@ -33,7 +32,8 @@ export const functionSettings = {
     min: 1,
     max: 30_000,
     description:
-      'Limit of the average CPU time per request. A site that uses twenty times as much in one burst is stopped.',
+      'CPU time per second for the streams of a site in an open network. ' +
+      'In any network, a request that uses twenty times as much without yielding ends its process.',
     advice: 'Raise it for functions with long computations.',
   },
   'functions.memoryBytesMax': {
@@ -41,7 +41,9 @@ export const functionSettings = {
     unit: 'bytes',
     min: 16 * mib,
     max: 4096 * mib,
-    description: 'Memory for the functions of one site. The memory of the runtime itself does not count.',
+    description:
+      'Memory for the functions of one site, without the runtime. ' +
+      'Above it, new requests wait; at four times as much, the process ends.',
     advice: 'Raise it for sites that need more.',
   },
   'functions.requestsMax': {
@@ -50,7 +52,7 @@ export const functionSettings = {
     min: 1,
     max: 10_000,
     description:
-      'Maximum number of concurrent requests to the functions of one site. ' +
+      'Maximum number of requests that wait for a response from the functions of one site. ' +
       'The same limit applies to their outgoing requests.',
     advice: 'Raise it for functions that wait for slow servers.',
   },

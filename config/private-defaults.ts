@@ -31,6 +31,20 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     text: '1/16 of the memory, up to 512 MiB',
     of: ({ memoryBytes }) => Math.min(memoryBytes / 16, gib / 2),
   },
+  'functions.processesMax': {
+    text: 'one for each 8 MiB of memory',
+    // Free memory runs out first (services/process-memory.ts).
+    of: ({ memoryBytes }) => memoryBytes / (8 * mib),
+  },
+  'functions.memoryBytesMax': {
+    text: '1/16 of the memory, up to 1 GiB',
+    of: ({ memoryBytes }) => Math.min(memoryBytes / 16, gib),
+  },
+  'functions.requestsMax': {
+    text: 'one for each 16 MiB of memory, up to 1024',
+    of: ({ memoryBytes }) => Math.min(memoryBytes / (16 * mib), 1024),
+  },
+  'functions.processorMs': { text: '500 ms', of: () => 500 },
   'redis.processesMax': {
     text: 'one for each 16 MiB of memory',
     of: ({ memoryBytes }) => memoryBytes / (16 * mib),

@@ -9,7 +9,7 @@ test('concurrent starts cannot overbook the memory', async () => {
   const clock = new TestClock()
   let [started, refusals] = [0, 0]
   const measure = () => ({ totalBytes: 1000, freeBytes: 450 })
-  const memory = new ProcessMemory(clock, measure, () => refusals++)
+  const memory = new ProcessMemory(clock, measure, { watch() {}, refused: () => refusals++ })
   const start = () => memory.admit(100, () => new Promise(() => started++))
   void start()
   void start()

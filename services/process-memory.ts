@@ -5,6 +5,7 @@
 
 import { Fault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
+import { type LimitReports, noLimitReports } from '../base/limits/limit-monitor.ts'
 
 export interface MemoryState {
   readonly totalBytes: number
@@ -23,21 +24,28 @@ const mib = 1024 ** 2
 const reserveShare = 0.2
 const reserveBytesMax = 512 * mib
 const measurementTtlMs = 50
+const limit = {
+  name: 'the memory of the server',
+  hint: 'Add memory, raise the memory limit of the service or container, or stop other programs on this server.',
+}
 
 export class ProcessMemory {
   readonly #clock: Clock
   readonly #measure: () => MemoryState
-  readonly #onRefusal: () => void
+  readonly #reports: LimitReports
   readonly #idleFinders: (() => IdleProcess | undefined)[] = []
   #last: (MemoryState & { readonly at: number }) | undefined
   /** Memory promised to processes that are still starting. */
   #promisedBytes = 0
   #endedAt = -Infinity
 
-  constructor(clock: Clock, measure: () => MemoryState, onRefusal = (): void => {}) {
+  constructor(clock: Clock, measure: () => MemoryState, reports = noLimitReports) {
     this.#clock = clock
     this.#measure = measure
-    this.#onRefusal = onRefusal
+    this.#reports = reports
+    reports.watch(() => [
+      { ...limit, used: this.usableBytes - this.spareBytes, max: this.usableBytes, unit: 'bytes' },
+    ])
   }
 
   /** Memory of the machine or cgroup, without the reserve. */
@@ -88,11 +96,11 @@ export class ProcessMemory {
 
   /** Counts a refusal for lack of memory, and returns its error. */
   refuse(): Fault {
-    this.#onRefusal()
+    this.#reports.refused(limit)
     const totalMb = Math.round(this.#state.totalBytes / mib)
     return new Fault('function/limited', `this server's ${totalMb} MB of memory are in use`, {
       meaning: 'The site needs another process, and no running one is idle. Its stored data is not affected.',
-      hint: 'Try again later. The operator can add memory, or another server.',
+      hint: 'Try again later. The operator can add memory to this server.',
     })
   }
 

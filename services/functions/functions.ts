@@ -19,6 +19,7 @@ import { objectRoutes } from './objects/object-routes.ts'
 import { followPublications } from './published-schedules.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { secretRoutes } from './secret-routes.ts'
+import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
 import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
 import { trialRoute } from './trial-route.ts'
@@ -70,6 +71,7 @@ export async function openFunctions(
     databasesOf,
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
+    onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
     use: usage => host.usage.add({ service: 'functions', ...usage }),
     onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),

@@ -1,5 +1,6 @@
 // `fetch` of functions: requests to public servers, under the rules for the origins of sites.
 
+import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { createOrigin, type OriginClient } from '../../edge/io/origin/origin-client.ts'
@@ -9,15 +10,25 @@ import { endToEnd } from '../../edge/proxy/origin-messages.ts'
 import type { Binding } from './binding-messages.ts'
 
 const serversMax = 16
+const waitingPerSlot = 16
 
 /** Sites share no client, and so no connections. Faults: access/denied, function/limited, net/unreachable. */
 export function createOutbound(
   settings: Settings,
   { guard, refuses }: OriginRules,
+  onLimit: () => void,
 ): Binding & { close(): void } {
   const servers = createOriginClients(serversMax)
   const requestsMax = settings['functions.requestsMax']
-  let active = 0
+  const slots = createKeyedSemaphore({ takenMax: requestsMax, waitingMax: waitingPerSlot * requestsMax })
+  const takeSlot = async (signal: AbortSignal): Promise<() => void> => {
+    // Responses that the function never reads keep their slots.
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(settings['functions.answerMs'])])
+    const release = await slots.take('', deadline).catch(() => undefined)
+    if (release !== undefined) return release
+    if (!signal.aborted) onLimit()
+    throw new Fault('function/limited', `the functions wait for ${requestsMax} other servers at once already`)
+  }
   const open = (origin: string): OriginClient => {
     const server = servers.get(origin) ?? createOrigin({ url: origin, ...originTimeouts(settings), guard })
     servers.set(origin, server)
@@ -31,12 +42,7 @@ export function createOutbound(
         meaning: 'Functions may request their own site, and public servers outside this network.',
         hint: 'Request another address.',
       })
-    if (active >= requestsMax)
-      throw new Fault(
-        'function/limited',
-        `the functions wait for ${requestsMax} other servers at once already`,
-      )
-    active++
+    const release = await takeSlot(signal)
     const hasBody = fields.some(([name]) => /^(content-length|transfer-encoding)$/i.test(name))
     const outcome = await open(origin)
       .request({
@@ -49,14 +55,14 @@ export function createOutbound(
         body: hasBody ? body : undefined,
       })
       .catch(error => {
-        active--
+        release()
         throw error
       })
     if ('failure' in outcome) {
-      active--
+      release()
       throw new Fault('net/unreachable', `${origin}: ${outcome.what}`)
     }
-    void outcome.ended.then(() => active--)
+    void outcome.ended.then(release)
     return { status: outcome.status, fields: endToEnd(outcome.fields), body: outcome.body }
   }
   return Object.assign(send, { close: () => servers.clear() })

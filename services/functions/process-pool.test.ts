@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { noLimitReports } from '../../base/limits/limit-monitor.ts'
 import { ProcessMemory } from '../process-memory.ts'
 import { TestClock } from '../testing-clock.ts'
 import type { FunctionSite } from './function-site.ts'
@@ -37,7 +38,7 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
     memory: new ProcessMemory(clock, () => ({ totalBytes, freeBytes: freeBytes() })),
     limits: { ...usual, ...limits },
     onUsage: (_, { cpuMs }) => void used.push(cpuMs),
-    onRefusal() {},
+    reports: noLimitReports,
     onLog: (_, text) => void logged.push(text),
     async start({ label, root }) {
       started.push(`${label} ${root}`)
@@ -189,7 +190,7 @@ for (const [cause, begin] of Object.entries(endings))
       assert.deepEqual(ended, ['a 1'])
       assert.deepEqual(
         logged.filter(line => line.includes('cut off')),
-        finishes ? [] : ['2 waitUntil() tasks were cut off after more than 30 s: POST /order'],
+        finishes ? [] : ['2 waitUntil() tasks were cut off after 30 s or more: POST /order'],
       )
     }
   })

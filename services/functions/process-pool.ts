@@ -55,10 +55,18 @@ export class ProcessPool<Process extends PooledProcess> {
   constructor(options: PoolOptions<Process>) {
     this.#options = options
     options.memory.addIdle(() => this.#oldestIdle())
+    options.reports.watch(() => [
+      { name: 'functions.processesMax', used: this.#working.length, max: options.limits.processesMax },
+      ...this.#working.flatMap(({ uses }) => uses),
+    ])
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
   /** Processes that have requests or background work. */
-  get working(): SupervisedProcess<Process>[] {
+  get #working(): SupervisedProcess<Process>[] {
     return [...this.#running].filter(({ isIdle }) => !isIdle)
   }
 
@@ -105,7 +113,7 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   async #start(supervised: SupervisedProcess<Process>): Promise<Process> {
-    const { clock, memory, start, onLog } = this.#options
+    const { clock, limits, memory, start, onLog } = this.#options
     const { site } = supervised
     const deadlineAt = clock.now() + roomWaitMs
     for (let shortage = this.#shortageFor(site); shortage; shortage = this.#shortageFor(site)) {
@@ -115,8 +123,8 @@ export class ProcessPool<Process extends PooledProcess> {
         continue
       }
       // Starting sites return most of what was set aside for them.
-      const isPromising = shortage === 'memory' && memory.spareBytes >= this.#options.limits.startBytes
-      if (clock.now() >= deadlineAt + (isPromising ? this.#options.limits.answerMs : 0)) {
+      const isPromising = shortage === 'memory' && memory.spareBytes >= limits.startBytes
+      if (clock.now() >= deadlineAt + (isPromising ? limits.answerMs : 0)) {
         const fault = this.#refuse(site, shortage)
         onLog(site, `requests were refused: ${fault.message}`)
         throw fault
@@ -148,7 +156,7 @@ export class ProcessPool<Process extends PooledProcess> {
   /** Counts only working processes, by their number and by their measured memory. */
   #exceedsShare(owner: string): boolean {
     const { limits, memory } = this.#options
-    const { working } = this
+    const working = this.#working
     const own = working.filter(({ site }) => site.owner === owner)
     const owners = new Set(working.map(({ site }) => site.owner)).size
     const exceeds = (owned: number, used: number, max: number): boolean =>
@@ -165,9 +173,9 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   #refuse(site: FunctionSite, shortage: Shortage): Fault {
-    const { limits, memory, onRefusal } = this.#options
+    const { limits, memory, reports } = this.#options
     if (shortage === 'memory') return memory.refuse()
-    onRefusal(site, 'functions.processesMax')
+    reports.refused({ name: 'functions.processesMax', ...(shortage === 'share' && { site: site.label }) })
     return new Fault(
       'function/limited',
       shortage === 'share'

@@ -21,6 +21,7 @@ export interface CallOptions {
   readonly newToken: () => string
   /** A process may wait for this many calls. Unlike the depth, its code cannot change this count. */
   readonly callsMax: number
+  readonly onLimit: (caller: string) => void
   /** Returns why the first site may not call the second one. */
   readonly refusal: (caller: string, called: string) => string | undefined
 }
@@ -57,7 +58,11 @@ export class SiteCalls {
         if (!isOwn) this.#requireRight(caller, label)
         const depth = 1 + Math.max(0, Number.parseInt(fieldValue(request.fields, depthField) ?? '', 10) || 0)
         if (depth > depthMax) throw limited(`a request may pass through ${depthMax} service bindings`)
-        if (active >= callsMax) throw limited(`the functions wait for ${callsMax} calls at once already`)
+        if (active >= callsMax) {
+          // Waiting would deadlock calls that wait for each other.
+          this.#options.onLimit(caller.label)
+          throw limited(`the functions wait for ${callsMax} calls at once already`)
+        }
         const { host, protocol, pathname, search } = new URL(request.url)
         const visitor = fieldValue(request.fields, 'cf-connecting-ip')
         const fields: Field[] = [

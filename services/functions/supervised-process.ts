@@ -5,6 +5,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
+import type { LimitReports, LimitUse } from '../../base/limits/limit-monitor.ts'
 import type { ProcessMemory } from '../process-memory.ts'
 import { type CpuLimits, CpuWatch } from './cpu-time-limit.ts'
 import type { FunctionSite } from './function-site.ts'
@@ -34,7 +35,7 @@ export interface ProcessLimits extends CpuLimits, MemoryLimits {
   readonly idleMs: number
 }
 
-export type FunctionLimit = `functions.${'processesMax' | 'requestsMax' | 'memoryBytesMax' | 'processorMs'}`
+type FunctionLimit = `functions.${'requestsMax' | 'memoryBytesMax' | 'processorMs'}`
 
 export interface SupervisorOptions {
   readonly limits: ProcessLimits
@@ -42,7 +43,7 @@ export interface SupervisorOptions {
   readonly memory: ProcessMemory
   /** Receives what a site has used since the last call. */
   readonly onUsage: (site: string, usage: { readonly cpuMs: number; readonly byteHours: number }) => void
-  readonly onRefusal: (site: FunctionSite, limit: FunctionLimit) => void
+  readonly reports: LimitReports
   /** Receives lines for the log of a site. */
   readonly onLog: (site: FunctionSite, text: string) => void
 }
@@ -60,7 +61,7 @@ export interface Lease<Process> {
 /** Time for `waitUntil` work after the last response, as at Cloudflare. */
 export const backgroundMs = 30_000
 /** Open requests for each slot, including streams, WebSockets and waiting requests. */
-export const openPerSlot = 32
+const openPerSlot = 32
 const activeSampleMs = 100
 const idleSampleMs = 1000
 /** A process is busy above this share of a core. An endless loop takes all of it. */
@@ -128,6 +129,16 @@ export class SupervisedProcess<Process extends PooledProcess> {
   get isIdle(): boolean {
     if (this.#running === undefined || this.#state === 'ended' || this.#hasRequests) return false
     return this.#finished === this.#sent || this.#options.clock.now() - this.usedAt > backgroundMs
+  }
+
+  get uses(): LimitUse[] {
+    const { requestsMax, memoryBytesMax: max, runtimeBytes } = this.#options.limits
+    const site = this.site.label
+    return [
+      { name: 'functions.requestsMax', site, used: this.#unanswered, max: requestsMax },
+      { name: 'functions.requestsMax', site, used: this.open, max: requestsMax * openPerSlot },
+      { name: 'functions.memoryBytesMax', site, used: this.memoryBytes - runtimeBytes, max, unit: 'bytes' },
+    ]
   }
 
   /** Resolves to undefined if the process ended before it got the request. Faults: function/*. */
@@ -230,7 +241,7 @@ export class SupervisedProcess<Process extends PooledProcess> {
   }
 
   #refuse(what: string): Fault {
-    this.#options.onRefusal(this.site, 'functions.requestsMax')
+    this.#options.reports.refused({ name: 'functions.requestsMax', site: this.site.label })
     return new Fault('function/limited', `${this.site.label} ${what}, which all clients share`)
   }
 
@@ -312,7 +323,7 @@ export class SupervisedProcess<Process extends PooledProcess> {
   #endRunaway(limit: FunctionLimit, fault: Fault): void {
     if (this.#state === 'ended') return
     this.#fault = fault
-    this.#options.onRefusal(this.site, limit)
+    this.#options.reports.refused({ name: limit, site: this.site.label })
     this.end()
   }
 
@@ -348,5 +359,5 @@ function cutOffText({ count, requests }: BackgroundWork): string {
   if (count === 0) return 'running requests and any waitUntil() work were cut off'
   const tasks = count === 1 ? '1 waitUntil() task was' : `${count} waitUntil() tasks were`
   const origins = requests.length === 0 ? '' : `: ${[...new Set(requests)].join(', ')}`
-  return `${tasks} cut off after more than ${backgroundMs / 1000} s${origins}`
+  return `${tasks} cut off after ${backgroundMs / 1000} s or more${origins}`
 }

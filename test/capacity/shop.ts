@@ -26,6 +26,7 @@ export default {
     const [, action, id] = new URL(request.url).pathname.split('/')
     if (action === 'order') await store(env, id)
     if (action === 'later') ctx.waitUntil(scheduler.wait(5000).then(() => store(env, id)))
+    if (action === 'endless') ctx.waitUntil(scheduler.wait(3_600_000))
     if (action === 'orders') return Response.json(await intactOrders(env))
     if (action !== 'events') return new Response('welcome')
     const pull = stream => (stream.enqueue(tick), scheduler.wait(1000))
@@ -66,6 +67,10 @@ export class Shop {
   async order(action: 'order' | 'later' = 'order'): Promise<void> {
     const id = `${this.name}-${this.#orders++}`
     if ((await this.#request(`/${action}/${id}`))?.resume()) this.confirmed.push(id)
+  }
+
+  async beginEndlessWork(): Promise<void> {
+    assert.ok((await this.#request('/endless'))?.resume(), this.refusals.at(-1) ?? '')
   }
 
   async lostOrders(): Promise<string[]> {

@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { readOptionalText } from '../../../base/io/file.ts'
+import { noLimitReports } from '../../../base/limits/limit-monitor.ts'
 import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
@@ -66,6 +67,7 @@ export async function openLocalFunctions(
       throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
     }),
     memory: new ProcessMemory(realClock, measureMemory),
+    limits: noLimitReports,
     isPrivateNetwork: true,
     ownerOf: () => self,
     tenureOf: label => label,

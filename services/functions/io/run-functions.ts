@@ -51,7 +51,7 @@ import { stripTypes } from './strip-types.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface FunctionSources
-  extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack' | 'memory' | 'isPrivateNetwork'> {
+  extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack' | 'memory' | 'limits' | 'isPrivateNetwork'> {
   readonly files: SiteFiles
   readonly ownerOf: (label: string) => string
   /** Returns the key of the present owner's data (services/tenures.ts). */
@@ -81,6 +81,8 @@ export interface FunctionSources
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
   readonly onLog: (tenure: string, line: LogLine) => void
+  /** Called with each line about work that the shutdown of the edge cuts off. */
+  readonly onShutdownLog?: (tenure: string, text: string) => void
 }
 
 export interface FunctionUsage {
@@ -132,6 +134,7 @@ export class FunctionRunner implements SiteFunctions {
       pipeline: this.#pipeline,
       suffix: settings['edge.suffix'],
       callsMax: settings['functions.requestsMax'],
+      onLimit: site => sources.limits.refused({ name: 'functions.requestsMax', site }),
       newToken: randomUUID,
       refusal: sources.refusesCall,
     })
@@ -140,9 +143,12 @@ export class FunctionRunner implements SiteFunctions {
       clock: { ...realClock, now: oncePerTurn(realClock.now) },
       limits: poolLimits(settings, sources.isPrivateNetwork),
       memory: sources.memory,
-      onRefusal: () => sources.meter.count('functions.failed'),
-      onLog: ({ tenure, isPreview }, text) =>
-        onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text }),
+      reports: sources.limits,
+      onLog: ({ tenure, isPreview }, line) => {
+        const text = isPreview ? `[preview] ${line}` : line
+        onLog(tenure, { level: 'error', text })
+        if (this.#pool.isClosed) sources.onShutdownLog?.(tenure, text)
+      },
       onUsage(site, { cpuMs, byteHours }) {
         use({ site, unit: 'cpu-ms', amount: cpuMs })
         use({ site, unit: 'byte-hours', amount: byteHours })
@@ -384,7 +390,8 @@ export class FunctionRunner implements SiteFunctions {
       isPreview: Boolean(isPreview || this.#sources.showsErrors),
       onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
     })
-    const internet = createOutbound(settings, rules)
+    const onLimit = (): void => this.#sources.limits.refused({ name: 'functions.requestsMax', site: label })
+    const internet = createOutbound(settings, rules, onLimit)
     const counted =
       (binding: Binding): Binding =>
       request => {
@@ -408,7 +415,7 @@ export class FunctionRunner implements SiteFunctions {
     const onFailure = (text: string): void =>
       onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
     const process = await startProcess({
-      tunnels: new TcpTunnels({ settings, rules, onOpen: () => onSent?.(label), onFailure }),
+      tunnels: new TcpTunnels({ settings, rules, onOpen: () => onSent?.(label), onFailure, onLimit }),
       program: withValues(program, site),
       sandbox,
       startCpuMs,

@@ -20,6 +20,7 @@ export interface TunnelOptions {
   >
   readonly rules: OriginRules
   readonly onOpen: () => void
+  readonly onLimit: () => void
   /** The runtime tells a function only that a connection has failed. */
   readonly onFailure: (text: string) => void
 }
@@ -65,8 +66,10 @@ export class TcpTunnels {
     if (hostname === tlsHost) return void client.end(established, () => client.destroy())
     const countMax = this.#options.settings['functions.requestsMax']
     const isTls = hostname.endsWith(`.${tlsHost}`)
-    if (this.#clients.size > 3 * countMax || (!isTls && this.#servers.size >= countMax))
+    if (this.#clients.size > 3 * countMax || (!isTls && this.#servers.size >= countMax)) {
+      this.#options.onLimit()
       throw new Error(`the functions have ${countMax} connections already`)
+    }
     if (isTls) return this.#join(client, await this.#startTls(hostname.slice(0, idLength)))
     const host = literalOf(hostname) ?? hostname
     const guard = this.#guardFor(hostname, Number(port))
