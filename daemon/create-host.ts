@@ -70,7 +70,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     networkId: networkIdOf(chain.addresses),
     isPrivateNetwork: isPrivateNetwork(chain.addresses),
-    memory: new ProcessMemory(realClock, measureMemory),
+    memory: new ProcessMemory(realClock, measureMemory, context.limits),
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),

@@ -151,7 +151,7 @@ test('a stream may compute without end only where its CPU time has no limit', as
 })
 
 test('above the memory limit requests slow down and then get a new process; far above it, it ends', async () => {
-  const { clock, usage, acquire, visit, started, ended } = pool()
+  const { clock, usage, acquire, visit, started, ended } = pool({ hasShares: true })
   const reader = await acquire(site('a'))
   usage.memoryBytes = 300
   await clock.pass(100)
@@ -165,6 +165,17 @@ test('above the memory limit requests slow down and then get a new process; far 
   usage.memoryBytes = 401
   await clock.pass(100)
   assert.match((await reader.failure()).message, /more memory/)
+})
+
+test('in a team, each request of a burst may use the memory limit until the server runs out', async () => {
+  const { clock, usage, acquire, ended } = pool({ requestsMax: 64 }, 3000)
+  await Promise.all(Array.from({ length: 40 }, () => acquire(site('a'))))
+  usage.memoryBytes = 2000
+  await clock.pass(1000)
+  assert.equal(ended.length, 0)
+  usage.memoryBytes = 2800
+  await clock.pass(100)
+  assert.deepEqual(ended, ['a 1'])
 })
 
 const endings: Record<string, (given: ReturnType<typeof pool>) => Promise<unknown>> = {
@@ -260,7 +271,7 @@ for (const [resource, processesMax, totalBytes] of [
   ['processes', 8, 100_000],
   ['memory', 1000, 1000],
 ] as const)
-  test(`among strangers, an owner leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
+  test(`a stranger leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
     const { stream, visit, isRefused, clock } = pool({ hasShares: true, processesMax }, totalBytes)
     const soon = (request: Promise<unknown>) => Promise.all([request, clock.pass(500)])
     for (let i = 0; i < 20; i++) await soon(visit(site(`idle${i}`, 'ann')))

@@ -12,15 +12,14 @@ import {
   type Lease,
   type PooledProcess,
   type ProcessLimits,
-  SupervisedProcess,
+  ProcessSupervisor,
   type SupervisorOptions,
-} from './supervised-process.ts'
+} from './process-supervisor.ts'
 
 export interface PoolLimits extends ProcessLimits {
   readonly processesMax: number
   /** Memory that a site is expected to take until its first response, with the processes of its stores. */
   readonly startBytes: number
-  readonly hasShares: boolean
 }
 
 export interface PoolOptions<Process extends PooledProcess> extends SupervisorOptions {
@@ -46,9 +45,9 @@ const pausesMax = 1000
 export class ProcessPool<Process extends PooledProcess> {
   readonly #options: PoolOptions<Process>
   /** Newest process of each slot, which may still wait for room. */
-  readonly #current = new Map<string, SupervisedProcess<Process>>()
+  readonly #current = new Map<string, ProcessSupervisor<Process>>()
   /** Processes that got room, including retired ones. */
-  readonly #running = new Set<SupervisedProcess<Process>>()
+  readonly #running = new Set<ProcessSupervisor<Process>>()
   readonly #pauses = new LRUCache<string, Pause>({ max: pausesMax })
   #isClosed = false
 
@@ -66,7 +65,7 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   /** Processes that have requests or background work. */
-  get #working(): SupervisedProcess<Process>[] {
+  get #working(): ProcessSupervisor<Process>[] {
     return [...this.#running].filter(({ isIdle }) => !isIdle)
   }
 
@@ -83,38 +82,38 @@ export class ProcessPool<Process extends PooledProcess> {
 
   #acquireIn(slot: string, site: FunctionSite, network: string): Lease<Process> | Promise<Lease<Process>> {
     const known = this.#current.get(slot)
-    const supervised = known?.takesRequests && isSame(known.site, site) ? known : this.#replace(slot, site)
-    const acquired = supervised.acquire(network)
+    const supervisor = known?.takesRequests && isSame(known.site, site) ? known : this.#replace(slot, site)
+    const acquired = supervisor.acquire(network)
     if (!(acquired instanceof Promise)) return acquired
     return acquired.then(async lease => {
       if (lease !== undefined) return lease
-      await supervised.ended
+      await supervisor.ended
       // A request that has waited must not displace a newer version.
       const isOutdated = !isSame(this.#current.get(slot)?.site ?? site, site)
       return this.#acquireIn(isOutdated ? `${slot} ${versionOf(site)}` : slot, site, network)
     })
   }
 
-  #replace(slot: string, site: FunctionSite): SupervisedProcess<Process> {
+  #replace(slot: string, site: FunctionSite): ProcessSupervisor<Process> {
     const { clock, limits } = this.#options
     this.#current.get(slot)?.retire()
     const pause = this.#pauses.get(slotOf(site))
     if (pause?.version === versionOf(site) && clock.now() < pause.untilAt) throw pause.fault
     const started = Promise.withResolvers<Process>()
-    const supervised = new SupervisedProcess(site, started.promise, this.#options)
-    this.#current.set(slot, supervised)
-    started.resolve(this.#start(supervised))
-    void supervised.ended.then(fault => {
-      this.#running.delete(supervised)
-      if (this.#current.get(slot) === supervised) this.#current.delete(slot)
+    const supervisor = new ProcessSupervisor(site, started.promise, this.#options)
+    this.#current.set(slot, supervisor)
+    started.resolve(this.#start(supervisor))
+    void supervisor.ended.then(fault => {
+      this.#running.delete(supervisor)
+      if (this.#current.get(slot) === supervisor) this.#current.delete(slot)
       if (fault !== undefined && limits.hasShares) this.#pause(site, fault)
     })
-    return supervised
+    return supervisor
   }
 
-  async #start(supervised: SupervisedProcess<Process>): Promise<Process> {
+  async #start(supervisor: ProcessSupervisor<Process>): Promise<Process> {
     const { clock, limits, memory, start, onLog } = this.#options
-    const { site } = supervised
+    const { site } = supervisor
     const deadlineAt = clock.now() + roomWaitMs
     for (let shortage = this.#shortageFor(site); shortage; shortage = this.#shortageFor(site)) {
       const idle = shortage === 'processes' ? this.#oldestIdle() : undefined
@@ -133,7 +132,7 @@ export class ProcessPool<Process extends PooledProcess> {
       await new Promise<void>(resolve => clock.after(roomCheckMs, resolve))
     }
     if (this.#isClosed) throw new Fault('function/unavailable', 'this edge is shutting down')
-    this.#running.add(supervised)
+    this.#running.add(supervisor)
     return start(site).catch(error => {
       if (isFault(error)) this.#pause(site, error)
       throw error
@@ -168,7 +167,7 @@ export class ProcessPool<Process extends PooledProcess> {
     )
   }
 
-  #oldestIdle(): SupervisedProcess<Process> | undefined {
+  #oldestIdle(): ProcessSupervisor<Process> | undefined {
     return [...this.#running].filter(({ isIdle }) => isIdle).sort((a, b) => a.usedAt - b.usedAt)[0]
   }
 

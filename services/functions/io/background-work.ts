@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import type { Origin } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
-import type { BackgroundWork } from '../supervised-process.ts'
+import type { BackgroundWork } from '../process-supervisor.ts'
 import { namesModuleName } from './request-names.ts'
 
 export const backgroundModuleName = 'inxt-background.js'

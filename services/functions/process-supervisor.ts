@@ -33,6 +33,8 @@ export interface ProcessLimits extends CpuLimits, MemoryLimits {
   /** Concurrent requests whose response has not begun. */
   readonly requestsMax: number
   readonly idleMs: number
+  /** Whether owners are strangers to each other, as in an open network. */
+  readonly hasShares: boolean
 }
 
 type FunctionLimit = `functions.${'requestsMax' | 'memoryBytesMax' | 'processorMs'}`
@@ -72,7 +74,7 @@ const shortMs = 1
 const oversizedMsMax = 10_000
 const noWork: BackgroundWork = { count: 0, requests: [] }
 
-export class SupervisedProcess<Process extends PooledProcess> {
+export class ProcessSupervisor<Process extends PooledProcess> {
   readonly site: FunctionSite
   /** Resolves at the end, to a fault if the process was a runaway. */
   readonly ended: Promise<Fault | undefined>
@@ -101,6 +103,8 @@ export class SupervisedProcess<Process extends PooledProcess> {
   #isProbing = false
   #lacksMemory = false
   #oversizedMs = 0
+  /** Most concurrent requests since the process was last within its memory limit. */
+  #burst = 0
   #isBusy = false
   #wokenAt = 0
   #last = { at: 0, cpuMs: 0 }
@@ -201,7 +205,7 @@ export class SupervisedProcess<Process extends PooledProcess> {
     const running = this.#running!
     this.#wake()
     this.#sent++
-    this.#unanswered++
+    this.#burst = Math.max(this.#burst, ++this.#unanswered)
     let hasSlot = true
     const freeSlot = (): void => {
       if (!hasSlot) return
@@ -311,7 +315,9 @@ export class SupervisedProcess<Process extends PooledProcess> {
     const load = memoryLoad(this.memoryBytes, limits)
     this.#lacksMemory = load > 1 || memory.isCritical
     this.#oversizedMs = load > 1 ? this.#oversizedMs + elapsedMs : 0
-    if (load > (memory.isCritical ? 1 : runawayFactor))
+    if (load <= 1) this.#burst = this.#unanswered
+    const loadMax = Math.max(runawayFactor, limits.hasShares ? 0 : this.#burst)
+    if (load > (memory.isCritical ? 1 : loadMax))
       this.#endRunaway('functions.memoryBytesMax', outOfMemory(label, limits))
     else if (this.#oversizedMs > oversizedMsMax && this.takesRequests) {
       onLog(this.site, `${outOfMemory(label, limits).message}; new requests get a new process`)
