@@ -25,6 +25,8 @@ export async function awaitAccessChange(
       failures = chain === undefined ? failures + 1 : 0
       if (failures === failuresMax || chain?.isOld) return 'failed'
       if (chain === undefined) return false
+      // An edge whose endpoints lag refuses all credentials, and will not read the block soon.
+      if (chain.namesFrom !== undefined) return 'failed'
       // Edges of release 0.2.0 enforce no rules.
       if (chain.rulesHeight === undefined) return 'failed'
       return Math.min(chain.height, chain.rulesHeight) >= block && 'applied'

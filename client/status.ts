@@ -29,8 +29,8 @@ export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readon
 }
 
 /**
- * Returns the edges that answered, without those that have a wrong clock or an old chain. Those with a full disk come
- * last. Throws Fault net/unreachable if none answered.
+ * Returns the edges that answered, without those that have a wrong clock or an old chain. Those that refuse uploads
+ * come last. Throws Fault net/unreachable if none answered.
  */
 export function requireLive(
   reports: readonly EdgeReport[],
@@ -39,7 +39,8 @@ export function requireLive(
   const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean =>
     status.problems?.some(problem => problem.kind === kind) ?? false
   const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
-  if (fit.length > 0) return fit.sort((a, b) => Number(has('disk', a)) - Number(has('disk', b)))
+  const refusesUploads = (report: (typeof live)[number]) => has('disk', report) || has('endpoint', report)
+  if (fit.length > 0) return fit.sort((a, b) => Number(refusesUploads(a)) - Number(refusesUploads(b)))
   if (live.length > 0) return live
   throw noEdgeAnswers(reports.map(({ edge }) => edge))
 }

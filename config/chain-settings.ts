@@ -1,6 +1,13 @@
 // Settings of the chain: endpoints, contracts, the operator's wallet, and what counts as final.
 
-import { beaconBlock, beaconNodes, endpoints, path, type SettingDefinition } from './setting-definition.ts'
+import {
+  beaconBlock,
+  beaconNodes,
+  endpoints,
+  onOff,
+  path,
+  type SettingDefinition,
+} from './setting-definition.ts'
 
 export const chainSettings = {
   'chain.rpc': {
@@ -96,6 +103,13 @@ export const chainSettings = {
     description: 'Number of recent blocks that can be undone when the chain reorganises.',
     advice:
       'The default is three epochs of Ethereum. On a known rollup, it is raised to cover the same time.',
+  },
+  'chain.attestedHeaders': {
+    ...onOff,
+    description:
+      'Whether two thirds of the edges in the daily draw may attest block headers while the endpoints fail or lag.',
+    advice:
+      'Turn it off to trust only your endpoints. Without them, the edge then leaves DNS when a name changes.',
   },
   'chain.beacon': {
     ...beaconNodes,

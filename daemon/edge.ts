@@ -39,7 +39,6 @@ import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
 import { agreedViews } from './chain/agreed-calls.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
 import { registerEdge } from './chain/edge-registration.ts'
-import { createProofs, publishNames } from './chain/name-proofs.ts'
 import { operatorKey } from './chain/operator-key.ts'
 import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
@@ -71,6 +70,7 @@ import { createLoadMeter } from './io/measure-load.ts'
 import { openPortMapping } from './io/port-mapping.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { createNetwork } from './live-network.ts'
+import { NameCache } from './names/names.ts'
 import { openNotify } from './notify/notify.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
@@ -234,22 +234,28 @@ async function joinNetwork(context: ServiceContext) {
   const copy = await RestoredCopy.open(context.folder)
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
-  const proofs = createProofs(context, chain, await openHeaders(context, chain))
+  const names = new NameCache(context, chain, await openHeaders(context, chain))
   await awaitNames(context, chain)
   context.damage.hasPeers = () => chain.follower.registry.edges().length > 1
   await refuseTwin(context, chain.follower.registry, copy)
-  const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
+  const overlay = await openOverlay(
+    context,
+    () => events.emit('network'),
+    names.proofs,
+    chain.follower.registry,
+  )
   chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
   const network = createNetwork(events, chain, overlay, followed)
   const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))
   chain.turns?.connect(network)
-  const reputation = openReputation(context, network, followDraws(context, chain))
+  const draws = followDraws(context, chain)
+  const witnessRoutes = await names.start(events, network, draws)
+  const reputation = openReputation(context, network, draws)
   const content = await openContent(context, network, reputation)
   const health = await Health.open(context, { network, chain, content })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinThroughRegistry(events, chain.follower, overlay)
-  events.on('chain', publishNames(context, network, proofs))
   const clients = await openEdgeSelector(context, {
     serving: network.liveEdges,
     rttMs: overlay.rttMs,
@@ -274,6 +280,7 @@ async function joinNetwork(context: ServiceContext) {
     clients,
     access,
     statements,
+    witnessRoutes,
     countries,
   }
 }
@@ -492,6 +499,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       selection: selectionRoutes(context, core, admission, respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes,
+      witness: core.witnessRoutes,
       notifications: routes,
       profile: profileRoute(context.settings, chain),
       chain: chain.builtIn?.routes,

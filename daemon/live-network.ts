@@ -21,10 +21,12 @@ import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
+import type { Standing } from './names/lag-watch.ts'
 import type { Overlay } from './overlay/overlay.ts'
 
 export interface Network {
   readonly follower: Follower
+  readonly standing: Standing
   readonly overlay: Overlay
   /** Returns the edges that serve now. The array is the same until something changes. */
   liveEdges(): readonly LiveEdge[]
@@ -73,7 +75,7 @@ export interface Network {
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(
   events: EdgeEvents,
-  { follower, team }: Pick<Network, 'follower' | 'team'>,
+  { follower, standing, team }: Pick<Network, 'follower' | 'standing' | 'team'>,
   overlay: Overlay,
   followed: FollowedRoots,
 ): Network {
@@ -114,6 +116,7 @@ export function createNetwork(
   })
   const network: Network = {
     follower,
+    standing,
     overlay,
     liveEdges() {
       if (serving !== undefined) return serving

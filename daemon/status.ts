@@ -15,6 +15,7 @@ import type { ContentPart } from './content/content.ts'
 import { linksAllSites } from './dns/dnslink.ts'
 import type { EdgeContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
+import { namesFrom } from './names/standing-text.ts'
 
 export interface PartStatus {
   readonly rulesHeight: () => number
@@ -61,6 +62,7 @@ export function createStatus(
         height,
         rulesHeight: parts.rulesHeight(),
         isOld: parts.hasOldChain(),
+        namesFrom: namesFrom(edgeContext.settings, network.standing),
         ...parts.changes(),
         healthy,
         behindMs: Number.isFinite(behindMs) ? Math.round(behindMs) : null,

@@ -21,6 +21,8 @@ export interface Sites {
    * for one whose owner owes this edge too much, 'denied' for one that the operator refuses.
    */
   find(label: string): ServedVersion | 'unknown' | 'empty' | 'unpaid' | 'denied'
+  /** Whether names or their first versions may be missing, so that none may be denied. */
+  isStale?(): boolean
   /** Whether the operator refuses this path of a site. `segments` are decoded. */
   refusesPath?(label: string, root: string, segments: readonly string[]): boolean
   /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */

@@ -37,13 +37,17 @@ function setUp({
   clockErrorMs = 0,
   restored = [] as readonly SavedName[],
   hasEdges = true,
+  sequences = [] as readonly number[],
+  source = headers,
+  attests = false,
 } = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
   const names = new RegistryNames({
     suffix: 'inxt',
     suffixNode: nodeOf('inxt'),
-    headers,
+    headers: source,
+    attest: async () => attests,
     restored,
     clock,
     wallNow: () => wallAt + clockErrorMs,
@@ -62,7 +66,9 @@ function setUp({
     edges: () =>
       (hasEdges ? ['203.0.113.1', '203.0.113.2'] : []).map((label, i) => ({
         label,
+        sequence: async () => sequences[i],
         records: async key => {
+          if (key.endsWith('/latest')) return []
           const name = key.replace('name/inxt/', '') as FixtureLabel
           // The first edge gives the proof of another name.
           return [proofFixture(lies && i === 0 ? 'bare' : name).bytes]
@@ -127,6 +133,39 @@ describe('without an endpoint', () => {
     assert.equal(await ask('mysite.inxt A'), 'NOERROR 203.0.113.2 203.0.113.1')
     assert.deepEqual([state.reported, [...names.liars]], [['203.0.113.1'], ['203.0.113.1']])
     assert.equal(names.latest('mysite')!.source, 'record of edge 203.0.113.2')
+  })
+})
+
+const { sequence } = await verifyProof(decodeProof(anyProof), target, fixtureHash)
+
+describe('the P-Grid first', () => {
+  const fail = () => Promise.reject(new Fault('chain/unreachable', 'The endpoint is silent.'))
+  const down = { endpoint: false, source: { newest: fail, at: fail } }
+  const frozen = { ...headers, at: async () => undefined }
+  const live = { ...frozen, newest: async () => ({ ...trusted, minedAt: wallAt }) }
+  const otherFork = { ...headers, at: async () => ({ ...trusted, hash: '0x' }) }
+  const rows: [what: string, options: Parameters<typeof setUp>[0], outcome: RegExp][] = [
+    ['a current record needs no proof of the endpoint', {}, /^0 record of edge 203.0.113.1$/],
+    ['one edge knows a later version', { sequences: [sequence, sequence + 1] }, /^1 the endpoint/],
+    ['only one edge confirms the version', { sequences: [sequence] }, /^1 the endpoint/],
+    ['the endpoint is down', down, /^0 .* attested/],
+    ['the endpoint is frozen', { source: frozen }, /^0 .* attested/],
+    ['a live endpoint lacks the block', { source: live }, /^1 the endpoint/],
+    ['the endpoint has another block', { source: otherFork }, /^1 the endpoint/],
+    ['nobody attests the block', { ...down, attests: false }, /is not confirmed/],
+    ['the block is of the future', { ...down, clockErrorMs: -86_400_000 }, /is not confirmed/],
+    ['the proof is three days old', { ...down, clockErrorMs: 3 * 86_400_000 }, /too old/],
+  ]
+  for (const [what, options, outcome] of rows)
+    test(what, async () => {
+      const { names, state } = setUp({ sequences: [sequence, sequence], attests: true, ...options })
+      assert.match(
+        await names.find('mysite').then(({ source }) => `${state.proofs} ${source}`, String),
+        outcome,
+      )
+    })
+  test('a lagging endpoint denies no name that the edges know', async () => {
+    assert.equal(await setUp({ sequences: [1, 1] }).ask('nobody.inxt A'), 'SERVFAIL')
   })
 })
 

@@ -62,6 +62,7 @@ export const problemKinds = [
   'changes',
   'split',
   'stale',
+  'endpoint',
   'edge',
   'space',
   'limit',
@@ -102,6 +103,11 @@ const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLen
 
 const ends = v.array(v.object({ name: v.string(), endsAt: v.number() }))
 
+const namesFrom = about(
+  v.optional(v.string()),
+  'Set while the endpoints of the edge lag: `records` of the P-Grid with attested headers, or only its `disk`.',
+)
+
 const edgeStatus = v.object({
   peer: v.string(),
   address: v.string(),
@@ -130,8 +136,9 @@ const edgeStatus = v.object({
     ),
     isOld: about(
       v.optional(v.boolean()),
-      'The edge cannot take the last blocks of the built-in chain, so DNS does not name it.',
+      'The edge cannot take the last blocks of the chain, so DNS does not name it.',
     ),
+    namesFrom,
     sequencer: about(v.optional(v.string()), 'The address of the sequencer of the built-in chain.'),
     obstacle: about(
       v.optional(v.object({ what: v.string(), hint: v.string() })),
@@ -248,6 +255,7 @@ const candidate = v.object({
   ),
   rttMs: about(roundTrip, 'The round trip between client and edge.'),
   isMeasured: v.boolean(),
+  isBehind: about(v.optional(v.boolean()), 'Whether the Ethereum endpoints of the edge fail or lag.'),
   load: about(v.nullable(v.number()), 'It is 1 if the edge is fully loaded.'),
   reputation: v.object({
     score: v.number(),
@@ -302,6 +310,10 @@ export const edgeApi = defineRoutes({
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
         hasOldChain: v.optional(v.boolean()),
+        hasOldRights: about(
+          v.optional(v.boolean()),
+          'Whether its endpoints lag, so that it refuses uploads.',
+        ),
         hasFullDisk: v.boolean(),
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
@@ -359,6 +371,7 @@ export const edgeApi = defineRoutes({
         v.string(),
         'What locates the client: `map`, `measurements` or `distance from this edge`.',
       ),
+      namesFrom,
       addresses: about(texts, 'The addresses in the DNS answer.'),
       candidates: about(
         v.array(candidate),

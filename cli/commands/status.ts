@@ -118,7 +118,9 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
           ? terminal.paint('green', 'serving')
           : terminal.paint('yellow', 'up, not in DNS'),
         `${status.serving.length} of ${reports.length}`,
-        chain.healthy ? `${chain.height}` : terminal.paint('yellow', `${chain.height} (endpoint fails)`),
+        chain.healthy && !chain.namesFrom
+          ? `${chain.height}`
+          : terminal.paint('yellow', `${chain.height} (endpoint fails)`),
         `${status.names}`,
         `${content.holds.length}`,
         `${content.blocks} (${sizeText(content.bytes)})`,

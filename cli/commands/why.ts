@@ -54,6 +54,12 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
       evidenceText(candidate),
     ]),
   )
+  for (const { address } of candidates.filter(({ isBehind }) => isBehind))
+    terminal.line(
+      `\n  The Ethereum endpoints of ${address} fail or lag, so it depends on other edges for names.`,
+    )
+  if (answer.namesFrom === 'records')
+    terminal.line('  This answer uses names from the P-Grid, with block headers that other edges attest.')
   terminal.line()
 }
 

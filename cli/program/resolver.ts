@@ -64,6 +64,7 @@ export function addResolver(program: Command): void {
       '--checkpoint <root>',
       'block of the beacon chain that you trust, for the first start with --beacon',
     )
+    .option('--no-attested-headers', 'never let edges attest block headers, even if no endpoint answers')
     .option('--server-port <port>', 'port of authoritative servers', wholeNumber, 53)
     .option('--cache-mb <megabytes>', 'memory for cached answers (default: 64)', wholeNumber)
     .option('--cache-file <file>', 'file that keeps the cache over a restart (default: in ~/.cache/inxt)')

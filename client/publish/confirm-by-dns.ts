@@ -63,7 +63,9 @@ export function awaitEdges(
 }
 
 export async function hasReadBlock(edge: NetworkEdge, blockNumber: number): Promise<boolean> {
-  return (await callEdge(edge, edgeApi.status, { timeoutMs })).chain.height >= blockNumber
+  const { chain } = await callEdge(edge, edgeApi.status, { timeoutMs })
+  // An edge whose endpoints lag reads no blocks. It takes the name from the P-Grid, or leaves DNS.
+  return chain.height >= blockNumber || chain.namesFrom !== undefined
 }
 
 /** The host itself always names its content, while `_dnslink` may be absent. */

@@ -59,6 +59,7 @@ const rebuildable = [
   // From the chain
   'registry.bin',
   'changes.bin',
+  'proved-names.json',
   'teams.json',
   'access-rules.json',
   'checkpoint',

@@ -2,6 +2,7 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -9,6 +10,8 @@ import { contentSenders } from '../../registry-contract/io/name-history.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { CallView } from '../../registry-contract/signed/contract-signature.ts'
+import { createEndpointQuorum } from '../../registry-contract/sync/endpoint-quorum.ts'
+import type { Header } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 
 /** It gives no warnings, because the follower of the chain warns of the same endpoints. */
@@ -19,6 +22,11 @@ const votingOf = (endpoints: readonly Rpc[]) =>
 export function agreedViews(endpoints: readonly Rpc[]): CallView {
   const voting = votingOf(endpoints)
   return call => voting.vote('a signature', endpoint => viewsAt(endpoint)(call))
+}
+
+export function agreedBlocks(endpoints: readonly Rpc[]): (number: number) => Promise<Header | undefined> {
+  const chain = createEndpointQuorum({ endpoints: endpoints.map(createChain), now: realClock.now })
+  return number => chain.block(number)
 }
 
 /** An endpoint that lists the events of few blocks at a time is asked for this many changes of a name. */

@@ -14,6 +14,7 @@ import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { Standing } from '../names/lag-watch.ts'
 import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
 import type { BuiltIn } from './built-in-chain.ts'
 import { OpenTeamFollower } from './follow-open-teams.ts'
@@ -22,6 +23,8 @@ import { ChainTurns } from './take-turns.ts'
 
 export interface ChainPart {
   readonly follower: Follower
+  /** State of the endpoints, which `daemon/names/` keeps up to date on an open network. */
+  readonly standing: Standing
   readonly endpoints: readonly Rpc[]
   readonly addresses: Addresses
   readonly changeBlocks: ChangeBlocks
@@ -130,7 +133,8 @@ export async function openChain(
   })
   const team = (): Team => teams?.at(follower.registry.head()?.number ?? -1) ?? openTeams?.teams ?? noTeam
   const teamHeight = (): number => openTeams?.height ?? follower.status().height
-  return { follower, endpoints, addresses, changeBlocks, builtIn, team, teamHeight, records, turns }
+  const standing = { isCurrent: builtIn !== undefined, isBehind: false, isIncomplete: false }
+  return { follower, standing, endpoints, addresses, changeBlocks, builtIn, team, teamHeight, records, turns }
 }
 
 const progressLogMs = 5_000

@@ -110,7 +110,7 @@ function behind(): Fault {
 /** An edge of an open network that has not read the chain for this long was absent. */
 const absentMs = 30_000
 
-/** Other edges of an open network are strangers, so only its endpoints count. If they fail, the edge goes on. */
+/** An edge whose endpoints fail goes on until it finds that others are ahead (`names/lag-watch.ts`). */
 export function isAbsent({ healthy, fault, behindMs }: FollowStatus): boolean {
   return !healthy && fault === undefined && behindMs > absentMs
 }

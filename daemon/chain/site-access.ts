@@ -305,7 +305,7 @@ export async function openSiteAccess(
     contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
     current: new CurrentRights({
       compare: patienceMs => compareChain(chain, access, patienceMs),
-      isOutrun: () => builtIn?.isOutrun() ?? false,
+      isOutrun: () => builtIn?.isOutrun() ?? chain.standing.isBehind,
       // A private network has one team, whatever the owner.
       isStrict: () => builtIn !== undefined && chain.team().rosterOf('') !== undefined,
       clock: realClock,
@@ -328,7 +328,12 @@ export async function openSiteAccess(
 const pollMs = 10
 
 /** Resolves when the registry and the rules have what the other edges, or the endpoints of an open network, know. */
-async function compareChain({ builtIn, follower }: ChainPart, access: SiteAccess, patienceMs: number) {
+async function compareChain(
+  { builtIn, follower, standing }: ChainPart,
+  access: SiteAccess,
+  patienceMs: number,
+) {
+  if (standing.isBehind) return { isBehind: true, unheard: [] }
   const { isBehind = false, unheard = [], height = -1 } = (await builtIn?.compare(patienceMs)) ?? {}
   const isRead = (): boolean => (builtIn ? follower.status().height >= height : !isAbsent(follower.status()))
   if (!isBehind) await poll({ withinMs: patienceMs, pauseMs: pollMs }, isRead)

@@ -51,7 +51,7 @@ export class ChainTurns implements PollSchedule {
   }
 
   /** Until this is called, the edge takes every turn itself. */
-  connect({ overlay, members }: Pick<Network, 'overlay' | 'members'>): void {
+  connect({ overlay, members, standing }: Pick<Network, 'overlay' | 'members' | 'standing'>): void {
     const onBug = (err: unknown): void =>
       this.#log.error({ err }, 'a report on the chain failed because of a bug')
     const requests = new PeerRequests(overlay.channel, {
@@ -65,6 +65,8 @@ export class ChainTurns implements PollSchedule {
       onBug,
     })
     this.#send = report => {
+      // A turn at a frozen endpoint would only postpone those of the others.
+      if (standing.isBehind) return
       const edges = members()
       const own = edges.findIndex(({ peer }) => peer === overlay.peer)
       for (const [i, { peer }] of own < 0 ? [] : edges.entries()) {

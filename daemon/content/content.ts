@@ -368,6 +368,7 @@ function startReplication(
     mayRelease: () =>
       !context.damage.has('statements/versions.json', 'statements/pins.json', 'followed-roots.json') &&
       network.follower.status().behindMs < behindMsMax &&
+      network.standing.isCurrent &&
       !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&
       !isDiskFull(context.folder),
     date: Date.now,

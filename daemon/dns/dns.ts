@@ -137,6 +137,7 @@ export function createNames(
         }
       )
     },
+    isStale: () => !network.standing.isCurrent,
     serial: () => network.follower.registry.head()?.number ?? 0,
   }
 }

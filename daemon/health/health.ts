@@ -21,6 +21,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
+import { endpointProblem } from '../names/standing-text.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Problems } from './problems.ts'
 
@@ -42,6 +43,7 @@ interface Parts {
 export class Health {
   readonly problems: Problems
   readonly #folder: string
+  readonly #settings: EdgeContext['settings']
   readonly #parts: Parts
   readonly #schedule = new ReadSchedule()
   /** The difference between the system clock and the monotonic one at the last vote. Setting the clock changes it. */
@@ -55,9 +57,10 @@ export class Health {
   #unpaidSites: readonly string[] = []
   #published: Withdrawal
 
-  private constructor({ folder, log }: EdgeContext, parts: Parts) {
+  private constructor({ folder, log, settings }: EdgeContext, parts: Parts) {
     this.problems = new Problems(log)
     this.#folder = folder
+    this.#settings = settings
     this.#parts = parts
     this.#published = this.#withdrawal()
   }
@@ -146,6 +149,7 @@ export class Health {
   async #checkSelf(): Promise<void> {
     const isFull = isDiskFull(this.#folder, this.problems.has('disk'))
     this.problems.set('disk', isFull ? `the disk of ${this.#folder} is full` : undefined)
+    this.problems.set('endpoint', endpointProblem(this.#settings, this.#parts.network.standing))
     const labels = this.#parts.content.versions.unreachableSites().map(({ label }) => label)
     const named = `${labels.slice(0, sitesNamedMax).join(', ')}${labels.length > sitesNamedMax ? ' and more' : ''}`
     this.problems.set(
@@ -182,7 +186,8 @@ export class Health {
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {
       hasWrongClock: this.problems.has('clock'),
-      hasOldChain: this.#parts.chain.builtIn?.hasOldChain(),
+      hasOldChain: this.#parts.chain.builtIn?.hasOldChain() ?? network.standing.isIncomplete,
+      hasOldRights: network.standing.isBehind,
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),

@@ -45,6 +45,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the present versions of all sites can be fetched again',
     isWarning: true,
   },
+  endpoint: {
+    effect: 'this edge accepts no uploads, keys or passwords',
+    hint: 'Check the endpoints in chain.rpc and their quota. The edge returns by itself.',
+    end: 'the Ethereum endpoints have caught up',
+    isWarning: true,
+  },
   edge: {
     effect: 'readers depend on the remaining edges',
     hint: 'Check that the server runs and can be reached. `inxt network members` shows all edges.',

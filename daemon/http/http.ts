@@ -229,6 +229,7 @@ async function listen(
 function sitesOf(network: Network, { labelOf: bound, payments, content, otherVersions }: HttpSources): Sites {
   return {
     ...(bound && { labelOfDomain: bound }),
+    isStale: () => !network.standing.isCurrent,
     pending: label => content.versions.pending(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
     keepsFiles: otherVersions.keepsFiles,

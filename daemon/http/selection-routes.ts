@@ -8,6 +8,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import { namesFrom } from '../names/standing-text.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 import type { Admission } from '../selection/admitted-edges.ts'
 import { explainAnswer } from '../selection/explain-answer.ts'
@@ -39,7 +40,8 @@ export function selectionRoutes(
     ...serve(peerApi.load, () => clients.loads.answer()),
     ...serve(edgeApi.why, async ({ query, client }) => {
       await awaitPolicy(query.name.split('.')[0]!)
-      return explainAnswer(sources, query.name, query.client ?? client)
+      const answer = explainAnswer(sources, query.name, query.client ?? client)
+      return { ...answer, namesFrom: namesFrom(settings, network.standing) }
     }),
   }
 }

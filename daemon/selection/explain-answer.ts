@@ -106,6 +106,7 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
       reputation,
       rttMs: rttMs && round(rttMs, 10),
       isMeasured,
+      ...(options.withdrawals.of(edge.peer)?.hasOldRights && { isBehind: true }),
       load: load === undefined ? null : round(load, 100),
     }
   }

@@ -23,6 +23,7 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
     const pending = sites.pending?.(label)
     if (pending !== undefined) return pending.then(() => step(context, next))
     const found = sites.find(label)
+    if ((found === 'unknown' || found === 'empty') && sites.isStale?.()) return notKnown(host)
     if (found === 'unknown') return notRegistered(host, label)
     if (found === 'empty') return notPublished(host, label)
     if (found === 'unpaid') return notPaid(host)
@@ -60,6 +61,16 @@ function notRegistered(host: string, label?: string): IngressResponse {
     what: `The request was for ${host}.`,
     meaning: 'Nobody has registered that name.',
     hint: label === undefined ? 'Check the spelling.' : `To register it: inxt publish <folder> ${label}`,
+  })
+}
+
+function notKnown(host: string): IngressResponse {
+  return errorPage({
+    status: 503,
+    title: 'This edge cannot look up that name',
+    what: `The request was for ${host}.`,
+    meaning: 'The edge cannot read the registry at the moment, and the site may be new.',
+    hint: 'Check the spelling, or try again in a few seconds.',
   })
 }
 

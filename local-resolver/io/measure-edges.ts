@@ -70,7 +70,7 @@ export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Ra
     all: () => measured,
     /** Measures now, unless it was done a moment ago. Resolves when the nearest edges are known. */
     refresh(): Promise<void> {
-      if (running === undefined && realClock.now() - startedAt > roundMs) {
+      if (running === undefined && (measured.length === 0 || realClock.now() - startedAt > roundMs)) {
         startedAt = realClock.now()
         running = round()
       }

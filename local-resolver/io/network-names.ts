@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { edgeApi } from '../../base/api/edge.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -12,7 +12,9 @@ import type { Meter } from '../../base/meter.ts'
 import type { ResolverStatus } from '../../base/resolver-api.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
-import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { proofsAt } from '../../daemon/names/name-records.ts'
+import { createAttestation, createWitnessClient } from '../../daemon/names/witnesses.ts'
+import { type Addresses, networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../registry-contract/proofs/name-proof.ts'
@@ -22,6 +24,7 @@ import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers
 import { RegistryNames } from '../registry-names.ts'
 import { SiteEdges } from '../site-edges.ts'
 import type { SiteServices } from '../site-services.ts'
+import { openWitnesses, type WitnessReader } from './known-witnesses.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
 import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
@@ -37,6 +40,10 @@ export interface ResolverNetwork {
   readonly beacons?: string | undefined
   /** This is true if `headers` have the latest block, not the last final one. */
   readonly hasLatest: boolean
+  /** Absent for a private network, whose edges are the endpoints. */
+  readonly witnesses?: WitnessReader | undefined
+  /** Whether witnesses may attest headers while the endpoints fail. */
+  readonly acceptsAttested?: boolean
   readonly edges: () => readonly MeasuredEdge[]
 }
 
@@ -94,16 +101,21 @@ export async function openNetworkNames(
 ): Promise<NetworkNames> {
   const { addresses, endpoints, headers } = network
   const { suffix, suffixNode } = addresses
-  const times = createEdgeTimes(network.edges, realRandom)
+  const registry = addresses.contracts.NameRegistry
+  const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
+  const witnesses =
+    network.witnesses &&
+    (await openWitnesses(join(folder, 'witnesses.json'), place, network.witnesses, { log, stack }))
+  const ask = createWitnessClient(networkIdOf(addresses))
+  const edges = () => (network.edges().length > 0 ? network.edges() : (witnesses?.edges() ?? []))
+  const times = createEdgeTimes(edges, realRandom)
   void times.refresh()
   const prove = async (header: Promise<TrustedHeader>, target: ProofTarget) =>
     network.hasLatest
       ? proveNewest(endpoints, header, target)
       : proveByAny(endpoints, (await header).bytes, target)
-  const registry = addresses.contracts.NameRegistry
   // The first proof loads much code and opens the connections, so nobody should wait for it.
   void prove(headers.newest(Date.now()), { registry: registry.address, node: suffixNode }).catch(withoutFault)
-  const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
   const saved = await openSavedNames(join(folder, 'names.json'), place, () => names, log)
   const names: RegistryNames = new RegistryNames({
     restored: saved.restored,
@@ -121,11 +133,18 @@ export async function openNetworkNames(
     edges: () =>
       times.near().map(({ edge }) => ({
         label: edge.address,
-        async records(key) {
-          const { records } = await callEdge(edge, edgeApi.records, { query: { key }, timeoutMs: recordsMs })
-          return records.map(({ value }) => Buffer.from(value, 'base64url'))
+        records: key => proofsAt(edge, key),
+        async sequence(key) {
+          const witness = witnesses?.edges().find(({ address }) => address === edge.address)
+          return witness && (await ask(witness, { key }))?.sequence
         },
       })),
+    attest: witnesses && network.acceptsAttested ? createAttestation(witnesses.drawn, ask) : undefined,
+    async awaitEdges() {
+      if (witnesses === undefined) return
+      await within(realClock, recordsMs, witnesses.listed)
+      if (times.near().length === 0) await times.refresh()
+    },
     async followedRoot(label, source) {
       if (times.near().length === 0) await times.refresh()
       return agreedVersion(

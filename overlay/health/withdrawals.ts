@@ -8,8 +8,10 @@ import type { PeerId } from '../peer-id.ts'
 export interface Withdrawal {
   /** With a wrong clock, the edge does nothing for the network. */
   readonly hasWrongClock: boolean
-  /** The edge cannot take the last blocks of the built-in chain and has wrong names, so DNS does not name it. */
+  /** The edge cannot take the last blocks of the chain and has wrong names, so DNS does not name it. */
   readonly hasOldChain?: boolean | undefined
+  /** Whether its endpoints lag. It serves readers, but cannot check the grant of an upload. */
+  readonly hasOldRights?: boolean | undefined
   /** With a full disk, the edge serves readers and is given nothing to store. */
   readonly hasFullDisk: boolean
   /** The labels of sites that its operator denies. */
@@ -24,7 +26,7 @@ export interface Withdrawal {
   readonly hasHttp3?: boolean | undefined
 }
 
-const flags = ['hasWrongClock', 'hasOldChain', 'hasFullDisk', 'hasHttp3'] as const
+const flags = ['hasWrongClock', 'hasOldChain', 'hasOldRights', 'hasFullDisk', 'hasHttp3'] as const
 const lists = ['deniedSites', 'incompleteSites', 'deniedRoots'] as const
 type List = (typeof lists)[number]
 type Edge = { readonly peer: PeerId }
@@ -67,7 +69,8 @@ export class Withdrawals {
   }
 
   storesRoot(peer: PeerId, root: string): boolean {
-    return !this.#byPeer.get(peer)?.hasFullDisk && !this.#peers.deniedRoots.get(root)?.has(peer)
+    const { hasFullDisk, hasOldRights } = this.#byPeer.get(peer) ?? {}
+    return !hasFullDisk && !hasOldRights && !this.#peers.deniedRoots.get(root)?.has(peer)
   }
 
   storesValuesOf(peer: PeerId, label: string): boolean {

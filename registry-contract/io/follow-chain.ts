@@ -77,6 +77,8 @@ export interface FollowStatus {
   readonly height: number
   /** The registry last had the newest block this long ago. It is Infinity before the first time. */
   readonly behindMs: number
+  /** Timestamp of the newest block at that time. */
+  readonly minedAt?: number | undefined
   /** The text lists the hosts of all endpoints. */
   readonly endpoint: string
   readonly endpoints: readonly EndpointStatus[]
@@ -196,6 +198,8 @@ export class Follower {
   #progressAt = Number.NEGATIVE_INFINITY
   #woken = new AbortController()
   #pauseMs = 0
+  #latestMinedAt: number | undefined
+  #minedAt: number | undefined
   #fault: Fault | undefined
   #failures = 0
   #moves = 0
@@ -215,6 +219,7 @@ export class Follower {
     return {
       height: this.registry.head()?.number ?? -1,
       behindMs,
+      minedAt: this.#minedAt,
       endpoint: this.#chain.host,
       endpoints: this.#chain.endpoints(),
       healthy: this.#fault === undefined && behindMs <= this.#pauseMs + missedMax * this.#options.pollMs,
@@ -271,7 +276,8 @@ export class Follower {
       await this.#saved.save(this.#sync.draft(), true)
       const schedule = this.#fault === undefined && this.#moves === 0 ? this.#options.schedule : undefined
       this.#pauseMs = schedule?.pauseMsMax ?? this.#pauseMs
-      await (schedule?.wait(this.status().height, signal) ?? delay(this.#pauseMs, this.#woken.signal))
+      await (schedule?.wait(this.status().height, this.#woken.signal) ??
+        delay(this.#pauseMs, this.#woken.signal))
     }
     await this.#saved.save(this.#sync.draft(), false)
   }
@@ -290,6 +296,7 @@ export class Follower {
       this.#moves = outcome === 'moved' ? this.#moves + 1 : 0
       if (this.#moves > 0) return this.#moves === 1 ? 0 : pollMs
       this.#caughtUpAt = clock.now()
+      this.#minedAt = this.#latestMinedAt
       for (const onRound of [...this.#waiting]) onRound()
       return this.#blockTimes.pauseMs(Date.now(), pollMs)
     } catch (error) {
@@ -309,7 +316,10 @@ export class Follower {
     return new RegistrySync({
       ...options,
       chain,
-      onLatest: this.#blockTimes.note,
+      onLatest: latest => {
+        this.#latestMinedAt = latest.minedAt
+        this.#blockTimes.note(latest)
+      },
       registry: this.registry,
       blockMs: knownChain(addresses.chainId).blockMs,
       ...(isOwnChain(addresses) && { behindMax: 0 }),

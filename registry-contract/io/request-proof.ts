@@ -3,6 +3,7 @@
 // The endpoint does not have to be trusted, because the proof is checked against a trusted block hash. Not every
 // endpoint offers `eth_getProof`, and most only for recent blocks.
 
+import { setImmediate } from 'node:timers/promises'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { readHeader } from '../proofs/block-header.ts'
@@ -33,6 +34,26 @@ export async function proveName(
   const nodesOf = nodesFrom(rpc, target.registry, number)
   const proof = await createProof(header, target, nodesOf)
   return { proof, record: await verifyProof(proof, target, hash) }
+}
+
+/** Works like `proveName` for several names of one registry, usually with one request. */
+export async function proveNames(
+  rpc: Pick<Rpc, 'call'>,
+  header: Uint8Array,
+  targets: readonly ProofTarget[],
+): Promise<{ proof: NameProof; record: ProvenName }[]> {
+  const { number, hash } = readHeader(header)
+  const request = nodesFrom(rpc, targets[0]!.registry, number)
+  const { account, storage } = await request(targets.flatMap(({ node }) => commonSlotsOf(fromHex(node)!)))
+  const shared = { account, storage: [...new Map(storage.map(node => [toHex(node), node])).values()] }
+  const proved = []
+  for (const target of targets) {
+    let calls = 0
+    const proof = await createProof(header, target, async slots => (calls++ === 0 ? shared : request(slots)))
+    proved.push({ proof, record: await verifyProof(proof, target, hash) })
+    await setImmediate()
+  }
+  return proved
 }
 
 /** The nodes of slots of a contract in a block. Faults: `chain/unreachable`, `bytes/malformed`, `bytes/too-large`. */

@@ -172,6 +172,11 @@ export class Rows {
     return length > inlineLength ? text + this.#tail(row, length) : text
   }
 
+  /** Returns the first byte of the node. */
+  bucket(row: number): number {
+    return this.#block(row)[this.#from(row) + at.node]! & 0xff
+  }
+
   sequence(row: number): number {
     return this.#number(row, at.sequence)
   }

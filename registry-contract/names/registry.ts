@@ -22,10 +22,12 @@ import {
   type Refusal,
 } from './apply-event.ts'
 import { encodeCheckpoint, parseCheckpoint } from './checkpoint.ts'
+import { hashFlaw } from './contenthash.ts'
 import { decodeEvent, decodePartial, eventName, type Log, type RegistryEvent } from './decode-events.ts'
 import type { ClaimEntry } from './domain-claims.ts'
 import { type Source, sources } from './event-signatures.ts'
-import type { NameEntry } from './name-entry.ts'
+import type { NameEntry, NameFacts } from './name-entry.ts'
+import { Rows } from './name-table.ts'
 import { type EdgeEntry, type EdgeRow, RegistryState, type Undo } from './registry-state.ts'
 import { type BlockRef, createUndoLog, type UndoLog } from './undo-log.ts'
 
@@ -162,6 +164,8 @@ export class Registry {
   #table: RegistryState
   #journal: UndoLog
   #refused: RefusedEvent[] = []
+  /** Records of blocks after the head, which hide the rows of the table. */
+  #proved: Rows | undefined
 
   constructor(options: RegistryOptions & typeof defaults) {
     const { chainId, contracts } = options
@@ -191,7 +195,7 @@ export class Registry {
 
   /** Returns undefined for a name that was never registered, or whose term is over at `now` (ms). */
   readonly lookup = (label: string, now: number): NameEntry | undefined => {
-    const entry = this.#table.rows.lookUp(label)
+    const entry = this.#proved?.lookUp(label) ?? this.#table.rows.lookUp(label)
     return entry !== undefined && now < entry.expiresAt ? entry : undefined
   }
 
@@ -209,8 +213,34 @@ export class Registry {
     const { rows } = this.#table
     for (let row = 0; row < rows.count; row++) {
       const label = rows.label(row)
-      if (label !== '') yield rows.entry(row, label)
+      if (label !== '') yield this.#proved?.lookUp(label) ?? rows.entry(row, label)
     }
+    const proved = this.#proved
+    for (let row = 0; proved !== undefined && row < proved.count; row++)
+      if (rows.ofLabel(proved.label(row)) < 0) yield proved.entry(row)
+  }
+
+  /** Returns the names whose node begins with this byte, expired ones too. */
+  namesInBucket(bucket: number): NameEntry[] {
+    const found = new Map<string, NameEntry>()
+    for (const rows of [this.#table.rows, this.#proved])
+      for (let row = 0; rows !== undefined && row < rows.count; row++)
+        if (rows.bucket(row) === bucket) found.set(rows.label(row), rows.entry(row))
+    found.delete('')
+    return [...found.values()]
+  }
+
+  /** Replaces the records that readers see in place of the table's. Events and checkpoints ignore them. */
+  setProved(names: readonly NameFacts[]): void {
+    const rows = new Rows(this.#options.seed)
+    const valid = (hash: string): string => (hashFlaw(hash) ? '0x' : hash)
+    for (const { label, node, expiresAt, contenthash, zonehash, ...others } of names) {
+      const row = rows.add(node)
+      rows.setLabel(row, label)
+      const hashes = { contenthash: valid(contenthash), zonehash: valid(zonehash) }
+      rows.write(row, { ...others, ...hashes, expiresAt: expiresAt / 1000 })
+    }
+    this.#proved = names.length > 0 ? rows : undefined
   }
 
   /** Returns the blocks to which a rewind can return, newest first. */

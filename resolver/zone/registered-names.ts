@@ -16,6 +16,8 @@ export interface Site {
 export interface Names {
   /** Returns the site registered as `label` (1 to 63 lower-case letters, digits and hyphens). */
   site(label: string): Site | undefined
+  /** Whether names may be missing. Queries for a name without a site then get SERVFAIL, and resolvers ask elsewhere. */
+  isStale?(): boolean
   /** Returns whether `label` is the CID of a site at `<label>.ipfs.<suffix>`. If absent, there are no such names. */
   isRoot?(label: string): boolean
   /**

@@ -95,12 +95,15 @@ export function createSuffixZone(options: {
       const first = name.slice(1, firstEnd)
       if (firstEnd + apex.length === name.length) {
         if (!isLdh(first)) return undefined
-        return reservedLabels.has(first) ? emptyNode : siteNode(first, names.site(first), ttls.contentS)
+        if (reservedLabels.has(first)) return emptyNode
+        const site = names.site(first)
+        return isInDoubt(names, site) ? unavailableNode : siteNode(first, site, ttls.contentS)
       }
       const labels = labelsOf(name.slice(0, name.length - apex.length) as Name)
       const label = labels.at(-1)!
       if (!reservedLabels.has(label)) {
         const site = siteOf(names, label)
+        if (isLdh(label) && isInDoubt(names, site)) return unavailableNode
         const link = labels.length === 2 && first === '_dnslink' ? linkNode(site, ttls.contentS) : undefined
         return link ?? (site && names.service?.(label, childOf(label, apex), name))
       }
@@ -131,6 +134,12 @@ function siteOf(names: Names, label: string): Site | undefined {
 }
 
 export const emptyNode: ZoneNode = { empty: true, rrset: () => undefined }
+
+const unavailableNode: ZoneNode = { empty: false, rrset: () => ({ kind: 'unavailable' }) }
+
+function isInDoubt(names: Names, site: Site | undefined): boolean {
+  return site?.contentCid === undefined && names.isStale?.() === true
+}
 
 function apexNode(
   apex: Name,

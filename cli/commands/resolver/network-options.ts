@@ -47,7 +47,13 @@ export async function resolverNetwork(
   void update().catch(withoutFault)
   stack.defer(startInterval(edgesEveryMs, update, withoutFault))
   const addresses = await addressesOf(network)
+  const reader = async () =>
+    (await import('./read-witnesses.ts')).witnessReader(endpoints, addresses, network.edges)
   return {
+    witnesses: addresses.builtIn
+      ? undefined
+      : { edges: async () => (await reader()).edges(), draw: async keys => (await reader()).draw(keys) },
+    acceptsAttested: beacon === undefined,
     addresses,
     endpoints,
     beacons: beacon?.beacon,

@@ -32,6 +32,7 @@ export interface ResolverOptions extends NetworkOptions {
   readonly listen: readonly string[]
   readonly config?: string
   readonly beacon: readonly string[]
+  readonly attestedHeaders?: boolean
   readonly fork: readonly string[]
   readonly checkpoint?: string
   readonly rootHints?: string
@@ -180,7 +181,8 @@ async function networkFor(
       log,
     }
     const network = await findNetwork(options)
-    return await resolverNetwork(network, stack, log, beacon.length === 0 ? undefined : light)
+    const opened = await resolverNetwork(network, stack, log, beacon.length === 0 ? undefined : light)
+    return options.attestedHeaders === false ? { ...opened, acceptsAttested: false } : opened
   } catch (error) {
     const isNamed = options.rpc ?? options.network ?? options.data
     if (isNamed !== undefined || !isFault(error, 'config/unreadable')) throw error

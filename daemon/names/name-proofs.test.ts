@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { toHex } from '../../base/bytes.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
@@ -12,7 +11,7 @@ import { type TestKey, testKey } from '../../overlay/testing-peers.ts'
 import { encodeHeader } from '../../registry-contract/proofs/block-header.ts'
 import { encodeProof } from '../../registry-contract/proofs/proof-codec.ts'
 import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
-import { createProofs, publishNames } from './name-proofs.ts'
+import { createProofs } from './name-proofs.ts'
 
 const word = (byte: string): string => `0x${byte.repeat(32)}`
 
@@ -41,17 +40,23 @@ function citing(number: number): Uint8Array {
 const settings = settingsFrom([])
 
 /** `edges` are the public keys of registered edges. */
-function proofsWith(headers: HeaderSource, edges: readonly Uint8Array[] = []) {
+function proofsWith(headers: HeaderSource, edges: readonly Uint8Array[] = [], isBehind = false) {
   const addresses = {
     suffixNode: word('07'),
     contracts: { NameRegistry: { address: word('08'), codeHash: word('09') } },
   }
   const entries = edges.map(key => ({ peerKey: `0x${toHex(key)}` }))
-  const chain = { endpoints: [], addresses, follower: { registry: { edges: () => entries } } }
+  const chain = {
+    endpoints: [{ host: 'node', call: async () => null }],
+    addresses,
+    standing: { isCurrent: !isBehind, isBehind },
+    follower: { registry: { edges: () => entries } },
+  }
   return createProofs(
     { settings } as unknown as Parameters<typeof createProofs>[0],
     chain as unknown as Parameters<typeof createProofs>[1],
     headers,
+    async () => false,
     () => 0,
   )
 }
@@ -97,53 +102,8 @@ test('unknown peers cannot use up the checks of registered edges', async () => {
   assert.equal(await checkProof(recordOf(edge, 1)), false, 'checked')
 })
 
-test('a name that changes while its proof is requested gets another proof', async () => {
-  let height = 1
-  const asked: number[] = []
-  const first = Promise.withResolvers<Uint8Array>()
-  const network = {
-    liveEdges: () => [{ peer: 'self' }],
-    overlay: { peer: 'self', records: { publish: async () => {} } },
-    follower: { registry: { head: () => ({ number: height }) } },
-  }
-  const prove = (_: string, at: number) => {
-    asked.push(at)
-    return first.promise
-  }
-  await using stack = new AsyncDisposableStack()
-  const onChanges = publishNames({ settings, stack } as never, network as never, { prove } as never)
-  const change = (...labels: string[]) => onChanges({ labels, edges: false, claims: false, gaps: 0 })
-  change('mysite')
-  height = 2
-  change('mysite')
-  first.resolve(new Uint8Array())
-  await setImmediate()
-  change()
-  assert.deepEqual(asked, [1, 2])
-})
-
-test('names that wait for a final block cost one request in each turn, and are all published then', async () => {
-  const labels = Array.from({ length: 100 }, (_, i) => `site-${i}`)
-  const counts = { asked: 0, published: 0 }
-  let proof: Uint8Array | undefined
-  const network = {
-    liveEdges: () => [{ peer: 'self' }],
-    overlay: { peer: 'self', records: { publish: async () => counts.published++ } },
-    follower: { registry: { head: () => ({ number: 1 }) } },
-  }
-  const prove = async () => {
-    counts.asked++
-    return proof
-  }
-  await using stack = new AsyncDisposableStack()
-  const onChanges = publishNames({ settings, stack } as never, network as never, { prove } as never)
-  const turn = async (changed: string[]) => {
-    onChanges({ labels: changed, edges: false, claims: false, gaps: 0 })
-    await setImmediate()
-    return counts
-  }
-  assert.deepEqual(await turn(labels), { asked: 100, published: 0 })
-  assert.deepEqual(await turn([]), { asked: 101, published: 0 })
-  proof = new Uint8Array()
-  assert.deepEqual(await turn([]), { asked: 201, published: 100 })
+test('an edge that is behind blames nobody for a block that it lacks', async () => {
+  const headers = { newest: async () => ({ number: 1000 }) as TrustedHeader, at: async () => undefined }
+  const edge = testKey(2)
+  assert.equal(await proofsWith(headers, [edge.publicKey], true).checkProof(recordOf(edge, 1)), undefined)
 })

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
+import { LagWatch, type Standing } from './lag-watch.ts'
+
+const current = { isCurrent: true, isBehind: false, isIncomplete: false }
+const behind = { isCurrent: false, isBehind: true, isIncomplete: false }
+
+/** A chain with a block in each second, and six witnesses. */
+function setUp() {
+  const world = {
+    second: 1000,
+    changedAt: Infinity,
+    claims: '',
+    liars: 0,
+    silent: 0,
+    hasRecords: true,
+    isQuiet: false,
+  }
+  const own = {
+    height: 1000,
+    readAt: 1000,
+    lagS: 0,
+    readEveryS: 1,
+    isFrozen: false,
+    fails: false,
+    proved: '',
+  }
+  const seen = { asks: 0, wakes: 0, standing: undefined as Standing | undefined }
+  const top = (): number => (world.isQuiet ? 1000 : world.second)
+  const namesAt = (height: number): string => (height >= world.changedAt ? 'new' : 'old')
+  const read = (): void => {
+    if (own.fails) return
+    own.readAt = world.second
+    if (!own.isFrozen) own.height = Math.max(own.height, top() - own.lagS)
+  }
+  const watch = new LagWatch({
+    status: () => ({
+      height: own.height,
+      minedAt: 1000 * own.height,
+      behindMs: 1000 * (world.second - own.readAt),
+      fault: own.fails ? new Fault('chain/unreachable', 'over quota') : undefined,
+    }),
+    wake() {
+      seen.wakes++
+      read()
+    },
+    digests: async () => ({ names: own.proved || namesAt(own.height), claims: '' }),
+    witnesses: () => Array.from({ length: 6 }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 })),
+    async ask({ peer }) {
+      seen.asks++
+      if (Number(peer) < world.silent) return undefined
+      if (Number(peer) < world.liars) return { height: 1e9, names: 'invented', claims: '' }
+      return { height: top(), names: namesAt(top()), claims: world.claims }
+    },
+    async complete() {
+      if (world.hasRecords) own.proved = namesAt(top())
+    },
+    onChange(standing) {
+      seen.standing = standing
+    },
+    now: () => 1000 * world.second,
+    date: () => 1000 * world.second,
+  })
+  const pass = async (seconds: number, always?: Standing) => {
+    for (let i = 0; i < seconds; i++) {
+      if (++world.second >= own.readAt + own.readEveryS) read()
+      await watch.check()
+      if (always) assert.deepEqual(seen.standing, always, `after ${i} s`)
+    }
+    return seen.standing
+  }
+  return { world, own, seen, pass, watch }
+}
+
+for (const fault of [{ fails: true }, { isFrozen: true }, { lagS: 60 }, { isFrozen: true, readEveryS: 240 }])
+  test(`a change reaches an edge in 20 s, and it returns when its endpoint does: ${JSON.stringify(fault)}`, async () => {
+    const { world, own, pass } = setUp()
+    Object.assign(own, fault)
+    Object.assign(world, { changedAt: world.second + 1, silent: 2 })
+    assert.equal((await pass(5))!.isCurrent, false, 'it denies no name')
+    assert.deepEqual([await pass(15), own.proved], [behind, 'new'])
+    await pass(200, behind)
+    Object.assign(own, { fails: false, isFrozen: false, lagS: 0 })
+    assert.deepEqual(await pass(22), current)
+  })
+
+for (const lack of [{ changedAt: 1001, hasRecords: false }, { claims: 'new' }])
+  test(`an edge that cannot catch up leaves DNS: ${JSON.stringify(lack)}`, async () => {
+    const { world, own, pass } = setUp()
+    own.isFrozen = true
+    Object.assign(world, lack)
+    assert.deepEqual(await pass(26), { ...behind, isIncomplete: true })
+  })
+
+test('an edge that starts with a frozen endpoint denies no name', async () => {
+  const { world, own, seen, watch } = setUp()
+  Object.assign(world, { second: 5000, changedAt: 2000 })
+  own.readAt = 5000
+  await watch.start()
+  assert.equal(seen.standing!.isCurrent, false)
+})
+
+test('an edge that reads in turns asks one witness in four seconds, and its endpoint no more than before', async () => {
+  const { own, seen, pass } = setUp()
+  own.readEveryS = 240
+  await pass(2400, current)
+  assert.ok(seen.asks <= 600 && seen.wakes === 0, JSON.stringify(seen))
+})
+
+test('all witnesses together do not overrule a live endpoint', async () => {
+  for (const readEveryS of [1, 12, 240]) {
+    const { world, own, pass } = setUp()
+    world.liars = 6
+    own.readEveryS = readEveryS
+    for (let i = 0; i < 300; i++) assert.equal((await pass(1))!.isBehind, false)
+  }
+})
+
+test('a minority of witnesses changes nothing on a quiet chain', async () => {
+  const { world, pass } = setUp()
+  Object.assign(world, { liars: 2, isQuiet: true })
+  await pass(300, current)
+})
+
+test('if the endpoints of all edges fail, none withdraws, and none denies a name', async () => {
+  const { world, own, pass } = setUp()
+  world.silent = 6
+  own.fails = true
+  await pass(100, { ...current, isCurrent: false })
+})

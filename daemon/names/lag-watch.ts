@@ -1,0 +1,170 @@
+// Finds out whether the endpoints of this edge lag behind those of other edges, and has its names completed if so.
+//
+// A frozen endpoint looks like a quiet chain, so only a comparison reveals it. One witness is asked at a time, and all
+// only if that one is ahead. No number of witnesses overrules endpoints that deliver blocks of the last seconds.
+
+import type { ChainView } from '../../base/api/witness.ts'
+import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
+import type { AskWitness, Witness } from './witnesses.ts'
+
+export interface Standing {
+  /** Whether the edge's own endpoints work and nobody is known to be ahead. Only then may it deny a name. */
+  readonly isCurrent: boolean
+  /** Whether other edges have blocks that its endpoints do not deliver. Rights may have changed in them. */
+  readonly isBehind: boolean
+  /** Whether it also lacks names or domains that they have. */
+  readonly isIncomplete: boolean
+}
+
+export interface LagWatchOptions {
+  readonly status: () => Pick<FollowStatus, 'height' | 'behindMs' | 'fault' | 'minedAt'>
+  /** Makes the follower read the chain now. */
+  readonly wake: () => void
+  readonly digests: () => Promise<Digests>
+  readonly witnesses: () => readonly Witness[]
+  readonly ask: AskWitness
+  /** Takes the names in which this edge differs from a witness from the P-Grid. */
+  readonly complete: (witness: Witness) => Promise<void>
+  readonly onChange: (standing: Standing) => void
+  readonly now: () => number
+  readonly date: () => number
+}
+
+type Digests = Pick<ChainView, 'names' | 'claims'>
+type Report = ChainView & { readonly witness: Witness }
+
+/** Age up to which a block shows that its endpoint is live: a slot of Ethereum, and time to spread. */
+export const freshBlockMs = 15_000
+export const askMs = 4000
+/** Time for the endpoints to deliver a block that others have, or to recover from an error. */
+const graceMs = 4000
+const wakeMs = 20_000
+/** Time to find missing records before the edge leaves DNS. */
+const incompleteMs = 10_000
+const triesMax = 3
+
+const isSame = (a: Digests, b: Digests): boolean => a.names === b.names && a.claims === b.claims
+
+export class LagWatch {
+  readonly #options: LagWatchOptions
+  /** Block that half of the answering witnesses have and this edge lacks, and the start of the lag. */
+  #lag: { readonly height: number; readonly since: number } | undefined
+  #reports: readonly Report[] = []
+  #isBehind = false
+  #differsSince: number | undefined
+  #workedAt = Number.NEGATIVE_INFINITY
+  #askedAt = Number.NEGATIVE_INFINITY
+  #wokenAt = Number.NEGATIVE_INFINITY
+  #turn = 0
+
+  constructor(options: LagWatchOptions) {
+    this.#options = options
+  }
+
+  /** Compares with all witnesses. Call it before the edge answers its first query. */
+  async start(): Promise<void> {
+    if (this.#blockAgeMs() >= askMs) await this.#survey()
+    this.#report()
+  }
+
+  /** Call it every second. */
+  async check(): Promise<void> {
+    const { status, now, wake, complete } = this.#options
+    const hasReached = this.#lag !== undefined && status().height >= this.#lag.height
+    if (this.#blockAgeMs() < askMs || (hasReached && this.#blockAgeMs() < freshBlockMs)) this.#endLag()
+    else if (hasReached || this.#differsSince !== undefined || (await this.#isAnyAhead()))
+      await this.#survey()
+    if (this.#lag !== undefined) {
+      if (now() >= this.#wokenAt + wakeMs) {
+        this.#wokenAt = now()
+        wake()
+      }
+      const isLive = this.#blockAgeMs() < freshBlockMs
+      if (!this.#isBehind && !isLive && now() >= this.#lag.since + graceMs) {
+        this.#isBehind = true
+        this.#differsSince &&= now()
+      }
+    }
+    this.#report()
+    if (!this.#isBehind || this.#differsSince === undefined || this.#reports.length === 0) return
+    await complete(this.#reports[this.#turn++ % this.#reports.length]!.witness)
+    await this.#compare()
+    this.#report()
+  }
+
+  /** Pause before the next `check`. An edge that has left DNS is in no hurry. */
+  pauseMs(): number {
+    const differsMs = this.#options.now() - (this.#differsSince ?? Number.POSITIVE_INFINITY)
+    return Math.min(Math.max(1000, differsMs / 20), 30_000)
+  }
+
+  #blockAgeMs(): number {
+    return Math.abs(this.#options.date() - (this.#options.status().minedAt ?? 0))
+  }
+
+  #endLag(): void {
+    this.#lag = this.#differsSince = undefined
+    this.#isBehind = false
+    this.#wokenAt = Number.NEGATIVE_INFINITY
+  }
+
+  /** Edges read the chain in turns, so a later block alone means nothing if the last read found a fresh one. */
+  #isAhead(view: ChainView, own: Digests): boolean {
+    const { height, behindMs, fault } = this.#options.status()
+    const wasFresh = Number.isFinite(behindMs) && !fault && this.#blockAgeMs() - behindMs < freshBlockMs
+    return view.height > height && (!wasFresh || !isSame(view, own))
+  }
+
+  async #isAnyAhead(): Promise<boolean> {
+    const { witnesses, ask, digests, now } = this.#options
+    if (now() < this.#askedAt + askMs) return false
+    this.#askedAt = now()
+    const all = witnesses()
+    for (let tries = Math.min(triesMax, all.length); tries > 0; tries--) {
+      const view = await ask(all[this.#turn++ % all.length]!)
+      if (view === undefined) continue
+      const own = await digests()
+      return this.#lag === undefined ? this.#isAhead(view, own) : !isSame(view, own)
+    }
+    return false
+  }
+
+  async #survey(): Promise<void> {
+    const { witnesses, ask, digests, status, now } = this.#options
+    const asked = witnesses().map(async witness => {
+      const view = await ask(witness)
+      return view === undefined ? [] : [{ ...view, witness }]
+    })
+    const reports = (await Promise.all(asked)).flat().sort((a, b) => b.height - a.height)
+    const own = await digests()
+    const hasReached = status().height >= (this.#lag?.height ?? 0)
+    const ahead = reports.filter(view =>
+      hasReached ? this.#isAhead(view, own) : view.height > status().height,
+    )
+    const median = ahead[Math.ceil(reports.length / 2) - 1]
+    this.#reports = ahead
+    if (median === undefined) {
+      if (hasReached || reports.length > 0) this.#endLag()
+      return
+    }
+    this.#lag = { height: median.height, since: this.#lag?.since ?? now() }
+    await this.#compare()
+  }
+
+  async #compare(): Promise<void> {
+    const own = await this.#options.digests()
+    const isComplete = 2 * this.#reports.filter(view => isSame(view, own)).length >= this.#reports.length
+    this.#differsSince = isComplete ? undefined : (this.#differsSince ?? this.#options.now())
+  }
+
+  #report(): void {
+    const { status, now, onChange } = this.#options
+    const { fault, behindMs } = status()
+    if (fault === undefined && Number.isFinite(behindMs)) this.#workedAt = now()
+    onChange({
+      isCurrent: now() < this.#workedAt + graceMs && !this.#isBehind && this.#differsSince === undefined,
+      isBehind: this.#isBehind,
+      isIncomplete: this.#isBehind && now() - (this.#differsSince ?? now()) >= incompleteMs,
+    })
+  }
+}

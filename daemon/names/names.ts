@@ -1,0 +1,116 @@
+// The P-Grid as the cache of the registry: an edge publishes names with their proofs, and on an open network resolves
+// from those of others while its own endpoints fail or lag. Edges of a private network copy the chain itself.
+
+import { isDeepStrictEqual } from 'node:util'
+import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { noDraw } from '../../overlay/daily-draw.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { HeaderSource } from '../../registry-contract/sync/header-sources.ts'
+import type { ChainPart } from '../chain/chain.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeEvents } from '../edge-events.ts'
+import { withPeer } from '../live-edges.ts'
+import type { Network } from '../live-network.ts'
+import type { Draws } from '../reputation/read-draw.ts'
+import { fetchNames } from './fetch-names.ts'
+import { LagWatch } from './lag-watch.ts'
+import { digestOf, NameDigests } from './name-digests.ts'
+import { createProofs, type Proofs } from './name-proofs.ts'
+import { openPublisher } from './open-publisher.ts'
+import { ProvedNames } from './proved-names.ts'
+import { witnessRoutes } from './witness-routes.ts'
+import {
+  type AskWitness,
+  type Attest,
+  createAttestation,
+  createWitnessClient,
+  drawWitnesses,
+  type Witness,
+} from './witnesses.ts'
+
+export class NameCache {
+  /** Validation of records, which the overlay needs before `start`. */
+  readonly proofs: Proofs
+  readonly #context: EdgeContext
+  readonly #chain: ChainPart
+  readonly #headers: HeaderSource
+  readonly #ask: AskWitness
+  readonly #attest: Attest
+  #attesters = (): readonly Witness[] => []
+
+  constructor(context: EdgeContext, chain: ChainPart, headers: HeaderSource) {
+    this.#context = context
+    this.#chain = chain
+    this.#headers = headers
+    this.#ask = createWitnessClient(networkIdOf(chain.addresses))
+    this.#attest = createAttestation(() => this.#attesters(), this.#ask)
+    this.proofs = createProofs(context, chain, headers, this.#attest)
+  }
+
+  /** Resolves to the routes of a witness, when the edge knows whether it may deny names. */
+  async start(events: EdgeEvents, network: Network, draws: Draws): Promise<Routes | undefined> {
+    const [context, chain, { proofs }] = [this.#context, this.#chain, this]
+    const publisher = openPublisher(context, chain, network, { headers: this.#headers, proofs })
+    if (chain.builtIn) return undefined
+    const { follower, addresses } = chain
+    const { registry } = follower
+    const { overlay } = network
+    const digests = new NameDigests(registry, addresses.suffixNode)
+    events.on('chain', ({ labels }) => digests.changed(labels))
+    const claims = memoize(registry.claims, all =>
+      digestOf(all.flatMap(one => [one.name, one.owner, one.site])),
+    )
+    const ownDigests = async () => ({ names: await digests.root(), claims: claims() })
+    const proved = await ProvedNames.open(context, {
+      network: networkIdOf(addresses),
+      registry,
+      onChange: labels => events.emit('chain', { labels, edges: false, claims: false, gaps: 0 }),
+    })
+    const draw = () => proved.draw(Date.now())
+    const others = memoize(registry.edges, all =>
+      all.map(withPeer).filter(({ peer }) => peer !== overlay.peer),
+    )
+    const drawn = memoize(draw, present => memoize(others, edges => drawWitnesses(present, edges)))
+    if (context.settings['chain.attestedHeaders'] === 'on')
+      this.#attesters = () => (draw() === noDraw ? [] : drawn()())
+    const sources = { addresses, digests, records: overlay.records, ask: this.#ask, attest: this.#attest }
+    const watch = new LagWatch({
+      status: () => follower.status(),
+      wake: () => follower.wake(),
+      digests: ownDigests,
+      witnesses: () => drawn()(),
+      ask: this.#ask,
+      complete: async witness => {
+        if (this.#attesters().length > 0) proved.add(await fetchNames(sources, witness), Date.now())
+      },
+      onChange(standing) {
+        if (isDeepStrictEqual(standing, chain.standing)) return
+        Object.assign(chain.standing, standing)
+        network.changed()
+      },
+      now: realClock.now,
+      date: Date.now,
+    })
+    const settle = async (): Promise<void> => {
+      const { isCurrent } = chain.standing
+      proved.prune(isCurrent ? follower.status().minedAt : undefined)
+      if (isCurrent) proved.confirmDraw(draws()[0], Date.now())
+    }
+    await settle()
+    await watch.start()
+    const onBug = (err: unknown): void =>
+      context.log.error({ err }, 'comparing names failed because of a bug')
+    context.stack.defer(
+      startInterval(
+        () => watch.pauseMs(),
+        () => watch.check(),
+        onBug,
+      ),
+    )
+    context.stack.defer(startInterval(1000, settle, onBug))
+    return witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher })
+  }
+}

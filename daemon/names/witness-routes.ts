@@ -1,0 +1,68 @@
+// Answers as a witness (base/api/witness.ts), and only from this edge's own endpoints: hearsay would count twice.
+
+import { LRUCache } from 'lru-cache'
+import { bucketNamesMax, type ChainView, witnessApi } from '../../base/api/witness.ts'
+import { Fault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { createClientLimits } from '../../base/limits/client-limits.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { readHeader } from '../../registry-contract/proofs/block-header.ts'
+import { decodeProof } from '../../registry-contract/proofs/proof-codec.ts'
+import type { ChainPart } from '../chain/chain.ts'
+import type { Overlay } from '../overlay/overlay.ts'
+import type { NameDigests } from './name-digests.ts'
+import type { Proofs } from './name-proofs.ts'
+import { parseNameKey } from './name-records.ts'
+import type { NamePublisher } from './publish-names.ts'
+import { type Question, signedView } from './witnesses.ts'
+
+interface Parts {
+  readonly chain: ChainPart
+  readonly overlay: Pick<Overlay, 'records' | 'sign'>
+  readonly digests: NameDigests
+  readonly ownDigests: () => Promise<Pick<ChainView, 'names' | 'claims'>>
+  readonly proofs: Proofs
+  readonly publisher: NamePublisher
+}
+
+/** Minimum interval between two checks of one version that questions cause. */
+const recheckMs = 60_000
+
+export function witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher }: Parts): Routes {
+  const { registry } = chain.follower
+  const limits = createClientLimits(realClock.now)
+  const checked = new LRUCache<string, number>({ max: 10_000, ttl: recheckMs })
+  const aboutName = async ({ key = '', block }: Question, client: string) => {
+    const name = parseNameKey(chain.addresses.suffix, key)
+    if (name === undefined) return {}
+    const sequence = registry.lookup(name.label, 0)?.sequence ?? 0
+    if (sequence > 0 && checked.get(name.label) !== sequence) {
+      checked.set(name.label, sequence)
+      publisher.requested(name.label)
+    }
+    if (block === undefined) return { sequence }
+    // Questions on arbitrary blocks would use up the quota of the endpoint.
+    const records = await limits.lookUp(client, key, () => overlay.records.get(key))
+    const isCited = records.some(({ value }) => readHeader(decodeProof(value).header).number === block)
+    return { sequence, hash: isCited ? await proofs.ownHash(block, name.isFinal) : undefined }
+  }
+  return {
+    ...serve(witnessApi.view, async ({ query, client }) => {
+      if (!chain.standing.isCurrent)
+        throw new Fault('net/unreachable', 'the Ethereum endpoints of this edge fail or lag')
+      const view = {
+        ...(await aboutName(query, client)),
+        ...(await ownDigests()),
+        height: registry.head()?.number ?? 0,
+      }
+      const signature = overlay.sign(signedView(networkIdOf(chain.addresses), query, view))
+      return { ...view, signature: Buffer.from(signature).toString('base64url') }
+    }),
+    ...serve(witnessApi.digests, async () => ({ digests: await digests.buckets() })),
+    ...serve(witnessApi.bucket, ({ query }) => ({
+      names: digests.list(query.bucket).slice(0, bucketNamesMax),
+    })),
+  }
+}

@@ -1,0 +1,61 @@
+// What name records and witnesses cost an edge: `npm run bench -- name-records [--names 1000]`, as root.
+//
+// Counts all bytes on the loopback interface of a network namespace with a devnet of five edges, above the idle rate.
+// Publishing every name once is the work of a day, because records are renewed daily. The count also includes the
+// traffic with the endpoint.
+
+import { readFileSync } from 'node:fs'
+import { parseArgs } from 'node:util'
+import { edgeApi } from '../../base/api/edge.ts'
+import { witnessApi } from '../../base/api/witness.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { askMs } from '../../daemon/names/lag-watch.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../../test/private-network.ts'
+import { onDevnet } from '../devnet.ts'
+import { registerNames } from '../register-names.ts'
+
+enterPrivateNetwork()
+if (!isNetworkPrivate()) throw new Error('This benchmark needs root, for a network namespace.')
+const { values } = parseArgs({ options: { names: { type: 'string', default: '1000' } } })
+const [count, chainPort, questions, idleMs] = [Number(values.names), 8594, 100, 20_000]
+const bytesSent = (): number => Number(/lo:\s*(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))![1])
+const perMonth = (bytesPerDay: number): string => `${((30 * bytesPerDay) / 1e9).toFixed(2)} GB a month`
+
+await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folder, edges }) => {
+  const statuses = () => Promise.all(edges.map(edge => callEdge(edge, edgeApi.status)))
+  const total = async (name: string) =>
+    (await statuses()).reduce((sum, { counts }) => sum + (counts[name] ?? 0), 0)
+  let idlePerMs = 0
+  const bytesOf = async (work: () => Promise<unknown>): Promise<number> => {
+    const [bytes, at] = [bytesSent(), performance.now()]
+    await work()
+    return bytesSent() - bytes - idlePerMs * (performance.now() - at)
+  }
+  await delay(idleMs)
+  const asking = await bytesOf(async () => {
+    for (let i = 0; i < questions; i++)
+      await callEdge(edges[0]!, witnessApi.view, { query: { nonce: 'x'.repeat(16) } })
+  })
+  console.log(
+    `questions to witnesses: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`,
+  )
+  idlePerMs = (await bytesOf(() => delay(idleMs))) / idleMs
+  const before = await statuses()
+  const root = before.flatMap(({ content }) => content.holds)[0]!
+  const publishing = await bytesOf(async () => {
+    await registerNames(
+      folder,
+      chainPort,
+      Array.from({ length: count }, (_, i) => ({ label: `site-${i}`, root })),
+    )
+    const isDone = async () =>
+      (await statuses()).every(
+        ({ grid }, i) => grid.records.records >= before[i]!.grid.records.records + count,
+      )
+    while (!(await isDone())) await delay(5000)
+  })
+  console.log(`records of ${count} names: ${perMonth(publishing / edges.length)} for each edge`)
+  const [records, proofs] = [await total('names.published'), await total('chain.requests.eth_getProof')]
+  console.log(`all edges published ${records} records, with ${proofs} requests for proofs`)
+})

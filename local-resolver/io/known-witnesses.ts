@@ -1,0 +1,80 @@
+// Keeps the registered edges with their keys, and the daily draw, for the time when no endpoint answers.
+
+import * as v from 'valibot'
+import { fromHex } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import type { Log } from '../../base/io/log.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
+import { memoize } from '../../base/memoize.ts'
+import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
+import { drawLifeMs, drawWitnesses, type Witness } from '../../daemon/names/witnesses.ts'
+import type { Draw } from '../../overlay/daily-draw.ts'
+import { peerIdOf } from '../../overlay/peer-id.ts'
+
+const edge = v.object({
+  peerKey: hex(32),
+  address: v.string(),
+  dnsPort: wholeNumber,
+  httpPort: wholeNumber,
+  httpsPort: wholeNumber,
+})
+const content = v.object({
+  version: v.literal(1),
+  place: v.string(),
+  edges: v.array(edge),
+  draw: v.optional(v.object({ seed: v.string(), entrants: v.array(v.string()), readAt: wholeNumber })),
+})
+
+/** Both methods read the chain, and reject with its Faults. */
+export interface WitnessReader {
+  edges(): Promise<readonly Infer<typeof edge>[]>
+  draw(peerKeys: readonly string[]): Promise<Draw>
+}
+
+const pausesMs = { afterSuccess: 6 * 3_600_000, afterFailure: 10 * 60_000 }
+
+/** `place` tells the registry from others, whose edges are not restored. */
+export async function openWitnesses(
+  file: string,
+  place: string,
+  reader: WitnessReader,
+  { log, stack }: { readonly log: Log; readonly stack: AsyncDisposableStack },
+) {
+  let known: Infer<typeof content> = { version: 1, place, edges: [] }
+  const parse = (json: unknown) => (v.is(content, json) ? [json] : undefined)
+  const state = await openStateFile(file, { parse, text: () => JSON.stringify(known) }, log)
+  known = state.restored.find(saved => saved.place === place) ?? known
+  const listed = Promise.withResolvers<void>()
+  if (known.edges.length > 0) listed.resolve()
+  let nextAt = 0
+  const update = async (): Promise<void> => {
+    if (Date.now() < nextAt) return
+    const edges = await reader.edges().catch(withoutFault)
+    if (edges !== undefined) known = { ...known, edges }
+    listed.resolve()
+    const draw = edges && (await reader.draw(edges.map(({ peerKey }) => peerKey)).catch(withoutFault))
+    if (draw === undefined || stack.disposed) return
+    known = { ...known, draw: { seed: draw.seed, entrants: [...draw.entrants], readAt: Date.now() } }
+    if (known.edges.length > 1) nextAt = Date.now() + pausesMs.afterSuccess
+    state.write()
+  }
+  const onBug = (err: unknown): void => log.error({ err }, 'reading the daily draw failed because of a bug')
+  void update().catch(onBug)
+  stack.defer(state.close)
+  stack.defer(startInterval(pausesMs.afterFailure, update, onBug))
+  const edges = memoize(
+    () => known.edges,
+    all => all.map(one => ({ ...one, peer: peerIdOf(fromHex(one.peerKey)!) })),
+  )
+  return {
+    edges,
+    /** Resolves when edges are known, or the first attempt to list them has failed. */
+    listed: listed.promise,
+    drawn(): readonly Witness[] {
+      const { draw } = known
+      if (draw === undefined || Date.now() > draw.readAt + drawLifeMs) return []
+      return drawWitnesses({ seed: draw.seed, entrants: new Set(draw.entrants) }, edges())
+    },
+  }
+}

@@ -1,0 +1,163 @@
+// Edges and the local resolver resolve names from an on-chain registry cached in the P-Grid.
+//
+// The endpoint of the third edge freezes or refuses. The last test repeats the first with the mechanism switched off.
+
+import assert from 'node:assert/strict'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { silentLog as log } from '../../base/io/log.ts'
+import { createMeter } from '../../base/meter.ts'
+import { resolverNetwork } from '../../cli/commands/resolver/network-options.ts'
+import { startEdge } from '../../cli/devnet/edges.ts'
+import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import { openNetworkNames } from '../../local-resolver/io/network-names.ts'
+import { rcodeText, types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { toolsMissing } from '../tools.ts'
+import { startCommandProcess } from './command-process.ts'
+import { processesNaming, ran, reservePlace, startDevnet, until } from './devnet.ts'
+import { type FreePlan, startFreePlan } from './free-plan.ts'
+import { digAt, fetchSite, publish } from './reader.ts'
+import { allServe } from './suite-devnet.ts'
+
+/** The chain is quiet, so no change becomes final while the test waits for it. */
+const finality = 'chain.finalBlocks=2'
+const unlimited = { perSecond: 10_000, rangeMax: 100_000 }
+
+const soon = (what: string, isSo: () => Promise<boolean>) =>
+  until(what, 120_000, async () => (await isSo()) || undefined)
+const hasDraw = async (file: string) => JSON.parse(await readFile(file, 'utf8')).draw.seed !== ''
+
+describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
+  const stack = new AsyncDisposableStack()
+  const commands = startCommandProcess()
+  let data: string
+  let network: Network
+  let edge: NetworkEdge
+  let endpoint: FreePlan
+
+  const status = () => callEdge(edge, edgeApi.status)
+  const pageOf = async (label: string) => `${(await fetchSite(edge, `${label}.inxt`, '/')).body}`
+  const isNamed = async () =>
+    (await callEdge(network.edges[0]!, edgeApi.status)).serving.includes(edge.address)
+
+  async function restart(...set: string[]): Promise<void> {
+    const folder = join(data, 'edge-3')
+    const [configFile, logFile] = [join(folder, 'edge.json'), join(folder, 'edge.log')]
+    process.kill(edge.pid)
+    await soon('the edge has stopped', async () => (await processesNaming(configFile)).length === 0)
+    await rm(join(folder, 'records'), { recursive: true })
+    const plan = { ...edge, folder, configFile, logFile }
+    const running = await startEdge(plan, { set: [finality, `chain.rpc=${endpoint.url}`, ...set] })
+    stack.defer(() => running.stop())
+    edge = { ...edge, pid: running.pid }
+  }
+
+  async function publishPage(label: string, text: string) {
+    await allServe(network)
+    const folder = join(data, '..', label)
+    await mkdir(folder, { recursive: true })
+    await writeFile(join(folder, 'index.html'), text)
+    return publish(data, folder, label, commands.run)
+  }
+
+  async function assertServes(label: string, text: string, root: string): Promise<void> {
+    const host = `${label}.inxt`
+    assert.match((await digAt(edge, host, 'TXT')).stdout, new RegExp(root))
+    assert.equal(await pageOf(label), text)
+    const trust = ['--cacert', join(data, 'authority', 'local-authority.pem')]
+    const at = [
+      '--resolve',
+      `${host}:${edge.httpsPort}:${edge.address}`,
+      `https://${host}:${edge.httpsPort}/`,
+    ]
+    assert.equal((await ran('curl', ['-sS', ...trust, ...at])).stdout, text)
+  }
+
+  async function assertUnknown(label: string, rcode: RegExp, httpStatus: number): Promise<void> {
+    assert.match((await digAt(edge, `${label}.inxt`)).stdout, rcode)
+    assert.equal((await fetchSite(edge, `${label}.inxt`, '/')).status, httpStatus)
+  }
+
+  before(async () => {
+    const place = await reservePlace()
+    stack.defer(place.remove)
+    data = join(place.folder, '.inxt')
+    const devnet = await startDevnet({ ...place, flags: [...place.flags, '--set', finality] })
+    stack.defer(async () => void (await devnet.stop()))
+    network = await devnet.network()
+    edge = network.edges[2]!
+    endpoint = await startFreePlan('127.0.0.1', network.rpc, unlimited)
+    stack.defer(endpoint.close)
+    await restart()
+    await soon('the edge has read the draw', () => hasDraw(join(data, 'edge-3', 'proved-names.json')))
+  })
+  after(() => {
+    commands.stop()
+    return stack.disposeAsync()
+  })
+
+  test('an edge whose endpoint is frozen serves a new name, denies none, and says so', async t => {
+    await endpoint.setState('frozen')
+    const { root, edges } = await publishPage('fresh', 'first')
+    t.diagnostic(edges.map(({ address, resolvedMs }) => `${address}: ${resolvedMs} ms`).join(', '))
+    await assertServes('fresh', 'first', root)
+    await assertUnknown('nobody', /SERVFAIL/, 503)
+    assert.ok(await isNamed())
+    await soon('the status has the problem', async () =>
+      (await status()).problems!.some(one => one.kind === 'endpoint'),
+    )
+    for (const words of [['status'], ['why', 'fresh', '--edge', '3']])
+      assert.match(
+        (await commands.run([...words, '--data', data])).stdout,
+        /headers\s+that\s+other\s+edges\s+attest/,
+      )
+  })
+
+  test('after a restart without an endpoint, it keeps that name, takes a new version, and stores no upload', async t => {
+    await endpoint.setState('over quota')
+    await restart()
+    await assertUnknown('nobody', /SERVFAIL/, 503)
+    assert.match((await digAt(edge, 'fresh.inxt', 'TXT')).stdout, /dnslink/)
+    await soon('the edge has withdrawn', async () => (await status()).chain.namesFrom === 'records')
+    const { root, holders, edges } = await publishPage('fresh', 'second')
+    t.diagnostic(edges.map(({ address, resolvedMs }) => `${address}: ${resolvedMs} ms`).join(', '))
+    assert.ok(!holders.includes(edge.address))
+    await assertServes('fresh', 'second', root)
+  })
+
+  test('the resolver hides names from its endpoint, and goes on without it, also after a restart', async () => {
+    const own = await startFreePlan('127.0.0.1', network.rpc, unlimited)
+    stack.defer(own.close)
+    const folder = join(data, '..', 'reader')
+    await mkdir(folder)
+    const visit = async (label: string, acceptsAttested = true): Promise<string> => {
+      await using stack = new AsyncDisposableStack()
+      const opened = { ...(await resolverNetwork({ ...network, rpc: own.url }, stack, log)), acceptsAttested }
+      const names = await openNetworkNames(opened, undefined, folder, { meter: createMeter(), log, stack })
+      await soon('the resolver has read the draw', () => hasDraw(join(folder, 'witnesses.json')))
+      const { rcode, source } = (await names.answer(parseName(`${label}.inxt`), types.A))!
+      return `${rcodeText(rcode)} ${source}`
+    }
+    assert.match(await visit('welcome'), /^NOERROR .* record of edge [\d.]+$/)
+    assert.equal(own.counts.get('eth_getProof'), 1, 'only the proof of the suffix, at the start')
+    await own.setState('over quota')
+    assert.match(await visit('fresh', false), /^SERVFAIL/)
+    assert.match(await visit('fresh'), /^NOERROR .* attested/)
+  })
+
+  test('with chain.attestedHeaders=off, the edge serves no new name, and leaves DNS until its endpoint works', async () => {
+    await restart('chain.attestedHeaders=off')
+    const { root } = await publishPage('later', 'third')
+    await soon('DNS no longer names the edge', async () => !(await isNamed()))
+    await assert.rejects(assertServes('later', 'third', root))
+    await assertUnknown('later', /SERVFAIL/, 503)
+    await endpoint.setState('working')
+    await soon('DNS names the edge again', isNamed)
+    await assertServes('later', 'third', root)
+    await assertUnknown('nobody', /NXDOMAIN/, 404)
+  })
+})
