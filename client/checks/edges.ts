@@ -5,6 +5,7 @@ import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
+import { isLeftOut } from './named-edges.ts'
 import { changesFail, readersFail, summarise } from './verdict.ts'
 
 /** An edge knows all its certificates, zones and files, of which the reader's path takes only a sample. */
@@ -32,8 +33,8 @@ export function checkEdges(
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
   if (silent.length === reports.length)
     return [readersFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
-  const results = statusesOf(reports).flatMap(status => {
-    const found = problemsOf(status)
+  const results = statusesOf(reports).flatMap((status, _, all) => {
+    const found = problemsOf(status, isLeftOut(status.address, all))
     return status.address === ownAddress ? found.filter(({ state }) => state === 'failed') : found
   })
   const answering = `${reports.length - silent.length} of ${reports.length} edges answer`
@@ -44,8 +45,8 @@ export function checkEdges(
   return [first, ...summarise(name, results, '')]
 }
 
-function problemsOf({ address, serving, problems = [] }: EdgeStatus): CheckResult[] {
-  const isServing = serving.includes(address)
+function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: boolean): CheckResult[] {
+  const isServing = serving.includes(address) && !isDropped
   const results = problems
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {

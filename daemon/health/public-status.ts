@@ -11,7 +11,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   certificate: 'a certificate is missing, near its end or expired',
   signature: 'a DNSSEC signature is near its end or expired',
   delegation: 'a delegation differs from the edges',
-  pages: 'other edges do not get the current version of a site here',
+  pages: 'a site fails or is stale here, unlike at other edges',
   errors: 'a site answers with server errors',
   backup: 'the scheduled backup has failed or is overdue',
   webhook: 'the webhook takes no message',

@@ -35,8 +35,6 @@ const lastingMs = 8000
 const confirmMs = 2000
 const settledAfterMs = 120_000
 const passesMin = 2
-/** Another edge can cause one extra probe of each kind in this time. */
-const hintMs = 10_000
 const sitesPerTurn = 4
 
 /** A series of probes of one kind. */
@@ -47,7 +45,8 @@ class Check {
   #failingSince: number | undefined
   #passes = 0
   #isRunning = false
-  #hintedAt = Number.NEGATIVE_INFINITY
+  /** End of the pause after a false alarm, which limits the traffic that a wrong observer causes. */
+  #heedsAt = 0
   #hint: 'fault' | 'recovery' | undefined
 
   constructor(pace: Pace, dueAt: number) {
@@ -67,8 +66,7 @@ class Check {
   hint(isFaulty: boolean, now: number): void {
     if (isFaulty === this.isFaulty || this.#hint !== undefined) return
     this.#hint = isFaulty ? 'fault' : 'recovery'
-    this.#hintedAt = Math.max(now, this.#hintedAt + hintMs)
-    this.dueAt = Math.min(Math.max(now, this.dueAt), this.#hintedAt)
+    this.dueAt = Math.max(now, Math.min(this.dueAt, this.#heedsAt))
   }
 
   async run(probe: () => Promise<Outcome>, now: () => number): Promise<void> {
@@ -97,6 +95,7 @@ class Check {
       this.isFaulty = false
       this.#failingSince = undefined
     }
+    if (this.#hint === 'fault' && outcome === 'passed') this.#heedsAt = now + settledMs
     this.#hint = undefined
     if (this.#failingSince === undefined) this.dueAt = now + healthyMs
     else if (!this.isFaulty || this.#passes > 0) this.dueAt = now + confirmMs

@@ -16,6 +16,7 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
   const network = {
     sees: (_from: string, _to: string): Partial<Faults> => ({}),
     records: new Map<string, Report[]>(),
+    ownSites: new Map<string, string[]>(),
     probes: 0,
     reports: 0,
     edges,
@@ -44,6 +45,7 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
       members: () => members,
       draw: () => draw,
       now: () => now,
+      ownSites: () => network.ownSites.get(self) ?? [],
       recordedPorts: () => network.records,
       proberOf: peer => ({
         ports: () => probe(self, peer).then(({ closed, failing }) => ({ closed, failing })),
@@ -97,6 +99,16 @@ test('three of seven edges cannot push one out, even if they are all of its obse
       assert.equal(network.edges.get(honest)!.verdicts().size, 0)
   }
   assert.ok(network.reports > 0)
+})
+
+test('an edge gives up a site without a jury, and its report ends if it restarts', async () => {
+  const network = createNetwork(4)
+  network.ownSites.set('e10', ['shop'])
+  await network.pass(100)
+  network.assertVerdicts({ e10: { sites: ['shop'] } })
+  network.edges.delete('e10')
+  await network.pass(90)
+  network.assertVerdicts({})
 })
 
 test('short outages are not reported, and the probes of an edge do not grow with the network', async () => {

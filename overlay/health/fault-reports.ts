@@ -31,6 +31,8 @@ export interface FaultReportsOptions {
   readonly send: (peer: PeerId, report: FaultReport) => Promise<unknown>
   /** Returns the closed ports in `trust/` records, by the edge that they concern. Release 0.4.0 reports only these. */
   readonly recordedPorts: () => ReadonlyMap<PeerId, readonly PortReport[]>
+  /** Returns the sites that this edge has found to fail here. An edge needs no jury to give up a site. */
+  readonly ownSites: () => readonly string[]
   readonly now: () => number
 }
 
@@ -92,6 +94,7 @@ export class FaultReports {
       if (peer !== this.#options.self && this.#closedByRecords(peer).length > 0) observed.add(peer)
     for (const peer of observed) this.#probesOf(peer)
     const all = Array.from(this.#probes, ([peer, probes]) => ({ peer, faults: probes.faults() }))
+    all.unshift({ peer: this.#options.self, faults: { ...noFaults, sites: this.#options.ownSites() } })
     const own = all.filter(({ faults }) => hasFaults(faults)).slice(0, reportedMax)
     if (!isDeepStrictEqual(own, this.#own)) this.#own = own
     const probing = Array.from(this.#probes, ([peer, probes]) => probes.turn(observed.has(peer)))
@@ -119,7 +122,8 @@ export class FaultReports {
       const verdict = verdictOf(this.#juryOf(peer).map(voteOf))
       // Among edges of release 0.4.0 only the observers vote, so this edge's own probe replaces the jury.
       const confirmed = this.#closedByRecords(peer).filter(port => own.get(peer)?.closed.includes(port))
-      const faults = verdict.closed.length > 0 ? verdict : { ...verdict, closed: confirmed }
+      const sites = [...new Set([...verdict.sites, ...(reports.get(peer)?.get(peer)?.sites ?? [])])]
+      const faults = { ...verdict, closed: verdict.closed.length > 0 ? verdict.closed : confirmed, sites }
       if (hasFaults(faults)) verdicts.set(peer, faults)
     }
     return verdicts

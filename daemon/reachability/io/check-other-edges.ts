@@ -8,7 +8,9 @@ import { startInterval } from '../../../base/io/interval.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { integerBelow } from '../../../base/random.ts'
+import type { Handler } from '../../../edge/semantics/message.ts'
 import { type FaultReport, FaultReports, faultReportSchema } from '../../../overlay/health/fault-reports.ts'
+import type { StartPages } from '../../../overlay/health/start-pages.ts'
 import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
@@ -19,6 +21,7 @@ import type { Problems } from '../../health/problems.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { Reputation } from '../../reputation/reputation.ts'
+import { compareStartPages } from './compare-start-pages.ts'
 import { EdgeProber, type ProbeTarget } from './probe-edge.ts'
 
 const turnMs = 1000
@@ -29,6 +32,8 @@ const skippedMax = 1000
 export interface Reachability {
   /** Returns the ports of this edge that other edges cannot reach. */
   own(): readonly CheckedPort[]
+  /** Starts the comparison of start pages, which needs the pipeline and the answers to readers. */
+  connect(ingress: Handler): Pick<StartPages, 'add'>
 }
 
 interface Parts {
@@ -43,6 +48,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
   const { network, reputation } = parts
   const { channel, peer: self } = network.overlay
   const targets = memoize(network.members, probeTargets)
+  let pages: StartPages | undefined
   const reports: FaultReports = new FaultReports({
     self,
     members: memoize(network.members, edges => edges.map(({ peer }) => peer)),
@@ -68,6 +74,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
       },
     }),
     recordedPorts: reputation.recordedPorts,
+    ownSites: () => pages?.failing() ?? [],
     now: realClock.now,
   })
   network.onChain(({ labels }) => {
@@ -90,7 +97,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     recorded = reports.own
   }
   stack.defer(startInterval(turnMs, turn, onError))
-  return { own: () => own.closed }
+  return { own: () => own.closed, connect: ingress => (pages = compareStartPages(context, network, ingress)) }
 }
 
 /** Where most edges use the standard ports, browsers use them at all edges, whatever one has registered. */
@@ -147,7 +154,7 @@ function setProblems({ network, problems }: Parts, verdicts: ReadonlyMap<PeerId,
     'pages',
     sites.filter(worksElsewhere).map(site => ({
       subject: site,
-      cause: `other edges do not get the current version of ${site} here`,
+      cause: `${site} fails or is stale here, unlike at other edges`,
     })),
   )
 }

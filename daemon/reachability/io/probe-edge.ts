@@ -37,6 +37,7 @@ const slowMs = 400
 const roundTrips = 3
 /** A prober whose own timers are this late cannot measure. */
 const busyMs = 150
+const handshakesMax = 16
 const tickMs = 50
 const releaseCheckMs = 120_000
 
@@ -53,6 +54,8 @@ export class EdgeProber implements Prober {
   readonly #options: ProberOptions
   /** A host that is no site and gets no certificate, so that a probe causes no order and moves no key. */
   readonly #neutralHost: string
+  /** Times of the last TCP handshakes. A full queue on a slow link lengthens single ones. */
+  #handshakesMs: readonly number[] = []
   #hasRoute = false
   #releaseCheckAt = 0
 
@@ -168,7 +171,8 @@ export class EdgeProber implements Prober {
     const startedAt = realClock.now()
     const socket = await connected(this.#options.target().address, port)
     if (socket === undefined) return 'closed'
-    const rttMs = realClock.now() - startedAt
+    this.#handshakesMs = [realClock.now() - startedAt, ...this.#handshakesMs].slice(0, handshakesMax)
+    const rttMs = Math.min(...this.#handshakesMs)
     return this.#request(socket, host, path).then(
       response => ({ ...response, excessMs: realClock.now() - startedAt - (1 + roundTrips) * rttMs }),
       () => 'failing',
