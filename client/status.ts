@@ -3,6 +3,7 @@
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../base/api/edge.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import { isLeftOut } from './checks/named-edges.ts'
 import type { Network, NetworkEdge } from './network-profile.ts'
 
 export interface EdgeReport {
@@ -30,7 +31,7 @@ export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readon
 
 /**
  * Returns the edges that answered, without those that have a wrong clock or an old chain. Those that refuse uploads
- * come last. Throws Fault net/unreachable if none answered.
+ * come last, after those that are slow or out of DNS. Throws Fault net/unreachable if none answered.
  */
 export function requireLive(
   reports: readonly EdgeReport[],
@@ -40,7 +41,14 @@ export function requireLive(
     status.problems?.some(problem => problem.kind === kind) ?? false
   const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
   const refusesUploads = (report: (typeof live)[number]) => has('disk', report) || has('endpoint', report)
-  if (fit.length > 0) return fit.sort((a, b) => Number(refusesUploads(a)) - Number(refusesUploads(b)))
+  const statuses = live.map(({ status }) => status)
+  const ranks = new Map(
+    fit.map(one => [
+      one,
+      refusesUploads(one) ? 2 : Number(has('slow', one) || isLeftOut(one.edge.address, statuses)),
+    ]),
+  )
+  if (fit.length > 0) return fit.sort((a, b) => ranks.get(a)! - ranks.get(b)!)
   if (live.length > 0) return live
   throw noEdgeAnswers(reports.map(({ edge }) => edge))
 }

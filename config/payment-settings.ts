@@ -21,8 +21,7 @@ export const paymentSettings = {
     expected: 'an amount in INXT such as 0.01, or empty',
     description:
       'Use that an owner may leave unpaid in a week before the edge refuses their sites. Empty means no limit.',
-    advice:
-      'Set it only if owners allow this edge to bill them, because DNS continues to name it for a refused site.',
+    advice: 'DNS names this edge for a refused site only if no other edge serves it.',
   },
   'payments.inxtPerEth': {
     default: 300,

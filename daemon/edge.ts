@@ -488,6 +488,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     certificates: naming.certificates,
     labelOf: domains.labelOf,
     watch: reports.watch,
+    reachability: reports.reachability,
     status: reports.status,
     seesDetails: reports.seesDetails,
     services,

@@ -7,6 +7,7 @@ import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
+import { isLeftOut } from '../../client/checks/named-edges.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { durationText } from '../../client/duration-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
@@ -101,6 +102,7 @@ function chooseEdge(reports: readonly EdgeReport[], wanted: string | undefined):
 }
 
 function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
+  const statuses = reports.map(({ status }) => status)
   const head = ['edge', 'address', 'state', 'sees', 'block', 'names', 'sites', 'blocks', 'path', 'references']
   terminal.table(
     [...head, 'keys', 'frames/s', 'memory', 'up'],
@@ -114,7 +116,7 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
       const { chain, content, grid, frames } = status
       return [
         ...id,
-        status.serving.includes(edge.address)
+        status.serving.includes(edge.address) && !isLeftOut(edge.address, statuses)
           ? terminal.paint('green', 'serving')
           : terminal.paint('yellow', 'up, not in DNS'),
         `${status.serving.length} of ${reports.length}`,

@@ -14,6 +14,8 @@ export interface EdgeMonitor extends Disposable {
   live(): readonly NetworkEdge[]
   /** Returns false for an edge that is not watched because only other edges can reach it. */
   hasFailed(address: string): boolean
+  /** Counts the edge as failed. */
+  giveUp(edge: NetworkEdge): void
   /** Aborts when the edge fails. */
   signalOf(edge: NetworkEdge): AbortSignal
   /** Size of all content on the edges: it grows while they fetch a site from each other. */
@@ -37,6 +39,7 @@ export function monitorEdges(edges: readonly NetworkEdge[]): EdgeMonitor {
     live: () => edges.filter(edge => !failures.get(edge)!.signal.aborted),
     hasFailed: address => edges.some(edge => edge.address === address && failures.get(edge)!.signal.aborted),
     storedBytes: () => [...stored.values()].reduce((sum, bytes) => sum + bytes, 0),
+    giveUp: edge => failures.get(edge)!.abort(new Error('the edge is behind the others')),
     signalOf: edge => failures.get(edge)!.signal,
     [Symbol.dispose]: () => ended.abort(),
   }

@@ -7,6 +7,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
+import { askForShares } from '../checks/named-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Delivery } from './store-copies.ts'
 
@@ -18,15 +19,27 @@ export interface Resolution {
 
 const checkMs = 1000
 const timeoutMs = 1000
+/** After this time, the other edges are asked whether DNS still names a late one. */
+const lateMs = 5000
+/** Time from the answer of most edges until a stranger's edge is given up. Probes need less to take it out of DNS. */
+const strangerMs = 45_000
+
+interface Change {
+  /** Label of the site. */
+  readonly name: string
+  /** The expected answer, for errors. */
+  readonly what: string
+  readonly isPrivate: boolean
+}
 
 /**
- * Polls each edge until `isCurrent` returns true, and leaves out edges that fail meanwhile. `what` names the expected
- * answer in errors. `onWait` is called about every second, and may throw to end the wait. Fault publish/timeout with
- * the edges that answer otherwise at the deadline, net/unreachable if all edges fail.
+ * Polls each edge until `isCurrent` returns true, and leaves out edges that fail meanwhile or that DNS does not name
+ * for the site. `onWait` is called about every second, and may throw to end the wait. Fault publish/timeout with the
+ * edges that answer otherwise at the deadline, net/unreachable if all edges fail.
  */
 export function awaitEdges(
   { monitor, steps, deadlineMs }: Delivery,
-  what: string,
+  { name, what, isPrivate }: Change,
   isCurrent: (edge: NetworkEdge) => Promise<boolean>,
   onWait?: () => Promise<void>,
 ): Promise<Resolution[]> {
@@ -35,6 +48,16 @@ export function awaitEdges(
     const startedAt = performance.now()
     let checkedAt = startedAt
     const current: Resolution[] = []
+    const isLate = ({ address }: NetworkEdge): boolean => !current.some(edge => edge.address === address)
+    const giveUpLate = async (): Promise<void> => {
+      const [live, waitedMs] = [monitor.live(), performance.now() - startedAt]
+      if (current.length === 0 || waitedMs < lateMs) return
+      const majorityMs = current[Math.floor(live.length / 2)]?.resolvedMs ?? waitedMs
+      const isOverdue = !isPrivate && waitedMs - majorityMs > Math.min(strangerMs, deadlineMs / 2)
+      const shares = await askForShares(live, name)
+      for (const edge of live.filter(isLate))
+        if (isOverdue || shares.get(edge.address) === 0) monitor.giveUp(edge)
+    }
     const awaitEdge = async (edge: NetworkEdge): Promise<void> => {
       const rules = { withinMs: deadlineMs, pauseMs: 8, pauseMsMax: 30, signal: monitor.signalOf(edge) }
       const hasAnswered = await poll(rules, async () => {
@@ -42,6 +65,7 @@ export function awaitEdges(
         if (performance.now() >= checkedAt + checkMs) {
           checkedAt = performance.now()
           await onWait?.()
+          await giveUpLate()
         }
         return false
       })
@@ -50,7 +74,7 @@ export function awaitEdges(
       advance(1)
     }
     await Promise.all(edges.map(awaitEdge))
-    const late = monitor.live().filter(({ address }) => !current.some(edge => edge.address === address))
+    const late = monitor.live().filter(isLate)
     if (late.length === 0 && current.length > 0)
       return current.sort((a, b) => a.address.localeCompare(b.address, 'en', { numeric: true }))
     if (late.length === 0) throw new Fault('net/unreachable', 'no edge answers any more')

@@ -135,7 +135,10 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
   const { transaction, blockNumber } = await steps.step(`${name.label} follows its source`, () =>
     pointName(account, name, sourceContenthash(source)),
   )
-  await awaitEdges(session, source, edge => hasReadBlock(edge, blockNumber))
+  const isPrivate = account.chain.addresses.builtIn !== undefined
+  await awaitEdges(session, { name: name.label, what: source, isPrivate }, edge =>
+    hasReadBlock(edge, blockNumber),
+  )
   return { source, root: edges.find(({ isCurrent }) => isCurrent)!.root, transaction, edges }
 }
 

@@ -150,10 +150,11 @@ export class Session implements Delivery, AsyncDisposable {
     )
     const host = `${label}.${network.suffix}`
     const onWait = (): Promise<void> => requirePointed(account, label, cid)
+    const change = { name: label, what: root, isPrivate: account.chain.addresses.builtIn !== undefined }
     // With a zone of the owner's, DNS answers come from that zone, so wait until the edges have read the block instead.
     const resolutions = hasZone
-      ? await awaitEdges(this, root, edge => hasReadBlock(edge, blockNumber))
-      : await awaitEdges(this, root, edge => answersWithRoot(edge, host, root), onWait)
+      ? await awaitEdges(this, change, edge => hasReadBlock(edge, blockNumber))
+      : await awaitEdges(this, change, edge => answersWithRoot(edge, host, root), onWait)
     const live = monitor.live()
     const ownHost = versionHost(root, label, network.suffix)
     return {

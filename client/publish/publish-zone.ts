@@ -83,7 +83,9 @@ export async function publishZone(
     const zone = nameText(apex)
     const what = `serial ${serial} of ${zone}`
     const edges = at.isServed
-      ? await awaitEdges(delivery, what, edge => answersWithSerial(edge, zone, serial))
+      ? await awaitEdges(delivery, { name, what, isPrivate: chain.addresses.builtIn !== undefined }, edge =>
+          answersWithSerial(edge, zone, serial),
+        )
       : []
     return { zone, name, root, serial, bytes, uploadedTo, holders, transaction, edges }
   })

@@ -14,6 +14,7 @@ import type { Routes, Sites } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
@@ -28,6 +29,7 @@ import { type ContentPart, contentFor } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
+import { isForReaders } from '../health/failing-sites.ts'
 import type { Health } from '../health/health.ts'
 import type { Watch } from '../health/watch.ts'
 import { httpThreads } from '../io/http-threads.ts'
@@ -35,6 +37,7 @@ import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
+import type { Reachability } from '../reachability/io/check-other-edges.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
 import type { CountryOf } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
@@ -61,6 +64,7 @@ export interface HttpSources {
   readonly privacy: TeamPrivacy
   readonly health: Pick<Health, 'guard' | 'setHttp3'>
   readonly watch: Pick<Watch, 'onAnswers'>
+  readonly reachability: Pick<Reachability, 'connect'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
   readonly seesDetails: (client: string) => boolean
@@ -190,7 +194,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     peer => privacy.isTeam() && privacy.isUnlimited({ peer }),
   )
   countStorage(context, network, content.pinnedSites)
-  const onResponse = trafficCount(context, sites, sources, host => services.tunnels?.siteOf(host))
+  const onResponse = trafficCount(context, sites, sources, ingress)
   const common = {
     ingress: sources.gateway?.before(ingress) ?? ingress,
     log,
@@ -271,12 +275,18 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
 function trafficCount(
   { settings, usage, trafficDetails }: ServiceContext,
   sites: Sites,
-  { countryOfClient: countryOf, watch }: HttpSources,
-  siteOfService: (host: string) => string | undefined,
+  { countryOfClient: countryOf, watch, reachability, services }: HttpSources,
+  ingress: Handler,
 ): ReturnType<typeof countTraffic> {
+  const siteOfService = (host: string) => services.tunnels?.siteOf(host)
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)
   const countries = countCountries(usage, countryOf, Date.now, realRandom)
-  return countTraffic(usage, siteOf, countries, new TrafficDetails(trafficDetails, Date.now), watch.onAnswers)
+  const startPages = reachability.connect(ingress)
+  const onAnswers: Watch['onAnswers'] = (site, requests, errors, host) => {
+    watch.onAnswers(site, requests, errors, host)
+    if (isForReaders(host, settings['edge.suffix'])) startPages.add(site, requests, errors)
+  }
+  return countTraffic(usage, siteOf, countries, new TrafficDetails(trafficDetails, Date.now), onAnswers)
 }
 
 const invitationTimeoutMs = 2000
