@@ -125,6 +125,7 @@ export interface Outcome {
   readonly answerBytes: number
   /** Size of the database after a write; otherwise 0. */
   readonly pageCount: number
+  /** With an error, the pages are those of an unfinished operation, and the process must end. */
   readonly hasMorePages?: boolean | undefined
   /** Names of the applied migrations. */
   readonly detail?: string | undefined

@@ -2,7 +2,7 @@
 
 import type { DatabaseSync } from 'node:sqlite'
 import { sqliteLimits } from '../../../base/databases/limits.ts'
-import { SqlError } from './sql-error.ts'
+import { contentlessRows } from './contentless-rows.ts'
 import { quotedName } from './sql-text.ts'
 
 interface Item {
@@ -33,8 +33,18 @@ export function* dump(sqlite: DatabaseSync): Generator<string> {
   for (const { name, sql } of ofType('table')) {
     const module = /^CREATE VIRTUAL TABLE\s[\s\S]*?\bUSING\s+\W?(\w+)/i.exec(sql)?.[1]?.toLowerCase()
     const content = module === 'fts5' ? /[(,]\s*content\s*=\s*(''|""|[,)])?/i.exec(sql) : null
-    if (content?.[1]) throw new SqlError(`the table ${name} cannot be exported, because it keeps no content`)
-    if (content) rebuilt.push(`INSERT INTO ${quotedName(name)} (${quotedName(name)}) VALUES('rebuild');`)
+    if (content?.[1]) {
+      const columns = sqlite
+        .prepare('SELECT name FROM pragma_table_info(?)')
+        .all(name)
+        .map(column => `${column['name']}`)
+      yield* insertsOf(
+        name,
+        ['rowid', ...columns.map(quotedName)],
+        contentlessRows(sqlite, name, sql, columns),
+      )
+    } else if (content)
+      rebuilt.push(`INSERT INTO ${quotedName(name)} (${quotedName(name)}) VALUES('rebuild');`)
     else if (module !== 'fts5vocab') yield* rowsOf(sqlite, name)
   }
   if (sqlite.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'").get() !== undefined) {
@@ -57,11 +67,19 @@ function* rowsOf(sqlite: DatabaseSync, table: string): Generator<string> {
   const select = sqlite.prepare(`SELECT ${columns} FROM ${quotedName(table)}`)
   select.setReturnArrays(true)
   select.setReadBigInts(true)
+  yield* insertsOf(table, columns, select.iterate() as unknown as Iterable<unknown[]>)
+}
+
+function* insertsOf(
+  table: string,
+  columns: readonly string[],
+  values: Iterable<unknown[]>,
+): Generator<string> {
   const insert = (rows: string[]) =>
     `INSERT INTO ${quotedName(table)} (${columns}) VALUES\n${rows.join(',\n')};`
   let [rows, length]: [string[], number] = [[], 0]
-  for (const row of select.iterate()) {
-    const text = `(${(row as unknown as unknown[]).map(literal)})`
+  for (const row of values) {
+    const text = `(${row.map(literal)})`
     const isFull = length + text.length > insertLengthMax || rows.length * columns.length >= insertValuesMax
     if (isFull && rows.length > 0) {
       yield insert(rows)

@@ -81,12 +81,20 @@ function operate(order: Extract<Order, { database: string }>, bytes: Buffer): Re
   const { database, action, pagesMax } = order
   let json: string
   transfers.endAbandoned()
+  lastUsed = undefined
   try {
     lastUsed = copies.open(database, order.pageCount)
     // An empty draft has one page.
     json = answer(lastUsed, action, bytes, Math.max(0, pagesMax - Math.max(1, order.pageCount)))
   } catch (error) {
-    return [{ ...nothing, error: errorText(error).slice(0, 2000), cause: causeOf(error) }]
+    return [
+      {
+        ...nothing,
+        error: errorText(error).slice(0, 2000),
+        cause: causeOf(error),
+        hasMorePages: lastUsed?.copy.hasPages,
+      },
+    ]
   }
   const { pages, hasMorePages } = lastUsed.copy.takePages()
   const pageCount = pages.length > 0 ? lastUsed.copy.pageCount : 0

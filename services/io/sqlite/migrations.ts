@@ -28,12 +28,21 @@ export function applyMigrations(copy: WorkingCopy, input: Input, addedPagesMax: 
   const state = planMigrations(copy, input)
   if (!state.isDue) return state
   const files = input.files.filter(({ name }) => state.pending.includes(name))
-  const run = (): void => runFiles(copy, quotedName(input.table), files)
   // Drizzle and Prisma change a table by copying and dropping it, which would delete the rows that refer to it. A new
   // database has none to lose, and its other migrations may count on foreign keys.
-  const keepsRows = copy.pageCount > 1 && files.some(({ sql }) => turnsOffForeignKeys(sql))
-  if (keepsRows) copy.withoutForeignKeys(addedPagesMax, run)
-  else copy.inTransaction(addedPagesMax, run)
+  const groups: { readonly keepsRows: boolean; readonly files: (typeof files)[number][] }[] = []
+  for (const file of files) {
+    const keepsRows = copy.pageCount > 1 && turnsOffForeignKeys(file.sql)
+    if (groups.at(-1)?.keepsRows !== keepsRows) groups.push({ keepsRows, files: [] })
+    groups.at(-1)!.files.push(file)
+  }
+  // SQLite switches foreign keys only between transactions. The store gets the pages of all of them or of none.
+  const pagesMax = copy.pageCount + addedPagesMax
+  for (const group of groups) {
+    const run = (): void => runFiles(copy, quotedName(input.table), group.files)
+    if (group.keepsRows) copy.withoutForeignKeys(pagesMax - copy.pageCount, run)
+    else copy.inTransaction(pagesMax - copy.pageCount, run)
+  }
   return state
 }
 

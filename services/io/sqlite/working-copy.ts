@@ -25,6 +25,8 @@ export class WorkingCopy {
   readonly #log: number
   #author: 'edge' | 'query' | 'script' = 'edge'
   #pagesMax = 0
+  /** Transactions in the write-ahead log whose pages are not all taken. */
+  #commitCount = 0
   #nextFrameAt = logHeaderBytes
 
   constructor(path: string) {
@@ -48,7 +50,7 @@ export class WorkingCopy {
     return this.own('PRAGMA page_count').get()!['page_count'] as number
   }
 
-  /** Whether the last transaction has changed pages. */
+  /** Whether pages have changed since the last checkpoint. */
   get hasPages(): boolean {
     return fstatSync(this.#log).size > 0
   }
@@ -83,7 +85,7 @@ export class WorkingCopy {
     }
   }
 
-  /** If `action` throws, nothing has changed. */
+  /** If `action` throws, it has changed nothing. Until a checkpoint, each transaction after a write must write too. */
   inTransaction<Result>(addedPagesMax: number, action: () => Result): Result {
     const pagesMax = this.pageCount + addedPagesMax
     if (pagesMax !== this.#pagesMax) this.sqlite.exec(`PRAGMA max_page_count = ${pagesMax}`)
@@ -93,11 +95,12 @@ export class WorkingCopy {
     try {
       const result = action()
       this.own('COMMIT').run()
+      if (this.hasPages) this.#commitCount++
       return result
     } catch (error) {
       if (this.sqlite.isTransaction) this.own('ROLLBACK').run()
       if (generation !== this.generation) this.generation++
-      this.checkpoint()
+      if (this.#commitCount === 0) this.checkpoint()
       throw error
     }
   }
@@ -117,7 +120,7 @@ export class WorkingCopy {
     }
   }
 
-  /** Returns the records of the next pages that the last transaction has changed. */
+  /** Returns the records of the next pages that have changed since the last checkpoint. */
   takePages(): { pages: Buffer[]; hasMorePages: boolean } {
     const [{ size }, pages]: [{ size: number }, Buffer[]] = [fstatSync(this.#log), []]
     if (size === 0) return { pages, hasMorePages: false }
@@ -132,7 +135,7 @@ export class WorkingCopy {
       log.copy(log, page - 4, at, at + 4)
       pages.push(log.subarray(page - 4, page + pageBytes))
       // Only the frame of the commit has a size of the database.
-      if (log.readUInt32BE(at + 4) !== 0) return { pages, hasMorePages: false }
+      if (log.readUInt32BE(at + 4) !== 0 && --this.#commitCount === 0) return { pages, hasMorePages: false }
     }
     return { pages, hasMorePages: true }
   }

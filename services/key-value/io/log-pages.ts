@@ -38,6 +38,7 @@ export class LogPages implements PageStore {
 
   readonly history = {
     points: (): Point[] => this.#copies.catalog.points(this.#options.date()),
+    lastSerial: (): number => this.#copies.catalog.lastSerial,
     pagesAt: (point: Point): RecordBatches =>
       pagesAt(new LogView(this.#copies.log, () => this.#isClosed), point),
   }

@@ -7,8 +7,8 @@ import { type Entry, inPieces, jsonBytes, type StoreLog } from './store-log.ts'
 /** What the leader of one epoch offers to its engine. */
 export interface Leading {
   readonly log: StoreLog
-  /** Change whose last entry is still missing. An entry of another kind would cancel it. */
-  readonly openChange: { readonly after: number; readonly ended: Promise<void> } | undefined
+  /** End of a change whose last entry is still missing. An entry of another kind would cancel the change. */
+  readonly openChange: Promise<void> | undefined
   /** Does nothing once the epoch is over. */
   append(entries: readonly Omit<Entry, 'epoch'>[]): void
   /** Whether the entry is committed, and the lease is held now. */
@@ -46,7 +46,7 @@ export async function appendChange(leading: Leading, parts: Parts): Promise<numb
       }
     return held ? append('change', held) : log.last.index
   } finally {
-    if (leading.openChange) leading.append([membersEntry(log)])
+    if (leading.openChange !== undefined) leading.append([membersEntry(log)])
   }
 }
 
@@ -62,13 +62,13 @@ export async function appendSnapshot(
   let [bytes, count] = [0, 0]
   for await (const part of parts)
     for (const piece of inPieces(part)) {
-      while (leading.openChange) await leading.openChange.ended
+      while (leading.openChange !== undefined) await leading.openChange
       if (hasEnded()) return false
       append([{ kind: 'part', bytes: piece }])
       bytes += piece.length
       if (++count % partsAtOnce === 0 && !(await until(log.last.index))) return false
     }
-  while (leading.openChange) await leading.openChange.ended
+  while (leading.openChange !== undefined) await leading.openChange
   if (hasEnded() || log.members === undefined) return false
   // The earlier list of members is dropped with the entries before the snapshot.
   append([membersEntry(log), { kind: 'snapshot', bytes: jsonBytes({ at, from, format, bytes }) }])

@@ -78,11 +78,7 @@ export class Leader implements Leading {
   append = (entries: readonly Omit<Entry, 'epoch'>[]): void => {
     if (this.#hasEnded) return
     if (entries.at(-1)?.kind !== 'more') this.#closeChange()
-    else
-      this.openChange ??= {
-        after: this.log.last.index,
-        ended: new Promise(resolve => (this.#endChange = resolve)),
-      }
+    else this.openChange ??= new Promise(resolve => (this.#endChange = resolve))
     this.#options.carryOut(this.#replica.append(entries, this.#context.clock.now()))
   }
 
@@ -229,7 +225,7 @@ export class Leader implements Leading {
       for (const member of unfit) this.#unfitSince.set(member, this.#unfitSince.get(member) ?? clock.now())
       const added = await this.#catchUp(add)
       if (this.#hasEnded) break
-      if (this.openChange) return false
+      if (this.openChange !== undefined) return false
       if (!this.#replica.isSettled) continue
       if (added !== undefined) this.#setMembers([...members, added])
       else if (remove !== undefined && remove !== self)

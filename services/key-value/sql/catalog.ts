@@ -30,23 +30,31 @@ export class Catalog {
   apply(record: PageRecord): void {
     if (record.kind === 'head' && record.head.version === 0) this.heads.delete(record.database)
     else if (record.kind === 'head') this.heads.set(record.database, record.head)
-    else if (record.kind === 'point' && record.point.at > (this.#points.at(-1)?.at ?? 0)) {
+    else if (record.kind === 'point' && record.point.serial > (this.#points.at(-1)?.serial ?? 0)) {
       this.#points.push(record.point)
       if (this.#points.length > pointsMax) this.#points.shift()
     }
   }
 
-  /** Returns the time up to which points are gone. */
+  get lastSerial(): number {
+    return Math.max(this.#snapshot.droppedUpTo ?? 0, this.#points.at(-1)?.serial ?? 0)
+  }
+
+  /** Returns the serial number up to which points are gone. A point from the future expires with a later one. */
   droppedUpTo(date: number): number {
-    if (this.isOutdated) return date
-    const beyondCount = this.#points.length < pointsMax ? 0 : this.#points[0]!.at - 1
-    return Math.max(this.#snapshot.droppedUpTo ?? 0, Math.floor(date) - pointTtlMs, beyondCount)
+    if (this.isOutdated) return this.lastSerial
+    let upTo = (this.#points[0]?.serial ?? 1) - 1
+    for (const { at, serial } of this.#points) {
+      if (at <= date - pointTtlMs) upTo = serial
+      else if (at <= date) break
+    }
+    return Math.max(this.#snapshot.droppedUpTo ?? 0, upTo)
   }
 
   /** Returns the points of all databases, oldest first. */
   points(date: number): Point[] {
     const droppedUpTo = this.droppedUpTo(date)
-    return this.#points.slice(this.#points.findLastIndex(({ at }) => at <= droppedUpTo) + 1)
+    return this.#points.filter(({ serial }) => serial > droppedUpTo)
   }
 }
 

@@ -7,6 +7,7 @@ import {
   pageBytes,
   queryMsMax,
   recordBytes,
+  scriptBytesMaxOf,
   scriptMsMax,
 } from '../../../base/databases/limits.ts'
 import type { Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
@@ -18,7 +19,7 @@ import { parseJson } from '../../../base/schema.ts'
 import { jsonBytes } from '../leader/store-log.ts'
 import { LogMoved } from './log-view.ts'
 import type { PageRecord, RecordBatches } from './page-records.ts'
-import type { PageStore } from './page-store.ts'
+import type { History, PageStore } from './page-store.ts'
 import { findPoint, pointBefore, presented, type Transaction } from './restore-points.ts'
 
 export interface Reply extends Outcome {
@@ -94,7 +95,7 @@ export class Databases {
       cancel?.()
       if (!isRefused)
         await this.#run(request).then(resolve, error =>
-          isFault(error) ? resolve({ error: error.message }) : reject(error),
+          isFault(error) ? resolve(failure(error)) : reject(error),
         )
       // After a failed checkpoint, the copy is brought up to date from the store.
       await this.#checkpoint().catch(() => this.#sqlite?.end())
@@ -154,6 +155,7 @@ export class Databases {
     )
     const { error, cause, answer, pageCount, detail } = reply
     if (action === 'upload' || action === 'export') this.#transferAt = clock.now()
+    if (error !== undefined && reply.hasMorePages) await sqlite.end()
     if (cause === 'damage' && clock.now() > this.#repairedAt + repairMs) {
       this.#repairedAt = clock.now()
       store.discardCopies()
@@ -167,7 +169,7 @@ export class Databases {
     try {
       if (isRead || pageCount > (order.pageCount === 0 ? exportGrowthMax : 1) * pagesMax + 1)
         throw forbiddenPages()
-      const pages = pagesOf(sqlite, database, reply, 2 * pagesMax + 2)
+      const pages = pagesOf(sqlite, database, reply, scriptBytesMaxOf(pagesMax * pageBytes) / pageBytes)
       const { version } = await this.#write({ database, action, before, detail }, pageCount, pages)
       this.#unsettled = database
       return { answer, version }
@@ -198,7 +200,7 @@ export class Databases {
   async #write(transaction: Transaction, pageCount: number, pages?: RecordBatches) {
     const { store, date } = this.#options
     const { database, before } = transaction
-    const point = store.history && pointBefore(transaction, store.history.points(), date())
+    const point = store.history && pointBefore(transaction, store.history, date())
     // With the time, a database that is created again has no version of the deleted one.
     const version = pageCount > 0 ? Math.max(before.version + 1, Math.floor(date())) : 0
     async function* records(): RecordBatches {
@@ -250,12 +252,17 @@ export class Databases {
     return new Fault('store/full', `Exceeded maximum DB size: ${why}: SQLITE_FULL`)
   }
 
-  #history(): NonNullable<PageStore['history']> {
+  #history(): History {
     const { history } = this.#options.store
     if (history === undefined) throw new Fault('input/invalid', 'local databases have no restore points')
     return history
   }
 }
+
+const failure = ({ message, code }: Fault): SqlResult => ({
+  error: message,
+  ...(code === 'function/limited' && { isLimited: true }),
+})
 
 const closed = (): Fault => new Fault('function/failed', 'the database was closed')
 

@@ -42,59 +42,59 @@ export async function* compacted(view: LogView, retention: Retention): AsyncGene
   while (bytes > retention.bytesMax && droppedCount < points.length - 1)
     bytes -= points[droppedCount++]!.bytes
   if (droppedCount > 0) retention.onDropped(points.slice(0, droppedCount).map(({ point }) => point))
-  yield [{ kind: 'dropped', upTo: points[droppedCount - 1]?.point.at ?? retention.droppedUpTo }]
-  let serial = 0
-  for await (const records of view.all()) yield records.filter(() => neededUntil.at(++serial) > droppedCount)
+  yield [{ kind: 'dropped', upTo: points[droppedCount - 1]?.point.serial ?? retention.droppedUpTo }]
+  let place = 0
+  for await (const records of view.all()) yield records.filter(() => neededUntil.at(++place) > droppedCount)
 }
 
 /** `neededUntil` has the last point that needs each record. Both records and points count from 1. */
 async function findNeeded(view: LogView, droppedUpTo: number) {
-  const points: { readonly point: Point; readonly serial: number; bytes: number }[] = []
+  const points: { readonly point: Point; readonly place: number; bytes: number }[] = []
   const neededUntil = new Numbers()
   const lastPoints = new Map<string, number>()
   const latest = new Map<string, Numbers>()
-  let serial = 0
+  let place = 0
   for await (const records of view.all())
     for (const record of records) {
-      serial++
-      if (record.kind === 'point' && record.point.at > droppedUpTo) {
-        lastPoints.set(record.point.database, points.push({ point: record.point, serial, bytes: 0 }))
-        neededUntil.set(serial, points.length)
+      place++
+      if (record.kind === 'point' && record.point.serial > droppedUpTo) {
+        lastPoints.set(record.point.database, points.push({ point: record.point, place, bytes: 0 }))
+        neededUntil.set(place, points.length)
       }
       if (record.kind !== 'page' && record.kind !== 'head') continue
-      const serials = latest.get(record.database) ?? new Numbers()
-      latest.set(record.database, serials)
+      const places = latest.get(record.database) ?? new Numbers()
+      latest.set(record.database, places)
       const [slot, isDeletion] =
         record.kind === 'page' ? [record.number, !record.bytes] : [0, record.head.version === 0]
-      const [replaced, lastPoint] = [serials.at(slot), lastPoints.get(record.database) ?? 0]
-      const isKept = replaced > 0 && replaced < (points[lastPoint - 1]?.serial ?? 0)
+      const [replaced, lastPoint] = [places.at(slot), lastPoints.get(record.database) ?? 0]
+      const isKept = replaced > 0 && replaced < (points[lastPoint - 1]?.place ?? 0)
       if (isKept && neededUntil.at(replaced) === forever) points[lastPoint - 1]!.bytes += pageBytes
       neededUntil.set(replaced, isKept ? Math.min(lastPoint, neededUntil.at(replaced)) : 0)
       // A deletion matters only while an earlier point keeps what it deletes.
-      neededUntil.set(serial, isDeletion ? lastPoint : forever)
-      serials.set(slot, serial)
+      neededUntil.set(place, isDeletion ? lastPoint : forever)
+      places.set(slot, place)
     }
   return { points, neededUntil }
 }
 
 /** Yields the pages of a restore point that have changed since. Fault input/invalid. */
-export async function* pagesAt(view: LogView, { database, at }: Point): AsyncGenerator<PageRecord[]> {
+export async function* pagesAt(view: LogView, { database, serial }: Point): AsyncGenerator<PageRecord[]> {
   const [atPoint, wanted] = [new Numbers(), new Numbers()]
-  let [serial, lastWanted, isPassed] = [0, 0, false]
+  let [place, lastWanted, isPassed] = [0, 0, false]
   for await (const records of view.all())
     for (const record of records) {
-      serial++
-      if (record.kind === 'point' && record.point.at === at) isPassed = true
+      place++
+      if (record.kind === 'point' && record.point.serial === serial) isPassed = true
       if (record.kind !== 'page' || record.database !== database) continue
       if (isPassed) {
         wanted.set(record.number, atPoint.at(record.number))
         lastWanted = Math.max(lastWanted, atPoint.at(record.number))
-      } else atPoint.set(record.number, record.bytes ? serial : 0)
+      } else atPoint.set(record.number, record.bytes ? place : 0)
     }
   if (!isPassed) throw new Fault('input/invalid', 'the restore point has just expired')
-  serial = 0
+  place = 0
   for await (const records of view.all()) {
-    yield records.filter(record => ++serial === (record.kind === 'page' ? wanted.at(record.number) : 0))
-    if (serial >= lastWanted) return
+    yield records.filter(record => ++place === (record.kind === 'page' ? wanted.at(record.number) : 0))
+    if (place >= lastWanted) return
   }
 }

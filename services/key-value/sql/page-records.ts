@@ -4,7 +4,7 @@
 //   page NAME NUMBER   a page; without a value, a deleted one
 //   database NAME      JSON: the head, which ends each transaction; without a value, the database is deleted
 //   point              JSON: a restore point, which stands for the state after the records before it
-//   dropped            first record of a snapshot: the points up to this time are gone
+//   dropped            first record of a snapshot: the points up to this serial number are gone
 //
 // The last two have expired, so release 0.4.0 leaves them out of its snapshots, which lack the earlier pages.
 
@@ -26,7 +26,9 @@ export type Head = Infer<typeof headSchema>
 
 const pointSchema = v.object({
   database: databaseName,
-  /** Time in ms since the epoch. Unique and increasing within a store. */
+  /** Order within the store, which a wrong clock must not disturb. */
+  serial: wholeNumber,
+  /** Time in ms since the epoch, unique within a store. */
   at: wholeNumber,
   reason: v.picklist(pointReasons),
   detail: v.optional(v.string()),

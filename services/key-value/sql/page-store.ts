@@ -17,9 +17,12 @@ export interface PageStore {
   /** Makes the next `copy` begin from nothing. */
   discardCopies(): void
   /** Missing if the store keeps no restore points. */
-  readonly history?: {
-    /** Returns the points of all databases, oldest first. */
-    points(): readonly Point[]
-    pagesAt(point: Point): RecordBatches
-  }
+  readonly history?: History
+}
+
+export interface History {
+  /** Returns the points of all databases, oldest first. */
+  points(): readonly Point[]
+  lastSerial(): number
+  pagesAt(point: Point): RecordBatches
 }

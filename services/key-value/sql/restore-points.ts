@@ -5,6 +5,7 @@ import type { Operations, RestorePoint } from '../../../base/databases/operation
 import { Fault } from '../../../base/fault.ts'
 import { dayMs } from './catalog.ts'
 import type { Head, Point } from './page-records.ts'
+import type { History } from './page-store.ts'
 
 export interface Transaction {
   readonly database: string
@@ -22,18 +23,16 @@ const reasons: Partial<Record<keyof Operations, Point['reason']>> = {
 }
 
 /** Returns the point that is due before a write. Queries get one if the database has none of that day (UTC). */
-export function pointBefore(
-  transaction: Transaction,
-  points: readonly Point[],
-  date: number,
-): Point | undefined {
+export function pointBefore(transaction: Transaction, history: History, date: number): Point | undefined {
   const { database, action, before, detail } = transaction
   const reason = reasons[action] ?? 'daily'
+  const points = history.points()
   const last = points.findLast(point => point.database === database && point.pageCount > 0)
-  const hasToday = last !== undefined && last.at >= date - (date % dayMs)
+  const hasToday = last !== undefined && Math.floor(last.at / dayMs) === Math.floor(date / dayMs)
   if (reason === 'daily' && (hasToday || before.version === 0)) return undefined
-  const at = Math.max(Math.floor(date), (points.at(-1)?.at ?? 0) + 1)
-  return { database, at, reason, detail, pageCount: before.pageCount }
+  let at = Math.floor(date)
+  while (points.some(point => point.at === at)) at++
+  return { database, serial: history.lastSerial() + 1, at, reason, detail, pageCount: before.pageCount }
 }
 
 export const presented = ({ database, at, reason, detail, pageCount }: Point): RestorePoint => ({
