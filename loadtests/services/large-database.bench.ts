@@ -48,8 +48,11 @@ const megabytesOf = (pid: number | undefined, field: string): number =>
   Math.round(Number(new RegExp(`${field}:\\s*(\\d+)`).exec(readProc(`${pid}/status`))?.[1] ?? 0) / 1024)
 
 function cpuMsOf(edges: readonly Edge[]): number {
-  const ticksOf = (pid: number): string[] => readProc(`${pid}/stat`).split(') ').at(-1)!.split(' ').slice(11, 15)
-  return edges.flatMap(({ pid }) => treeOf(pid).flatMap(ticksOf)).reduce((sum, ticks) => sum + 10 * Number(ticks), 0)
+  const ticksOf = (pid: number): string[] =>
+    readProc(`${pid}/stat`).split(') ').at(-1)!.split(' ').slice(11, 15)
+  return edges
+    .flatMap(({ pid }) => treeOf(pid).flatMap(ticksOf))
+    .reduce((sum, ticks) => sum + 10 * Number(ticks), 0)
 }
 
 async function load({ address, httpPort }: Edge, host: string, sql?: string): Promise<string> {
@@ -83,7 +86,9 @@ const printRow = (name: string, cells: readonly unknown[]): void =>
 
 async function run(megabytes: number, { folder, edges: all }: Devnet): Promise<void> {
   const inxt = async (...words: string[]) =>
-    JSON.parse((await promisify(execFile)(process.execPath, [inxtPath, ...words, '--data', folder, '--json'])).stdout)
+    JSON.parse(
+      (await promisify(execFile)(process.execPath, [inxtPath, ...words, '--data', folder, '--json'])).stdout,
+    )
   const [site, file] = [join(folder, 'site'), join(folder, 'export.sql')]
   await writeWhole(join(site, 'index.html'), 'page')
   await writeWhole(join(site, 'functions/sql.js'), worker)
@@ -112,11 +117,18 @@ async function run(megabytes: number, { folder, edges: all }: Devnet): Promise<v
   await step('failover', check)
   const isWhole = (path: string) => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) >= 1e6 * megabytes
   await step('new member', async () => {
-    while (globSync(join(folder, '**/databases/*/*.db')).filter(isWhole).length < 4) await delay(1000).then(check)
+    while (globSync(join(folder, '**/databases/*/*.db')).filter(isWhole).length < 4)
+      await delay(1000).then(check)
   })
 }
 
-const ports = ['--dns-port=5382', '--http-port=8182', '--https-port=8482', '--overlay-port=4082', '--chain-port=8582']
+const ports = [
+  '--dns-port=5382',
+  '--http-port=8182',
+  '--https-port=8482',
+  '--overlay-port=4082',
+  '--chain-port=8582',
+]
 // A private network has this much on a disk of 64 GiB.
 const space = `--set=functions.diskBytesMax=${2 ** 34}`
 for (const megabytes of values.megabytes.split(','))
