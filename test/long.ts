@@ -12,6 +12,7 @@ const suites = [
   'dashboard',
   'rights',
   'test:mission',
+  'test:verdicts',
   'entrances',
   'redis-libraries',
   'file-stores',

@@ -47,7 +47,7 @@ export interface OpenNetwork extends Surroundings {
   readonly operators: readonly Operator[]
   readonly regions: readonly { readonly machine: number; readonly resolver: string }[]
   /** Starts the edges, waits until they name each other, and delegates the suffix to them. */
-  start(): Promise<void>
+  start(set?: readonly string[]): Promise<void>
 }
 
 export function openNetworkMissing(): false | string {
@@ -69,8 +69,8 @@ export async function prepareOpenNetwork(
   const operators: Operator[] = []
   for (let number = 1; number <= size; number++)
     operators.push(await addOperator(around, number, logs ?? folder, stack))
-  const start = async (): Promise<void> => {
-    await Promise.all(operators.map(operator => operator.start()))
+  const start = async (set?: readonly string[]): Promise<void> => {
+    await Promise.all(operators.map(operator => operator.start(set)))
     await chain.startBlocks()
     const rpc = createRpc({ url: chain.url })
     const registered = await edgesOn(rpc, chain.addresses).finally(() => rpc.close())

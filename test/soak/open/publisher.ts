@@ -37,6 +37,8 @@ export interface Publisher {
   readonly account: string
   /** Adds the network with the commands of the guide. */
   addNetwork(): Promise<void>
+  /** Runs a command with the wallet, and returns its output. */
+  run(words: readonly string[]): Promise<string>
   /** Publishes the next version, and returns the output of the command if it fails. */
   publish(site: Site): Promise<string | undefined>
 }
@@ -66,6 +68,11 @@ export async function addPublisher(
         const { code, stderr } = await commands.run(line.split(' ').slice(1), env)
         assert.equal(code, 0, `${line}: ${stderr}`)
       }
+    },
+    async run(words) {
+      const { code, stdout, stderr } = await commands.run([...words, '--wallet', wallet], env)
+      assert.equal(code, 0, stdout + stderr)
+      return stdout
     },
     async publish(site) {
       const { name } = site
