@@ -236,7 +236,7 @@ export class BillingEdge {
     const log = silentLog
     this.usage = await openUsageStore({ folder, log, meter: createMeter(), now: () => 1000 * network.now })
     this.#running.adopt(this.usage, usage => usage.close())
-    const database = this.#running.use(await openLedgerFile(folder, log))
+    const database = this.#running.use(await openLedgerFile(folder))
     const peers: CopyParts['peers'] = {
       self: peer,
       channel: changes.channel ?? this.#restartable(),

@@ -73,6 +73,8 @@ export const problemKinds = [
   'sandbox',
   'errors',
   'webhook',
+  'damage',
+  'repaired',
   'probes',
   'pages',
   'slow',

@@ -9,7 +9,7 @@ import { copyFile, open, rm } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../fault.ts'
 import { delay } from './clock.ts'
-import { isFull, pauseCheckMs, pauseFileOf } from './database.ts'
+import { checkStructure, isFull, pauseCheckMs, pauseFileOf, requireHeaders } from './database.ts'
 import { unlessMissing, unwritten } from './file.ts'
 import { startInterval } from './interval.ts'
 
@@ -19,14 +19,14 @@ const attemptsMax = 10
 export async function copyDatabase(from: string, to: string): Promise<void> {
   if (!(await tryCopy(from, to))) await copyPaused(from, to)
   try {
+    await requireHeaders(to)
     using copy = new DatabaseSync(to)
     copy.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA wal_checkpoint(TRUNCATE)')
-    const result = copy.prepare('PRAGMA quick_check(1)').get()?.['quick_check']
-    if (result !== 'ok') throw new Error(`${result}`)
+    checkStructure(copy)
   } catch (cause) {
     if (isFull(cause)) throw unwritten(to, { code: 'ENOSPC' })
     throw new Fault('state/broken', `the copy of ${from} fails its check: ${(cause as Error).message}`, {
-      hint: 'Check both disks, and try again.',
+      hint: 'The file or one of the disks is damaged. Let the edge run for a minute, then run `inxt doctor`.',
       cause,
     })
   }

@@ -62,7 +62,7 @@ export function keepAside(path: string, isUnique: boolean, staysInPlace = false)
 export class DamagedFiles {
   hasPeers = (): boolean => false
   readonly #folder: string
-  readonly log: Pick<Log, 'info' | 'warn'>
+  readonly log: Pick<Log, 'warn'>
   readonly #classOf: (file: string) => FileClass
   #marks = new Map<string, Damage>()
   /** Marks that the disk has refused so far. */
@@ -70,14 +70,14 @@ export class DamagedFiles {
   readonly #repairedAt = new Map<string, number>()
   readonly #watched = new Map<string, Watched>()
 
-  constructor(folder: string, log: Pick<Log, 'info' | 'warn'>, classOf: (file: string) => FileClass) {
+  constructor(folder: string, log: Pick<Log, 'warn'>, classOf: (file: string) => FileClass) {
     this.#folder = folder
     this.log = log
     this.#classOf = classOf
   }
 
   /** Returns the policy for files that are all rebuildable. */
-  static ofCaches(log: Pick<Log, 'info' | 'warn'>): DamagedFiles {
+  static ofCaches(log: Pick<Log, 'warn'>): DamagedFiles {
     return new DamagedFiles('.', log, () => 'rebuildable')
   }
 
@@ -170,7 +170,7 @@ export class DamagedFiles {
       this.#marks.delete(name)
       this.#unsaved.delete(name)
       this.noteRepaired(path)
-      this.log.info({ file: damage.file, part: damage.part }, 'damaged data was repaired')
+      this.log.warn({ file: damage.file, part: damage.part }, 'damaged data was repaired')
     }
   }
 

@@ -7,7 +7,7 @@ import { open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault, isFault } from '../fault.ts'
-import { type DamagedFiles, keepAside } from './damaged-files.ts'
+import { type DamagedFiles, keepAside, repairHint } from './damaged-files.ts'
 import { makeFolder, syncFolder, unlessMissing } from './file.ts'
 
 export interface DatabaseOptions {
@@ -23,9 +23,9 @@ export interface DatabaseOptions {
    * data that nobody was promised, or that can be rebuilt.
    */
   readonly mayLoseLatest?: boolean
-  /** Policy of the data folder. Without it, the file is rebuildable. */
+  /** Policy of the data folder. Without it and `onBroken`, damage is Fault state/broken, and the file stays. */
   readonly damage?: DamagedFiles | undefined
-  /** Called when a file without `damage` has been set aside. */
+  /** Declares the file rebuildable, and is called when it has been set aside. */
   readonly onBroken?: ((event: { what: string; movedTo: string }) => void) | undefined
   /** The caller verifies the rows and salvages them, so opening reads only the schema. */
   readonly isVerifiedLater?: boolean
@@ -81,10 +81,9 @@ export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSy
       return await attempt()
     } catch (error) {
       if (!isDamage(error)) throw error
-      if (damage === undefined) {
-        const movedTo = keepAside(path, false)
-        onBroken?.({ what: reason(error), movedTo })
-      } else await damage.setAside(path, reason(error))
+      if (damage !== undefined) await damage.setAside(path, error.message)
+      else if (onBroken !== undefined) onBroken({ what: error.message, movedTo: keepAside(path, false) })
+      else throw new Fault('state/broken', `${path} is damaged: ${error.message}`, { hint: repairHint })
       return await attempt()
     }
   } catch (cause) {
@@ -167,7 +166,7 @@ function openWhole(options: DatabaseOptions): DatabaseSync {
     return database
   } catch (error) {
     database.close()
-    throw options.prepare && codeOf(error) === sqlError ? new DatabaseDamage(reason(error)) : error
+    throw codeOf(error) === sqlError ? new DatabaseDamage(reason(error)) : error
   }
 }
 

@@ -266,6 +266,14 @@ function addBackup(edge: Command): void {
     .option('--no-content', 'leave out the files of sites and the objects in buckets')
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 
+  example(withJson(edge.command('repair')), 'sudo inxt edge repair --from inxt-backup.tar.gz')
+    .description('list the damaged data of this server, take it from a backup, or give it up')
+    .option('--data <folder>', 'data folder of the edge', '/var/lib/inxt')
+    .option('--from <file>', 'backup from which only the damaged data is taken, or - for standard input')
+    .addOption(new Option('--accept-loss', 'go on without the damaged data').conflicts('from'))
+    .option('--yes', 'do not ask for confirmation', false)
+    .action(async options => (await import('../commands/edge/repair.ts')).edgeRepair(options))
+
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
     .description('unpack a backup on a machine without an edge, and start the service')
     .argument('[file]', 'archive that `inxt edge backup` wrote, or - for standard input')

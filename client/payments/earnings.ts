@@ -94,7 +94,7 @@ function describeClaim({ dues, approvers }: Claim): Omit<Claim, 'prepare'> {
 
 async function readUnpaid(
   chain: OpenChain,
-  { data, hasBonus = true, onWarning }: EarningsRequest,
+  { data, hasBonus = true }: EarningsRequest,
 ): Promise<EdgeEarnings> {
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
   const contracts = new PaymentContracts(chain)
@@ -113,9 +113,7 @@ async function readUnpaid(
     throw new Fault('config/unreadable', `${join(data, ledgerFile)}: there is no such file`, {
       hint: 'Start the edge. After a lost disk, it restores its ledger from other edges.',
     })
-  using database = await openLedgerFile(data, {
-    warn: (_: unknown, text?: string) => onWarning?.(`${text}`),
-  })
+  using database = await openLedgerFile(data)
   const ledger = new Ledger(database, time.periodS)
   ledger.importReports(peerKey)
   const edge = await entryOf(registered ?? ledger.owner)

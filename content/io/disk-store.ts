@@ -264,7 +264,7 @@ async function restoreBlocks(
   options: DiskStoreOptions,
   { eviction, verified, flusher }: Parts,
 ): Promise<void> {
-  const found: { key: string; sizeBytes: number; writtenAt: number }[] = []
+  const found: { key: string; sizeBytes: number; writtenAt: number; createdAt: number }[] = []
   for (const shard of await readdir(join(options.folder, 'shards'), { withFileTypes: true })) {
     if (!shard.isDirectory()) continue
     const path = join(options.folder, 'shards', shard.name)
@@ -274,17 +274,25 @@ async function restoreBlocks(
       .map(async file => {
         const stats = await stat(join(path, file.name))
         verified.restore(file.name, versionOf(stats))
-        return { key: file.name, sizeBytes: stats.size, writtenAt: stats.mtimeMs }
+        return {
+          key: file.name,
+          sizeBytes: stats.size,
+          writtenAt: stats.mtimeMs,
+          createdAt: stats.birthtimeMs,
+        }
       })
     found.push(...(await Promise.all(stats)))
   }
   found.sort((a, b) => a.writtenAt - b.writtenAt || (a.key < b.key ? -1 : 1))
-  for (const { key, sizeBytes, writtenAt } of found) {
+  for (const { key, sizeBytes, writtenAt, createdAt } of found) {
     const path = blockPathOf(options.folder, key)
     const isUnflushed = flusher.mayBeTorn(writtenAt)
     if ((isUnflushed || sizeBytes === 0) && verified.get(key) === undefined && isTorn(path, key, sizeBytes)) {
       options.meter.count('store.corrupt')
-      if (!isUnflushed) options.onDamaged?.(key, [])
+      if (!isUnflushed || !flusher.mayBeTorn(createdAt || writtenAt)) {
+        options.onDamaged?.(key, [])
+        await rename(path, keptBlockPathOf(options.folder, key)).catch(() => {})
+      }
       await rm(path, { force: true })
       continue
     }

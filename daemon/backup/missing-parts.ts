@@ -23,6 +23,7 @@ import { siteFiles } from '../../services/site-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
 import { readSavedVersions } from '../content/follow-versions.ts'
 import { decodeRoot } from '../live-network.ts'
+import { findDamage } from './find-damage.ts'
 import { tenuresIn } from './volume-parts.ts'
 
 interface Contents {
@@ -65,10 +66,16 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
     if (!(await requireWhole(contents, root).catch(withoutFault)))
       (hasAllSites || pinned.has(root) ? ownSites : otherSites).push(label)
   const objects = await readObjectLists(join(copies, 'objects'))
-  const otherStores = storesOfOthers(copies)
+  const damage = await findDamage(copies, { isCopy: true })
+  const otherStores = damage.some(({ file }) => file === 'stores.sqlite') ? [] : storesOfOthers(copies)
   const hasObjects = objects.size > 0 || otherStores.some(space => isSpaceOf('objects', space))
   const lackedObjects = hasContent ? await withIncompleteParts(contents, objects) : []
   const lost = [
+    ...naming(
+      'all data',
+      damage.map(({ file }) => file),
+      'which is damaged: see `inxt edge repair`',
+    ),
     ...naming('the files', ownSites, 'which this server lacks in whole or in part'),
     ...naming('the objects', lackedObjects.map(labelOfSpace), 'which this server lacks in whole or in part'),
     ...naming('the blocks', [...contents.damaged], 'which are damaged on this server'),
@@ -153,7 +160,9 @@ async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, s
     readWholeFile(blockPathOf(join(data, 'blocks'), formatCid(cid)), fileLimits.json),
   )
   const find = createApplications({ rootOf: label => roots.get(label) }, files)
-  const claims = (await readJson(join(data, 'hosting', 'claims.json'))) as { tenures?: object } | undefined
+  const claims = (await readJson(join(data, 'hosting', 'claims.json')).catch(withoutFault)) as
+    | { tenures?: object }
+    | undefined
   const labels = [...(await tenuresIn(data)), ...Object.keys(claims?.tenures ?? {})].map(labelOfTenure)
   for (const label of roots.keys()) {
     const found = await find(label, new AbortController()).catch(withoutFault)

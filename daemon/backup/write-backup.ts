@@ -8,6 +8,7 @@ import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { copyDatabase } from '../../base/io/copy-database.ts'
+import { suspicionFileOf } from '../../base/io/database.ts'
 import {
   isAlive,
   isDiskFull,
@@ -32,7 +33,7 @@ import {
   type WritePart,
   writeArchive,
 } from './archive.ts'
-import { isBackedUp } from './data-files.ts'
+import { classOfFile, isBackedUp } from './data-files.ts'
 import { type MissingParts, missingParts } from './missing-parts.ts'
 import { openScratchFolder } from './scratch-folder.ts'
 import { addVolumes } from './volume-parts.ts'
@@ -263,6 +264,13 @@ async function copyData(data: string, target: string, folder: string, room: Requ
       await room(stats.size)
       await (path.endsWith('.sqlite') ? copyDatabase(from, to) : fs.copyFile(from, to))
     } catch (error) {
+      if (isFault(error, 'state/broken') && path.endsWith('.sqlite')) {
+        if (classOfFile(path) === 'rebuildable') {
+          for (const end of ['', '-wal']) await fs.rm(to + end, { force: true })
+          continue
+        }
+        await fs.writeFile(suspicionFileOf(from), '', { flag: 'wx' }).catch(() => {})
+      }
       // The running edge has deleted the file meanwhile.
       unlessMissing(error)
     }

@@ -42,8 +42,9 @@ import {
 import { ghostMark } from '../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
-import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import { overlayListenAddress, type StorageContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
+import { chainFile, checkChainFiles, watchChainFiles } from './damaged-chain.ts'
 import { operatorKey } from './operator-key.ts'
 import { PossibleEdges } from './possible-edges.ts'
 
@@ -64,7 +65,7 @@ const waitingMax = 512
 const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
 
 interface Parts {
-  readonly context: EdgeContext
+  readonly context: StorageContext
   readonly addresses: Addresses
   readonly key: Parameters<typeof peerKeyOf>[0]
   readonly ledger: LedgerCalls
@@ -90,7 +91,7 @@ export class BuiltIn implements Rpc {
 
   /** A first start downloads the chain. Faults: chain/unreachable, state/*, config/unreadable, input/invalid. */
   static async open(
-    context: EdgeContext,
+    context: StorageContext,
     addresses: Addresses,
     { genesis, members }: BuiltInChain,
     onBlocks: () => void,
@@ -100,7 +101,16 @@ export class BuiltIn implements Rpc {
     const bootstrap = parseEdgeUrls(settings['chain.rpc'])
     const { key } = await openIdentity(join(context.folder, 'identity.pem'))
     const edgeRegistry = addresses.contracts.EdgeRegistry.address
-    const ledger = openLedger({ folder, chainId: addresses.chainId, members, edgeRegistry, genesis, key })
+    await checkChainFiles(context, peerKeyOf(key))
+    const ledger = openLedger({
+      folder,
+      chainId: addresses.chainId,
+      members,
+      edgeRegistry,
+      genesis,
+      key,
+      guardsOnlyCopy: true,
+    })
     stack.defer(() => ledger.close())
     const self = peerKeyOf(key)
     const copy = await ChainCopy.open({
@@ -127,6 +137,7 @@ export class BuiltIn implements Rpc {
       await replica.download()
     }
     await replica.start()
+    await watchChainFiles(context, copy)
     return new BuiltIn({ context, addresses, key, ledger, copy, replica, possibleEdges })
   }
 
@@ -270,6 +281,8 @@ export class BuiltIn implements Rpc {
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)
       return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
+    // A block behind the damage could not be read again.
+    if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
     const [transaction, forwarded] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
     if (transaction.includes(ghostMark) && 'hash' in trial) {

@@ -13,7 +13,7 @@ import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext, StorageContext } from '../edge-context.ts'
 import type { Standing } from '../names/lag-watch.ts'
 import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
 import type { BuiltIn } from './built-in-chain.ts'
@@ -41,7 +41,7 @@ export interface ChainPart {
 
 /** Throws Fault config/unreadable or state/broken without the contracts' addresses; a silent chain is no Fault here. */
 export async function openChain(
-  context: EdgeContext,
+  context: StorageContext,
   onChanges: (changes: Changes) => void,
 ): Promise<ChainPart> {
   const { settings, folder, log, meter, stack } = context

@@ -2,6 +2,7 @@
 // and notifications show the list.
 
 import type { EdgeProblem, ProblemKind } from '../../base/api/edge.ts'
+import { repairHint } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Finding } from './warnings.ts'
 
@@ -120,6 +121,17 @@ const texts: Record<ProblemKind, Kind> = {
     effect: 'DNS names this edge less often',
     hint: 'Check the bandwidth and the load of this machine. Its share returns by itself.',
     end: 'other edges get fast answers again',
+    isWarning: true,
+  },
+  damage: {
+    effect: 'this edge refuses to read, change or delete that data, and older backups are kept',
+    hint: repairHint,
+    end: 'no damage is unresolved',
+  },
+  repaired: {
+    effect: 'the disk may be failing',
+    hint: 'Check the disk and the kernel log on this server. The warning ends after a day or a restart.',
+    end: 'no file was damaged for a day',
     isWarning: true,
   },
   webhook: {

@@ -21,9 +21,17 @@ export async function openDamagedFiles({
   return new DamagedFiles(folder, log, classOfFile).refresh()
 }
 
-export function watchDamage({ damage, stack, log }: StorageContext, _problems: Problems): void {
+export function watchDamage({ damage, stack, log }: StorageContext, problems: Problems): void {
   const report = async (): Promise<void> => {
     if (damage.list().length > 0) damage.refresh()
+    problems.setAll(
+      'damage',
+      damage.list().map(({ file, what }) => ({ subject: file, cause: `${file} is damaged (${what})` })),
+    )
+    problems.setAll(
+      'repaired',
+      damage.repaired().map(file => ({ subject: file, cause: `${file} was damaged and has been rebuilt` })),
+    )
   }
   const onError = (err: unknown): void => log.error({ err }, 'checking the data folder failed')
   report().catch(onError)

@@ -40,11 +40,10 @@ describe('identity on disk', () => {
       assert.equal(await readFile(path, 'utf8'), content)
     })
 
-  test('replaces an empty file, which contains no key', async () => {
+  test('does not replace a file that has lost its content', async () => {
     const path = join(folder, 'empty.key')
     await writeFile(path, '')
-    const { id } = await openIdentity(path)
-    assert.equal((await openIdentity(path)).id, id)
+    await assert.rejects(openIdentity(path), { code: 'state/broken' })
   })
 
   test('reports an unreadable path', async () => {

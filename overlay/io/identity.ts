@@ -46,10 +46,7 @@ async function read(path: string): Promise<string | undefined> {
   try {
     const text = await readFile(path, 'utf8')
     if (text.length > fileBytesMax) throw broken(path)
-    if (text !== '') return text
-    // An empty file contains no key that a new one could replace.
-    await rm(path)
-    return undefined
+    return text
   } catch (error) {
     if (error instanceof Fault) throw error
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
@@ -100,5 +97,7 @@ function identityOf(key: KeyObject): Identity {
 }
 
 function broken(path: string): Fault {
-  return new Fault('state/broken', `the identity file ${path} does not contain an Ed25519 private key`)
+  return new Fault('state/broken', `the identity file ${path} does not contain an Ed25519 private key`, {
+    hint: 'Take it from a backup with `inxt edge repair --from BACKUP`. Without the file, this is a new edge that cannot read its secrets.',
+  })
 }

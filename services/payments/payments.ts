@@ -3,7 +3,8 @@
 
 import { toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
-import { isEnvironmental } from '../../base/io/database.ts'
+import { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { isDamage, isEnvironmental } from '../../base/io/database.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -16,7 +17,7 @@ import type { BaseHost, Peer, Peers, Service } from '../host.ts'
 import { Billing } from './billing.ts'
 import { PriceLists } from './edge-prices.ts'
 import { createSender, openEdgeWallet, type SendingChain } from './io/claim-sender.ts'
-import { Ledger, openLedgerFile } from './io/ledger.ts'
+import { Ledger, ledgerFile, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
 import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
 import { type StatementParts, statementRoute } from './statement-route.ts'
@@ -61,12 +62,21 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       firstAnswer(endpoints, one => one.call(method, params)),
   }
   const contracts = new PaymentContracts({ rpc, addresses })
-  const database = await openLedgerFile(host.folder, log)
+  // Without prices, the file has only copies that other edges gave to this one.
+  const damage = Object.keys(prices).length > 0 ? host.damage : DamagedFiles.ofCaches(log)
+  const database = await openLedgerFile(host.folder, damage)
   stack.defer(() => database.close())
   const peerKey = `0x${toHex(publicKeyOf(peers.self))}`
   const entryOf = (key = peerKey): EdgeEntry | undefined =>
     registry.edges().find(edge => edge.peerKey === key)
-  const copies = new LedgerCopies({ database, peers, members: peers.members, networkId, log })
+  const copies = new LedgerCopies({
+    database,
+    peers,
+    members: peers.members,
+    networkId,
+    log,
+    onRestored: () => damage.resolve(ledgerFile),
+  })
   const [sender, ownerOf] = [createSender(host, chain), host.sites.ownerOf]
   const reports: ReportParts = {
     contracts,
@@ -100,6 +110,8 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const logError = (error: unknown): void => {
     // The follower of the chain reports endpoints that do not answer.
     if (!database.isOpen || (opened === undefined && isFault(error))) return
+    if (isDamage(error) && damage === host.damage)
+      damage.mark(ledgerFile, `${error.message}; restart the edge`)
     if (isFault(error) || isEnvironmental(error)) log.warn({ what: `${error}` }, 'billing is delayed')
     else log.error({ err: error }, 'billing failed because of a bug')
   }

@@ -5,7 +5,6 @@ import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
-import { silentLog } from '../../base/io/log.ts'
 import type { Usage, UsageLog } from '../../base/usage.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
@@ -35,7 +34,7 @@ test('an edge counts use by period, and gets its ledger back from the others aft
       readKey: async () => undefined,
       contractOwners: { hasSigned: async () => false },
     })
-    const database = await openLedgerFile(folder, silentLog)
+    const database = await openLedgerFile(folder)
     const ledger = new Ledger(database, periodS)
     await eventually('the edge has counted', () => ledger.reading !== undefined)
     const stop = async (): Promise<void> => {

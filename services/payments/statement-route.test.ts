@@ -8,7 +8,6 @@ import { Wallet } from 'ethers/wallet'
 import { type paymentApi, statementText } from '../../base/api/payments.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { utf8 } from '../../base/bytes.ts'
-import { silentLog } from '../../base/io/log.ts'
 import { Ledger, openLedgerFile } from './io/ledger.ts'
 import { statementRoute } from './statement-route.ts'
 
@@ -16,7 +15,7 @@ type Page = ResponseOf<typeof paymentApi.statement>
 
 test('a large statement comes in pages, and only on the channel that its signature names', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-ledger-'))
-  using database = await openLedgerFile(folder.path, silentLog)
+  using database = await openLedgerFile(folder.path)
   const ledger = new Ledger(database, 10)
   const payers = ['a1', 'b2'].map(byte => `0x${byte.repeat(20)}`)
   const uses = payers.flatMap(payer =>

@@ -3,6 +3,7 @@
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 
 import { backUp, setStates } from './actions.ts'
+import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
@@ -14,6 +15,7 @@ const wrongClock = new RegExp(`clock|${absence.source}`)
 const fullDisk = /disk|space/
 
 export const faults: Steps = {
+  ...damageFaults,
   kill: forServer(3, (soak, server) =>
     suffer(soak, `the edge of ${server} is killed`, away(server), async () => {
       await server.stopEdge('SIGKILL')

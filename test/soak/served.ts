@@ -10,7 +10,7 @@ const servingMs = 60_000
 const factsAtOnce = 4
 const pauseMs = 250
 /** An edge looks at these only every few minutes, so they outlast their cause. */
-const slowKinds = ['errors', 'delegation']
+const slowKinds = ['errors', 'delegation', 'repaired']
 
 /** Waits until each edge names all edges, has the same chain, and reports no problem. */
 export async function requireHealth(edges: readonly Host[]): Promise<void> {

@@ -44,7 +44,7 @@ describe('the backup of an edge', () => {
     const identity = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' })
     await writeWhole(at('old/identity.pem'), identity, { file: 0o600 })
     for (const path of ['contracts.json', 'lock', 'chain/blocks', 'chain/state.sqlite', 'blocks/shards/ab/c'])
-      await writeWhole(at(`old/${path}`), path)
+      await writeWhole(at(`old/${path}`), JSON.stringify(path))
     await writeWhole(at('wallet.json'), 'the wallet', { file: 0o600 })
     const chain = { addresses: at('old/contracts.json'), wallet: at('wallet.json') }
     const values = { 'edge.address': '127.0.0.9', 'edge.listen': '10.0.0.1', chain }

@@ -7,7 +7,7 @@
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { assert } from '../../../base/fault.ts'
-import type { DamagedFiles } from '../../../base/io/damaged-files.ts'
+import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { inOneStep, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -73,7 +73,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
         day TEXT, site TEXT, service TEXT, unit TEXT, amount REAL, PRIMARY KEY (day, site, service, unit)
       ) STRICT, WITHOUT ROWID`,
     mayLoseLatest: true,
-    damage: options.damage,
+    damage: options.damage ?? DamagedFiles.ofCaches(log),
   })
   const table = createTable(database, options.daysMax ?? daysMaxDefault)
   const unwritten = new Map<string, SiteSums>()

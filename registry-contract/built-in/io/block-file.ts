@@ -16,9 +16,12 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
-import { Fault } from '../../../base/fault.ts'
-import { unreadable, unwritten } from '../../../base/io/file.ts'
-import { parseJson } from '../../../base/schema.ts'
+import { open } from 'node:fs/promises'
+import { parseChecksummed, withChecksum } from '../../../base/checksummed-json.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { unlessMissing, unreadable, unwritten } from '../../../base/io/file.ts'
+import { inSlice } from '../../../base/io/yield.ts'
+import { parse, parseJson } from '../../../base/schema.ts'
 import { blockSchema, type SealedBlock } from '../blocks.ts'
 
 const formatLine = '{"version":1}\n'
@@ -30,6 +33,31 @@ export interface StoredBlock {
   readonly block: SealedBlock
   /** The next block begins at this offset. */
   readonly endsAt: number
+}
+
+/** Reads a file without executing it. Returns its number of blocks, or a Fault that describes its damage. */
+export async function countBlocks(path: string): Promise<number | Fault> {
+  await using file = await open(path).catch(unlessMissing)
+  let [number, rest] = [-1, '']
+  try {
+    for await (const chunk of file?.createReadStream({ encoding: 'latin1', autoClose: false }) ?? []) {
+      const lines = `${rest}${chunk}`.split('\n')
+      rest = lines.pop()!.slice(0, readBytesMax)
+      for (const line of lines) {
+        const isExpected =
+          number < 0
+            ? `${line}\n` === formatLine
+            : parse(blockSchema, parseChecksummed(line), 'state/broken', 'the block').number === number
+        if (!isExpected) throw new Fault('state/broken', 'it is not the expected line')
+        number++
+        await inSlice()
+      }
+    }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return new Fault('state/broken', `line ${number + 2}: ${error.message}`)
+  }
+  return Math.max(0, number)
 }
 
 export class BlockFile {
@@ -77,7 +105,7 @@ export class BlockFile {
 
   /** Replaces everything from an offset on. The blocks are on the disk when it returns. */
   write(from: number, blocks: readonly SealedBlock[]): StoredBlock[] {
-    const lines = blocks.map(block => `${JSON.stringify(block)}\n`)
+    const lines = blocks.map(block => `${withChecksum(JSON.stringify(block))}\n`)
     this.#replace(from, lines.join(''))
     let endsAt = from
     return blocks.map((block, i) => ({ block, endsAt: (endsAt += lines[i]!.length) }))

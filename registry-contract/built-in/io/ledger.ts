@@ -5,6 +5,7 @@
 // that only one call at a time changes the ledger.
 
 import type { KeyObject } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../../base/bytes.ts'
@@ -33,6 +34,8 @@ export interface LedgerOptions extends ChainRules {
   readonly genesis: string | undefined
   /** The identity of this edge signs the blocks that it seals. */
   readonly key: KeyObject
+  /** Refuses a file that lacks blocks of the database, unless other edges have them. */
+  readonly guardsOnlyCopy?: boolean
 }
 
 /** A transaction is refused, is in a block already, or would leave these edges registered. */
@@ -81,9 +84,15 @@ export class Ledger {
     using stack = new DisposableStack()
     await makeFolder(folder, 0o700).catch(cause => Promise.reject(unwritten(folder, cause)))
     const database = stack.adopt(await StateDatabase.open(join(folder, 'state.sqlite')), one => one.close())
+    const isGuarded = options.guardsOnlyCopy && existsSync(join(folder, 'blocks'))
     const file = stack.adopt(new BlockFile(join(folder, 'blocks')), one => one.close())
     await syncFolder(folder)
     const ledger = new Ledger(options, file, database)
+    const height = database.height()
+    const isOnlyCopy =
+      height > 0 && database.header(0)!.hash === options.genesis && database.edgesAt(height).length === 1
+    if (isGuarded && isOnlyCopy && !ledger.#isDatabaseOfFile())
+      throw file.damaged(`block ${height} is missing`)
     await ledger.#replay()
     stack.move()
     return ledger

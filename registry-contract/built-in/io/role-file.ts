@@ -1,7 +1,10 @@
 // What an edge must remember of the built-in chain beside its blocks.
 
 import * as v from 'valibot'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { withChecksum } from '../../../base/checksummed-json.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { writeWhole } from '../../../base/io/file.ts'
+import { checkState, mirrorOf } from '../../../base/io/state-file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { termSchema } from '../blocks.ts'
 
@@ -23,15 +26,21 @@ export type SavedRole = Omit<Infer<typeof schema>, 'version'>
 
 /** Faults: state/broken, config/unreadable. */
 export async function readRole(file: string): Promise<SavedRole> {
-  const { version: _, ...role } = parse(
-    schema,
-    (await readJson(file)) ?? { version: 1, peers: [], height: 0 },
-    'state/broken',
-    file,
-  )
+  const read = (path: string) => checkState(path, json => parse(schema, json, 'state/broken', 'the role'))
+  const first = await read(file)
+  const found = isFault(first) ? ((await read(mirrorOf(file))) ?? first) : first
+  if (isFault(found))
+    throw new Fault('state/broken', `${file} is damaged: ${found.message}`, {
+      hint: 'Move the data folder away. Then restore a backup, or join the network again.',
+    })
+  const { version: _, ...role } = found?.state ?? { version: 1, peers: [], height: 0 }
   return role
 }
 
-export function writeRole(file: string, role: SavedRole): Promise<void> {
-  return writeWhole(file, `${JSON.stringify({ version: 1, ...role })}\n`, { file: 0o600 })
+export async function writeRole(file: string, role: SavedRole): Promise<void> {
+  const text = withChecksum(`${JSON.stringify({ version: 1, ...role })}\n`)
+  const write = (path: string) => writeWhole(path, text, { file: 0o600 })
+  const writes = [write(file), write(mirrorOf(file))]
+  await Promise.allSettled(writes)
+  await Promise.all(writes)
 }

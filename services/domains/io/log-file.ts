@@ -54,6 +54,10 @@ function checkSeal(bytes: Buffer): boolean {
   return true
 }
 
+/** Returns whether the file has a seal. Faults: state/broken, config/unreadable. */
+export const checkLogFile = (path: string): Promise<boolean> =>
+  readWholeFile(path, fileLimits.large).then(checkSeal)
+
 /** Fault config/unreadable. */
 export async function logFilesIn(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
@@ -87,7 +91,7 @@ export class LogFile {
 
   /** Writes `log` again if the file is damaged or has no seal. Returns whether it was damaged. Faults as `write`. */
   async mend(log: ChangeLog): Promise<boolean> {
-    const isSealed = await readWholeFile(this.#path, fileLimits.large).then(checkSeal).catch(withoutFault)
+    const isSealed = await checkLogFile(this.#path).catch(withoutFault)
     if (isSealed) return false
     this.#end = undefined
     this.#end = await this.#rewrite(log)

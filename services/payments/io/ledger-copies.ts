@@ -29,6 +29,8 @@ export interface CopyParts {
   readonly members: () => readonly { readonly peer: PeerId }[]
   readonly networkId: string
   readonly log: Pick<Log, 'error'>
+  /** Called when a holder has returned all its periods, and had some. */
+  readonly onRestored?: () => void
 }
 
 const copiesWanted = 2
@@ -89,6 +91,7 @@ export class LedgerCopies {
         ledger.restore(JSON.parse(gunzipSync(page).toString()) as Page)
         restored++
       }
+      if (restored > 0) this.#parts.onRestored?.()
     }
     for (const holder of this.#holdersOf(peers.self, holdersMax))
       await restoreFrom(holder).catch(withoutFault)

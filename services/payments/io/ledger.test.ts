@@ -3,12 +3,11 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { silentLog } from '../../../base/io/log.ts'
 import { Ledger, openLedgerFile } from './ledger.ts'
 
 test("a ledger takes over the edge's own reports of release 42b76520, once", async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-ledger-'))
-  using database = await openLedgerFile(folder.path, silentLog)
+  using database = await openLedgerFile(folder.path)
   database.exec(`
     CREATE TABLE report1 (start INTEGER, peer TEXT, report TEXT, PRIMARY KEY (start, peer)) STRICT, WITHOUT ROWID;
     CREATE TABLE counted1 (id INTEGER PRIMARY KEY, counted TEXT) STRICT`)

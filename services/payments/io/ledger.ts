@@ -5,8 +5,8 @@
 
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
+import type { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { inOneStep, openDatabase } from '../../../base/io/database.ts'
-import type { Log } from '../../../base/io/log.ts'
 import { type PeriodUse, type Use, weekPeriods } from '../../../registry-contract/payments/bills.ts'
 import { pricesFromJson } from '../../../registry-contract/payments/prices.ts'
 import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'
@@ -42,14 +42,13 @@ const schema = `
   CREATE TABLE IF NOT EXISTS copy2 (peer TEXT, start INTEGER, box BLOB, PRIMARY KEY (peer, start)) STRICT`
 
 /** Commands read the file while the edge runs. Faults as `openDatabase`. */
-export function openLedgerFile(folder: string, log: Pick<Log, 'warn'>): Promise<DatabaseSync> {
+export function openLedgerFile(folder: string, damage?: DamagedFiles): Promise<DatabaseSync> {
   return openDatabase({
     path: join(folder, ledgerFile),
     bytesMax: 4 * 1024 ** 3,
     schema,
     isShared: true,
-    onBroken: event =>
-      log.warn(event, 'the ledger was damaged: it is restored from the copies at other edges'),
+    damage,
   })
 }
 

@@ -1,0 +1,177 @@
+// Resolves the damage in a data folder that no other edge can repair: from a backup, or by giving the data up.
+// Only damaged data is taken from the backup. All other data keeps its present state.
+
+import { existsSync } from 'node:fs'
+import * as fs from 'node:fs/promises'
+import { join } from 'node:path'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { readMarks, removeMark } from '../../base/io/damage-marks.ts'
+import { keepAside } from '../../base/io/damaged-files.ts'
+import { isEnvironmental } from '../../base/io/database.ts'
+import { salvagePart } from '../../base/io/database-salvage.ts'
+import { isSystemError, unlessMissing, unwritten, writeWhole } from '../../base/io/file.ts'
+import { lockFolder, lockOwner } from '../../base/io/folder-lock.ts'
+import { readIdentity } from '../../overlay/io/identity.ts'
+import { openLogTables, readStores } from '../../services/key-value/io/log-tables.ts'
+import { copyStores } from '../../services/key-value/io/salvage-logs.ts'
+import { copyValues } from '../../services/key-value/io/salvage-values.ts'
+import { openValueTable } from '../../services/key-value/io/value-table.ts'
+import { storesFile } from '../../services/key-value/leader/regain-stores.ts'
+import { isInPart, isLastingSpace, valuesFile } from '../../services/key-value/lost-values.ts'
+import { blocksFolder } from '../content/damaged-blocks.ts'
+import { readArchive } from './archive.ts'
+import { type FoundDamage, findDamage, unlimited } from './find-damage.ts'
+import { openScratchFolder } from './scratch-folder.ts'
+
+export interface Repair {
+  readonly resolved: readonly FoundDamage[]
+  readonly remaining: readonly (FoundDamage & { readonly why: string })[]
+}
+
+/** Returns why neither a backup's file nor consent can resolve the damage. */
+function obstacleOf({ file, part }: FoundDamage): string | undefined {
+  if (part === salvagePart)
+    return 'the edge has not finished copying it: let the edge run, with free disk space'
+  if (!file.startsWith('chain/')) return undefined
+  return 'all other data depends on the chain: move the data folder away, and run `inxt edge restore`'
+}
+
+/** `resolve` returns a reason if it cannot. */
+async function resolveEach(
+  all: readonly FoundDamage[],
+  resolve: (damage: FoundDamage) => Promise<string | undefined>,
+): Promise<Repair> {
+  const [resolved, remaining]: [FoundDamage[], Repair['remaining'][number][]] = [[], []]
+  for (const damage of all) {
+    const why = obstacleOf(damage) ?? (await resolve(damage))
+    if (why === undefined) resolved.push(damage)
+    else remaining.push({ ...damage, why })
+  }
+  return { resolved, remaining }
+}
+
+/** Returns whether there was a mark. */
+function unmark(data: string, { file, part }: FoundDamage): boolean {
+  const marks = [...readMarks(data)].filter(([, one]) => one.file === file && one.part === part)
+  for (const [name] of marks) removeMark(data, name)
+  return marks.length > 0
+}
+
+/** The edge may run, and goes on without the data within seconds. Fault state/unwritten. */
+export function acceptLoss(data: string, accepted: readonly FoundDamage[]): Promise<Repair> {
+  return resolveEach(accepted, async damage =>
+    unmark(data, damage)
+      ? undefined
+      : 'the edge has not set it aside: start the edge, or use --from if it does not start',
+  )
+}
+
+/** `confirm` gets the date of the backup, and may throw. Faults: state/*, store/full, input/invalid. */
+export async function repairFromBackup(
+  data: string,
+  archive: string,
+  confirm: (createdAt: string) => Promise<void>,
+): Promise<Repair> {
+  if ((await lockOwner(data)) !== undefined)
+    throw new Fault('state/locked', `the edge of ${data} is running`, {
+      hint: 'Stop it for the repair, for example with `sudo systemctl stop inxt-edge`.',
+    })
+  const all = await findDamage(data)
+  const files = new Set(['identity.pem', ...all.map(({ file }) => file)])
+  // An earlier index or list may name blocks that have been deleted since.
+  const needsBlocks = [blocksFolder, storesFile, 'statements/versions.json'].some(file => files.has(file))
+  using scratch = await openScratchFolder()
+  const { createdAt } = await readArchive(archive, scratch.path, async (name, bytes) => {
+    const file = name.startsWith('data/') ? name.slice('data/'.length) : ''
+    const isBlock = needsBlocks && file.startsWith(`${blocksFolder}/`) && !existsSync(join(data, file))
+    if (!isBlock && !files.has(file) && !file.startsWith('damage/')) return false
+    await scratch.requireRoom(bytes)
+    return true
+  })
+  const saved = join(scratch.path, 'data')
+  const [own, theirs] = await Promise.all(
+    [data, saved].map(folder => readIdentity(join(folder, 'identity.pem')).catch(withoutFault)),
+  )
+  if (own !== undefined && own.id !== theirs?.id)
+    throw new Fault('input/invalid', `${archive} is the backup of another edge`, {
+      hint: 'Name a backup of this server.',
+    })
+  const savedDamage = await findDamage(saved, { isCopy: true })
+  await confirm(createdAt)
+  try {
+    await using stack = new AsyncDisposableStack()
+    stack.use(await actAsOwner(data, scratch.path))
+    stack.defer(await lockFolder(data))
+    const blocks = await copyBlocks(saved, data)
+    return await resolveEach(all, async damage => {
+      const { file, part } = damage
+      const overlaps = (other: string): boolean =>
+        part === '' || file === valuesFile || ['', salvagePart, part].includes(other)
+      if (savedDamage.some(one => one.file === file && overlaps(one.part)))
+        return 'it is damaged in this backup too: try an earlier one'
+      const isTaken =
+        file === blocksFolder ? blocks > 0 : await take(join(saved, file), join(data, file), damage)
+      if (!isTaken) return 'this backup does not contain it'
+      // The edge ends the marks of blocks itself, when it finds their sites complete.
+      if (file !== blocksFolder) unmark(data, damage)
+      return undefined
+    })
+  } catch (error) {
+    throw !isFault(error) && (isSystemError(error) || isEnvironmental(error)) ? unwritten(data, error) : error
+  }
+}
+
+/** New files must belong to the edge's user, and root must not follow the links of that user. */
+async function actAsOwner(data: string, scratch: string): Promise<Disposable | undefined> {
+  const { uid, gid } = await fs.stat(data)
+  if (process.geteuid?.() !== 0 || uid === 0) return undefined
+  for (const name of [...(await fs.readdir(scratch, { recursive: true })), ''])
+    await fs.lchown(join(scratch, name), uid, gid)
+  const group = process.getegid!()
+  process.setegid!(gid)
+  process.seteuid!(uid)
+  return {
+    [Symbol.dispose]() {
+      process.seteuid!(0)
+      process.setegid!(group)
+    },
+  }
+}
+
+async function copyBlocks(saved: string, data: string): Promise<number> {
+  let count = 0
+  for (const shard of (await fs.readdir(join(saved, blocksFolder)).catch(unlessMissing)) ?? [])
+    for (const name of await fs.readdir(join(saved, blocksFolder, shard))) {
+      const file = join(blocksFolder, shard, name)
+      await writeWhole(join(data, file), await fs.readFile(join(saved, file)))
+      count++
+    }
+  return count
+}
+
+/** Returns false if the backup lacks the data. */
+async function take(from: string, to: string, { file, part }: FoundDamage): Promise<boolean> {
+  if (!existsSync(from)) return false
+  if (file === storesFile) return takeStores(from, to, part)
+  if (file === valuesFile) {
+    using saved = await openValueTable({ path: from, ...unlimited })
+    using own = await openValueTable({ path: to, ...unlimited })
+    return (await copyValues(saved, own, space => isLastingSpace(space) && isInPart(part, space))).size === 0
+  }
+  const bytes = await fs.readFile(from)
+  keepAside(to, true)
+  await writeWhole(to, bytes, { file: 0o600 })
+  return true
+}
+
+async function takeStores(from: string, to: string, part: string): Promise<boolean> {
+  using saved = await openLogTables({ path: from, ...unlimited })
+  using own = await openLogTables({ path: to, ...unlimited })
+  const intact = new Set(readStores(own).stores.flatMap(({ space, state }) => (state?.isVoter ? space : [])))
+  const wanted = readStores(saved).stores.filter(
+    ({ space, state }) => !intact.has(space) && (part === '' || (space === part && state?.isVoter)),
+  )
+  const lost = wanted.length === 0 ? [] : await copyStores(saved, own, wanted)
+  own.exec('PRAGMA wal_checkpoint(TRUNCATE)')
+  return lost.length === 0 && (part === '' || intact.has(part) || wanted.length > 0)
+}

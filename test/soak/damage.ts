@@ -1,0 +1,73 @@
+// The fault that damages files, and its rule: damaged is not empty. An edge serves what was confirmed, or fails and
+// reports it. Other edges repair it by themselves. On an only server, `inxt edge repair` takes the data from a backup.
+
+import { globSync } from 'node:fs'
+import { join } from 'node:path'
+import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
+import { backUp } from './actions.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+import type { Soak, Steps } from './soak.ts'
+import { alone } from './suffer.ts'
+import { absence } from './troubles.ts'
+
+const rule = 10
+const patterns = [
+  'stores.sqlite',
+  'values.sqlite',
+  'domains/*.json',
+  'statements/*.json',
+  'objects/*.json',
+  '{tenures.json,chain/role.json}',
+  '{sites.json,versions.json,registry.bin,usage.sqlite}',
+]
+/** An only server needs a whole restore after damage to these. */
+const patternsWithPeers = ['chain/blocks']
+
+export const damageFaults: Steps = {
+  'damaged files': alone(4, async soak => {
+    const server = soak.pick(soak.network.edges)!
+    const isOnly = soak.network.edges.length === 1
+    for (const change of ['change a secret', 'change a value', 'change a record']) await soak.act(change)
+    const end = soak.troubles.begin({ cause: new RegExp(`damaged|${absence.source}`), hosts: [server] })
+    await server.stopEdge('SIGTERM')
+    if (isOnly) await backUp(soak, server)
+    const data = join(server.mountPoint, 'inxt')
+    for (const pattern of isOnly ? patterns : [...patterns, ...patternsWithPeers]) {
+      const file = soak.pick(globSync(pattern, { cwd: data }).sort())
+      if (file === undefined || soak.chance(0.4)) continue
+      const [kind, share] = [soak.pick(damageKinds)!, soak.pick([0, 0.1, 0.3, 0.5, 0.7, 0.9])!]
+      soak.log(`${file} of ${server} has ${kind} at ${share}`)
+      await damageFile(join(data, file), kind, share)
+    }
+    await server.startEdge()
+    await soak.untilAnswering([server])
+    for (const fact of soak.team.facts.values()) fact.isTouched = true
+    await (isOnly ? repairOnlyServer(soak, server) : soak.work())
+    end()
+  }),
+}
+
+async function repairOnlyServer(soak: Soak, server: Host): Promise<void> {
+  for (const fact of soak.team.facts.values()) {
+    const found = await fact.read(server.address).catch(() => undefined)
+    if (found !== undefined && !fact.possible.has(found) && !/^status 5/.test(found))
+      throw new Violation(rule, `${server} serves ${found} for ${fact.name} from a damaged folder`)
+  }
+  // Without a report, the next check requires that nothing is lost.
+  if ((await server.run('inxt edge repair')).code === 0) return
+  for (const words of ['doctor', `edge backup ${soak.backups.get(server)}`]) {
+    const { code, stdout, stderr } = await server.run(
+      `NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem inxt ${words}`,
+    )
+    if (code === 0 || !/damaged/.test(stdout + stderr))
+      throw new Violation(rule, `\`inxt ${words}\` does not report the damage: ${stdout}${stderr}`)
+  }
+  await server.stopEdge('SIGTERM')
+  const { code, stdout, stderr } = await server.run(
+    `inxt edge repair --from ${soak.backups.get(server)} --yes`,
+  )
+  if (code !== 0) throw new Violation(rule, `the repair failed: ${stdout}${stderr}`)
+  await server.startEdge()
+  soak.count('repairs from a backup')
+}
