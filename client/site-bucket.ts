@@ -1,10 +1,10 @@
 // A bucket of a site, for its owner.
 
-import { objectsApi, putBytesMax } from '../base/api/objects.ts'
+import { type ObjectMetadata, objectsApi, putBytesMax } from '../base/api/objects.ts'
 import type { JsonRoute } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
 import { concatBytes, utf8 } from '../base/bytes.ts'
-import { Fault } from '../base/fault.ts'
+import { Fault, upgradeFirstHint } from '../base/fault.ts'
 import { callEdge, type EdgeCall } from '../base/io/edge-client.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import type { ValueAccess } from './site-values.ts'
@@ -46,15 +46,20 @@ export class SiteBucket {
     }
   }
 
-  async put(key: string, bytes: Uint8Array, contentType?: string): Promise<void> {
+  async put(key: string, bytes: Uint8Array, metadata: ObjectMetadata = {}): Promise<void> {
     if (bytes.length > putBytesMax)
       throw new Fault('bytes/too-large', `an upload has at most ${putBytesMax} bytes, not ${bytes.length}`)
-    const head = utf8(JSON.stringify({ ...this.#bucket, key, contentType }))
-    await this.#ask(objectsApi.put, {
+    const { contentType, ...httpFields } = metadata.httpFields ?? {}
+    const head = utf8(JSON.stringify({ ...this.#bucket, key, contentType, ...metadata }))
+    const { hasMetadata } = await this.#ask(objectsApi.put, {
       query: { headBytes: head.length, sizeBytes: bytes.length },
       body: concatBytes([head, bytes]),
       timeoutMs: timeoutMs + Math.ceil(bytes.length / bytesPerMsMin),
     })
+    if (!hasMetadata && (Object.keys(httpFields).length > 0 || metadata.customFields?.length))
+      throw new Fault('edge/failed', `an edge of an earlier release stored ${key} without its metadata`, {
+        hint: upgradeFirstHint,
+      })
   }
 
   async delete(key: string): Promise<void> {

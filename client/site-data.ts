@@ -2,11 +2,13 @@
 
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
+import { putBytesMax } from '../base/api/objects.ts'
 import { listedKeysMax } from '../base/api/values.ts'
 import type { SqlValue } from '../base/databases/operations.ts'
 import type { DatabaseAccess } from '../base/databases/requests.ts'
 import { Fault, isFault } from '../base/fault.ts'
-import { unwritten } from '../base/io/file.ts'
+import { readWholeFile, unwritten } from '../base/io/file.ts'
+import { readBucketFolder } from './bucket-folder.ts'
 import { remoteDatabases } from './databases/remote-databases.ts'
 import { SiteDatabase } from './databases/site-database.ts'
 import { readSql, writeSql } from './databases/sql-files.ts'
@@ -193,7 +195,42 @@ export function getObject(request: ObjectRequest): Promise<Uint8Array> {
 export function putObject(
   request: ObjectRequest & { readonly bytes: Uint8Array; readonly contentType?: string | undefined },
 ): Promise<void> {
-  return withBucket(request, bucket => bucket.put(request.key, request.bytes, request.contentType))
+  return withBucket(request, bucket =>
+    bucket.put(request.key, request.bytes, { httpFields: { contentType: request.contentType } }),
+  )
+}
+
+/**
+ * Stores each file of a folder under `prefix` and its path, with the metadata that `inxt edge extract` has left there.
+ * Other objects stay. Faults: config/unreadable, input/invalid, and those of `putObject`.
+ */
+export async function putFolder(
+  request: Omit<ObjectRequest, 'key'> & {
+    readonly folder: string
+    readonly prefix?: string | undefined
+    readonly contentType?: string | undefined
+  },
+): Promise<{ readonly objects: number; readonly sizeBytes: number }> {
+  const { folder, prefix = '', contentType } = request
+  const files = await readBucketFolder(folder)
+  return withBucket(request, async bucket => {
+    let sizeBytes = 0
+    for (const [stored, { path, key, metadata }] of files.entries()) {
+      try {
+        const bytes = await readWholeFile(path, putBytesMax)
+        await bucket.put(prefix + key, bytes, {
+          ...metadata,
+          httpFields: { contentType, ...metadata.httpFields },
+        })
+        sizeBytes += bytes.length
+      } catch (cause) {
+        if (!isFault(cause)) throw cause
+        const meaning = `${stored} of ${files.length} objects were stored before it.`
+        throw new Fault(cause.code, `${path}: ${cause.message}`, { meaning, hint: cause.hint, cause })
+      }
+    }
+    return { objects: files.length, sizeBytes }
+  })
 }
 
 /** Deletes an object, if it exists. Fault access/denied. */

@@ -1,13 +1,14 @@
 // The routes for the objects of a site. Keys are in the body, so that no log of URLs contains them.
 
 import * as v from 'valibot'
-import { about, wholeNumber } from '../schema.ts'
+import { about, type Infer, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter } from './route.ts'
 
 export const readBytesMax = 1024 * 1024
 export const putBytesMax = 256 * 1024 * 1024
 export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/
-const headBytesMax = 16 * 1024
+/** 8 KiB of metadata can take several times as much in JSON. */
+const headBytesMax = 128 * 1024
 
 const key = v.pipe(v.string(), v.maxBytes(1024, 'must have at most 1024 bytes'))
 const bucket = {
@@ -17,9 +18,28 @@ const bucket = {
   ),
   isPreview: about(v.boolean(), 'Previews have buckets of their own.'),
 }
-const forOwners = { method: 'POST', caller: 'publisher', action: 'values', bytesMax: headBytesMax } as const
+const forOwners = { method: 'POST', caller: 'publisher', action: 'values', bytesMax: 16 * 1024 } as const
 
-export const objectHead = v.object({ ...bucket, key, contentType: v.optional(v.string()) })
+const text = v.optional(v.string())
+/** The names are those of workerd's protocol, which sends large numbers as text. */
+export const objectMetadata = v.object({
+  httpFields: v.optional(
+    v.object({
+      contentType: text,
+      contentLanguage: text,
+      contentDisposition: text,
+      contentEncoding: text,
+      cacheControl: text,
+      cacheExpiry: v.optional(
+        v.pipe(v.union([v.string(), v.number()]), v.transform(Number), v.safeInteger()),
+      ),
+    }),
+  ),
+  customFields: v.optional(v.array(v.object({ k: v.string(), v: v.string() }))),
+})
+export type ObjectMetadata = Infer<typeof objectMetadata>
+
+export const objectHead = v.object({ ...bucket, key, contentType: text, ...objectMetadata.entries })
 
 export const objectsApi = defineRoutes({
   list: {
@@ -52,14 +72,17 @@ export const objectsApi = defineRoutes({
     ...forOwners,
     path: '/inxt/objects/<name>/put',
     summary:
-      'Stores an object. The body has JSON with `bucket`, `isPreview`, `key` and `contentType`, then the bytes.',
+      'Stores an object. The body has JSON with `bucket`, `isPreview`, `key` and optionally `contentType`, ' +
+      '`httpFields` and `customFields`, then the bytes.',
     query: v.object({
       headBytes: numberParameter(2, headBytesMax),
       sizeBytes: numberParameter(0, putBytesMax),
     }),
     body: 'application/octet-stream',
     bytesMax: headBytesMax + putBytesMax,
-    response: v.object({}),
+    response: v.object({
+      hasMetadata: about(v.optional(v.boolean()), 'Missing if the edge stores only `contentType`.'),
+    }),
   },
   delete: {
     ...forOwners,

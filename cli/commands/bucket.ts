@@ -1,6 +1,7 @@
 // `inxt bucket`: lists, reads, writes and deletes the objects of a site.
 
 import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { putBytesMax } from '../../base/api/objects.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -10,6 +11,7 @@ import {
   type KeyRange,
   listObjects,
   type ObjectRequest,
+  putFolder,
   putObject,
 } from '../../client/site-data.ts'
 import { atMost } from '../../edge/semantics/body.ts'
@@ -73,6 +75,15 @@ export async function bucketPut(
   typed: string | undefined,
   options: BucketOptions & { readonly contentType?: string },
 ): Promise<void> {
+  if (file !== '-' && (await stat(file).catch(() => undefined))?.isDirectory()) {
+    const { key, ...bucket } = await objectAt(path, typed, options)
+    const prefix = key.replace(/[^/]$/, '$&/')
+    const stored = await putFolder({ ...bucket, folder: file, prefix, contentType: options.contentType })
+    if (options.json) return printJson({ path, ...stored })
+    return createTerminal().line(
+      `Stored ${stored.objects} object${stored.objects === 1 ? '' : 's'} in ${path}.`,
+    )
+  }
   withKey(path)
   const bytes = await buffer(
     atMost(file === '-' ? process.stdin : createReadStream(file), putBytesMax),

@@ -27,9 +27,12 @@ export function addBucket(program: Command): void {
     .action(async (path, file, name, options) => (await load()).bucketGet(path, file, name, options))
 
   command('put', 'inxt bucket put uploads/logo.png logo.png mysite --content-type image/png')
-    .description('store a file as an object')
-    .argument(...pathWords)
-    .argument('<file>', 'the file, or - for standard input')
+    .description('store a file as an object, or all files of a folder')
+    .argument(
+      '<path>',
+      'name of the bucket, a slash, and the key; for a folder, the key is an optional prefix',
+    )
+    .argument('<file>', 'the file, a folder, or - for standard input')
     .argument(...siteWords)
     .option('--content-type <type>', 'media type of the object')
     .action(async (path, file, name, options) => (await load()).bucketPut(path, file, name, options))

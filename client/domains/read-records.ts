@@ -29,7 +29,7 @@ export interface RecordList {
   readonly zoneFile: string | undefined
 }
 
-const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set) || set.type === 'NS'
+export const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set) || set.type === 'NS'
 
 function namesOfSite({ zone }: DomainSession, { file }: ServedRecords): string[] {
   return file ? [] : ['@', 'www'].filter(name => showsClaimedSite(zone.log, name))

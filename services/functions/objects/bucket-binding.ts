@@ -3,6 +3,7 @@
 // A request is JSON: in a header field for GET, and before the content for PUT. A response has JSON before its content.
 
 import * as v from 'valibot'
+import { objectMetadata } from '../../../base/api/objects.ts'
 import { concatBytes, utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
@@ -21,19 +22,7 @@ const withMetadataMax = 100
 const object = v.string()
 const text = v.optional(v.string())
 const onlyIf = v.optional(conditions)
-const metadata = {
-  httpFields: v.optional(
-    v.object({
-      contentType: text,
-      contentLanguage: text,
-      contentDisposition: text,
-      contentEncoding: text,
-      cacheControl: text,
-      cacheExpiry: v.optional(integer),
-    }),
-  ),
-  customFields: v.optional(v.array(v.object({ k: v.string(), v: v.string() }))),
-}
+const metadata = objectMetadata.entries
 /** Objects are encrypted anyway, but a program with a key of its own expects that reads need it. */
 const ssec = v.optional(v.never('is not supported: encrypt the content in the function'))
 const digests = { md5: text, sha1: text, sha256: text, sha384: text, sha512: text }

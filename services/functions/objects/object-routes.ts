@@ -44,9 +44,14 @@ export function objectRoutes(
           yield* chunks
           requireValid(caller)
         }
-        const httpFields = { contentType: head.contentType }
-        await open(params.name, head).put(head.key, { size, chunks: whileValid() }, { httpFields })
-        return {}
+        const httpFields = { contentType: head.contentType, ...head.httpFields }
+        const { customFields } = head
+        await open(params.name, head).put(
+          head.key,
+          { size, chunks: whileValid() },
+          { httpFields, customFields },
+        )
+        return { hasMetadata: true }
       }),
     ),
     ...serve(objectsApi.delete, publishers, async ({ params, body }) => {
