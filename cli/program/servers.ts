@@ -2,7 +2,7 @@
 //
 // `inxt edge --standalone` is the earlier form of `inxt serve`. Its options are accepted and not listed.
 
-import { type Command, Option } from 'commander'
+import { Argument, type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
 import type { StandaloneOptions } from '../../daemon/standalone/name-server.ts'
 import {
@@ -245,7 +245,7 @@ export function addEdge(program: Command): void {
 function addBackup(edge: Command): void {
   example(
     withJson(onEdge(edge.command('backup'))),
-    'inxt edge backup /var/backups/inxt --schedule daily --keep 7',
+    'inxt edge backup /mnt/backups/inxt --schedule daily --keep 7',
   )
     .description('write the settings, keys and data of an edge to one archive, also while it runs')
     .argument('[file]', 'archive to write, a folder of archives, or - for standard output')
@@ -274,9 +274,37 @@ function addBackup(edge: Command): void {
     .option('--yes', 'do not ask for confirmation', false)
     .action(async options => (await import('../commands/edge/repair.ts')).edgeRepair(options))
 
+  const archive = 'archive that `inxt edge backup` wrote, or - for standard input'
+  example(withJson(edge.command('contents')), 'inxt edge contents inxt-backup.tar.gz')
+    .description('check a backup, and list its sites, databases, buckets and zones')
+    .argument('<file>', archive)
+    .action(async (file, options) =>
+      (await import('../commands/edge/extract.ts')).edgeContents(file, options),
+    )
+
+  example(
+    withJson(edge.command('extract')),
+    'inxt edge extract inxt-backup.tar.gz database shop/main main.sql',
+  )
+    .description('take one site, database, bucket or zone out of a backup, without starting an edge')
+    .argument('<file>', archive)
+    .addArgument(
+      new Argument('<kind>', 'site, database, bucket or zone').choices([
+        'site',
+        'database',
+        'bucket',
+        'zone',
+      ]),
+    )
+    .argument('<name>', 'name as `inxt edge contents` lists it')
+    .argument('<output>', 'new file, or new folder for a site or bucket')
+    .action(async (...[file, kind, name, output, options]) =>
+      (await import('../commands/edge/extract.ts')).edgeExtract(file, { kind, name, output }, options),
+    )
+
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
     .description('unpack a backup on a machine without an edge, and start the service')
-    .argument('[file]', 'archive that `inxt edge backup` wrote, or - for standard input')
+    .argument('[file]', archive)
     .option('--original-is-gone', 'confirm that this is no trial; without a file, for an earlier restore')
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
     .option(

@@ -21,7 +21,7 @@ export const actions: Steps = {
     weight: 3,
     async run(soak) {
       const { team } = soak
-      if (team.sitesOf('files', 'app').length >= largeSitesMax) return impossible
+      if ((soak.counts.get('publish a new site') ?? 0) >= largeSitesMax) return impossible
       const isApp = team.sitesOf('app').length === 0 || (team.sitesOf('files').length > 0 && soak.chance(0.3))
       const site = team.addSite(isApp ? 'app' : 'files')
       const member = soak.pick(team.active.filter(({ role }) => role !== 'viewer'))!
@@ -225,7 +225,7 @@ function changeState(
 }
 
 /** Each row is a fact of its own, so none may be lost. Its padding takes pages beyond those of the table. */
-function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
+export function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
   const value = soak.unique('text')
   const input =
     'CREATE TABLE IF NOT EXISTS notes (name PRIMARY KEY, value, padding); ' +
@@ -241,6 +241,19 @@ export async function setStates(soak: Soak, site: Site): Promise<void> {
   await soak.team.state(site, 'secret', 'A').change(input, set(`secret set A ${name} --yes`))
   await soak.team.state(site, 'value', 'a').change(input, set(`kv put a ${name}`))
   await writeRow(soak, site, 'a')
+}
+
+/** One member publishes sites that each have functions, a value and a database. Call it while nothing is wrong. */
+export async function publishApps(soak: Soak, count: number): Promise<void> {
+  const author = soak.team.administrators[0]!
+  for (let i = 0; i < count; i++) {
+    const [site, input] = [soak.team.addSite('app'), soak.unique('value')]
+    await publish(soak, site, author)
+    await soak.team
+      .state(site, 'value', 'a')
+      .change(input, () => soak.as(author, `kv put a ${site.name}`, { input }))
+    await writeRow(soak, site, 'a')
+  }
 }
 
 /** Publishes new sites of one page, and new versions of earlier ones. Call it while nothing is wrong. */

@@ -1,6 +1,6 @@
-// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--names N] [--application] [--continue]`:
-// a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless operators
-// run an open network instead. The exit code is 1 after a violation.
+// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N] [--application]
+// [--continue]`: a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless
+// operators run an open network instead. The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
@@ -21,6 +21,7 @@ const { values, tokens } = parseArgs({
     only: { type: 'string', default: '' },
     continue: { type: 'boolean', default: false },
     application: { type: 'boolean', default: false },
+    sites: { type: 'string', default: '30' },
     names: { type: 'string', default: '0' },
   },
 })
@@ -29,15 +30,19 @@ enterPrivateNetwork()
 try {
   const missing = values.open ? openSoakMissing() : soakMissing(values.application)
   if (missing) throw new Error(`The soak test ${missing}.`)
-  const [servers, minutes, seed, names] = (['servers', 'minutes', 'seed', 'names'] as const).map(name => {
+  const [servers, minutes, seed, sites, names] = (
+    ['servers', 'minutes', 'seed', 'sites', 'names'] as const
+  ).map(name => {
     if (!/^\d+$/.test(values[name])) throw new Error(`--${name} must be a whole number.`)
     return Number(values[name])
-  }) as [number, number, number, number]
+  }) as [number, number, number, number, number]
   if (
     values.open &&
-    tokens.some(token => token.kind === 'option' && ['servers', 'names', 'application'].includes(token.name))
+    tokens.some(
+      token => token.kind === 'option' && ['servers', 'sites', 'names', 'application'].includes(token.name),
+    )
   )
-    throw new Error('--servers, --names and --application do not apply to --open.')
+    throw new Error('--servers, --sites, --names and --application do not apply to --open.')
   useBuild()
   console.log(`${values.open ? 'An open network' : `Servers: ${servers}`}. Seed: ${seed}.`)
   const options = {
@@ -50,7 +55,14 @@ try {
   console.log(
     await (values.open
       ? runOpenSoak(options)
-      : runSoak({ ...options, servers, names, hasApplication: values.application })),
+      : runSoak({
+          ...options,
+          servers,
+          sites,
+          names,
+          hasRestores: true,
+          hasApplication: values.application,
+        })),
   )
   process.exit(0)
 } catch (error) {

@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 import { removeFolder } from '../remove-folder.ts'
-import { actions, publishPages } from './actions.ts'
+import { actions, publishApps, publishPages } from './actions.ts'
 import { applicationActions, firstApplicationActions } from './application-actions.ts'
+import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
@@ -15,6 +16,7 @@ import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
+import { restoreActions } from './restore-actions.ts'
 import { serverEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
@@ -29,6 +31,10 @@ export interface SoakOptions {
   readonly only?: RegExp
   /** Before any fault, so many sites of one page are published, and as many changes of them. */
   readonly names?: number
+  /** Number of further sites of one member, each with functions, a value and a database. */
+  readonly sites?: number
+  /** Whether people also restore single things from backups. */
+  readonly hasRestores?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
   /** The run goes on after a failed reader or a wrong error, and fails at its end. */
@@ -64,7 +70,14 @@ export async function runSoak(options: SoakOptions): Promise<string> {
     origin: await openOrigin(network.bed.hub, stack),
     messages: await Messages.open(network.bed.hub, stack, writeLog),
     random: seededRandom(seed),
-    actions: { ...actions, ...teamActions, ...objectActions, ...(hasApplication && applicationActions) },
+    actions: {
+      ...actions,
+      ...teamActions,
+      ...objectActions,
+      ...databaseActions,
+      ...(options.hasRestores && restoreActions),
+      ...(hasApplication && applicationActions),
+    },
     faults: Object.fromEntries(
       Object.entries({ ...faults, ...serverEvents }).filter(([name]) => only.test(name)),
     ),
@@ -93,7 +106,10 @@ export async function runSoak(options: SoakOptions): Promise<string> {
   return summary(soak)
 }
 
-async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Promise<void> {
+async function live(
+  soak: Soak,
+  { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
+): Promise<void> {
   await found(soak)
   await soak.insist(() =>
     soak.on(soak.network.sequencer, `network notify set --webhook ${soak.messages.url}`),
@@ -113,6 +129,8 @@ async function live(soak: Soak, { servers, spanMs, names = 0 }: SoakOptions): Pr
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
   await soak.check('some')
   for (const name of ['change a role', 'revoke a key']) await soak.act(name)
+  await publishApps(soak, sites)
+  for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
     await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))

@@ -1,0 +1,105 @@
+// `inxt edge contents` and `inxt edge extract`: list a backup, and take one thing out of it.
+
+import { rmSync } from 'node:fs'
+import { chmod, lstat, mkdtemp, rename } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { isSystemError, unwritten } from '../../../base/io/file.ts'
+import { typedLine } from '../../../base/io/shell.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
+import { standardStream } from '../../../daemon/backup/archive.ts'
+import { savedBuckets } from '../../backups/saved-buckets.ts'
+import { savedDatabases } from '../../backups/saved-databases.ts'
+import { savedSites } from '../../backups/saved-sites.ts'
+import { savedZones } from '../../backups/saved-zones.ts'
+import { type Extracted, notInBackup, type SavedItem, unpackBackup } from '../../backups/unpacked-backup.ts'
+import { markFailed } from '../../standard-streams.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+
+const readers = { site: savedSites, database: savedDatabases, bucket: savedBuckets, zone: savedZones }
+
+interface Wanted {
+  readonly kind: keyof typeof readers
+  readonly name: string
+  readonly output: string
+}
+
+const shownMax = 20
+
+const timeOf = (createdAt: string): string => `${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC`
+
+export async function edgeContents(file: string, options: { json: boolean }): Promise<void> {
+  await using stack = new AsyncDisposableStack()
+  const backup = await unpackBackup(file, false, stack)
+  const items: { kind: string; name: string }[] = []
+  for (const [kind, read] of Object.entries(readers))
+    for (const name of (await read(backup)).map(item => item.name).sort()) items.push({ kind, name })
+  const { createdAt, without, lost } = backup.manifest
+  const { suffix } = backup.addresses
+  if (lost.length > 0) markFailed()
+  if (options.json) return printJson({ createdAt, suffix, items, without, lost })
+  const { line, table } = createTerminal()
+  const verdict = lost.length > 0 ? 'is incomplete' : 'has passed its check'
+  line(`\n  This backup of ${suffix} from ${timeOf(createdAt)} ${verdict}.`)
+  for (const part of without) line(`  It does not contain ${printableText(part)}.`)
+  line()
+  table(
+    ['kind', 'name'],
+    items.map(({ kind, name }) => [kind, name]),
+  )
+  line()
+}
+
+export async function edgeExtract(
+  file: string,
+  { kind, name, output }: Wanted,
+  options: { json: boolean },
+): Promise<void> {
+  if (output === standardStream || (await lstat(output).catch(() => undefined)) !== undefined) {
+    const what = output === standardStream ? 'The output cannot be a stream.' : `${output} exists already.`
+    throw new Fault('input/invalid', what, { hint: 'Name a new file or folder.' })
+  }
+  await using stack = new AsyncDisposableStack()
+  const backup = await unpackBackup(file, kind !== 'database', stack)
+  const [site] = name.split('/')
+  const related = (await readers[kind](backup, site)).filter(item => item.name.split('/')[0] === site)
+  // The name of a site is enough for its only database or bucket.
+  const item = name === site && related.length === 1 ? related[0] : related.find(one => one.name === name)
+  if (item === undefined) {
+    const others = related.length > 0 ? `, but ${related.map(one => one.name).join(', ')}` : ''
+    throw notInBackup(backup.manifest, `the backup has no ${kind} ${name}${others}`)
+  }
+  const { lost = [], command: wordsFor } = await extractWhole(item, output).catch(error => {
+    throw isSystemError(error) ? unwritten(output, error) : error
+  })
+  const command = typedLine(['inxt', ...wordsFor(/^\.{0,2}\//.test(output) ? output : `./${output}`)])
+  const { createdAt } = backup.manifest
+  if (lost.length > 0) markFailed()
+  if (options.json) return printJson({ kind, name: item.name, createdAt, output, lost, command })
+  const { line, paint } = createTerminal()
+  line(`\n  The ${kind} ${item.name} from ${timeOf(createdAt)} is in ${output}.`)
+  if (lost.length > 0) {
+    const more = lost.length > shownMax ? ` and ${lost.length - shownMax} more, which --json lists` : ''
+    line(
+      `  It is ${paint('red', 'incomplete')}, and lacks ${printableText(lost.slice(0, shownMax).join(', '))}${more}.`,
+    )
+  }
+  line(`  A member puts it back with: ${paint('cyan', printableText(command))}\n`)
+}
+
+/** The output appears when it is finished, and only its owner can read it. */
+async function extractWhole(item: SavedItem, output: string): Promise<Extracted> {
+  const stage = await mkdtemp(join(dirname(output), '.inxt-extract-'))
+  const remove = (): void => rmSync(stage, { recursive: true, force: true })
+  process.on('exit', remove)
+  try {
+    const draft = join(stage, 'draft')
+    const extracted = await item.extract(draft)
+    await chmod(draft, (await lstat(draft)).mode & 0o700)
+    await rename(draft, output)
+    return extracted
+  } finally {
+    process.off('exit', remove)
+    remove()
+  }
+}

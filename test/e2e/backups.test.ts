@@ -1,0 +1,167 @@
+// The recipes for backups in docs/operating/running-it.md, with restic and a running private network of one edge.
+
+import assert from 'node:assert/strict'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { writeWhole } from '../../base/io/file.ts'
+import { checkBackups } from '../../cli/commands/edge/check-backups.ts'
+import { commandsIn } from '../manual/commands-in.ts'
+import { toolsMissing } from '../tools.ts'
+import { type CommandProcess, startCommandProcess } from './command-process.ts'
+import { projectRoot, type Ran, ran } from './devnet.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
+
+const keys = [
+  'a',
+  'a/b',
+  'c/d',
+  'c',
+  '../out',
+  '/e//f/',
+  '.inxt-objects.json',
+  'é'.repeat(300),
+  'empty',
+  'large',
+]
+const worker = `export default { async fetch(request, { FILES }) {
+  const found = []
+  for (const key of ${JSON.stringify(keys)}) {
+    const httpMetadata = { contentType: 'text/x', cacheControl: 'private', cacheExpiry: new Date(2e12) }
+    const body = key.repeat({ empty: 0, large: 3e5 }[key] ?? 1)
+    if (request.method === 'PUT') await FILES.put(key, body, { httpMetadata, customMetadata: { key } })
+    if (request.method === 'DELETE') await FILES.delete(key)
+    const one = await FILES.head(key)
+    if (one) found.push([one.etag, one.httpMetadata, one.customMetadata])
+  }
+  return Response.json(found)
+} }`
+const site = {
+  'index.html': 'the shop',
+  '.hidden': 'on purpose',
+  '_functions.json': JSON.stringify({ buckets: { FILES: 'uploads' }, databases: { DB: { name: 'main' } } }),
+  'functions/objects.js': worker,
+}
+const recipe = (section: string): Promise<string[]> => commandsIn('operating/running-it.md', section)
+const skip = (process.getuid?.() !== 0 && 'needs root') || toolsMissing('restic', 'bwrap', 'curl')
+
+describe('backups of a running edge', { skip }, () => {
+  const stack = new AsyncDisposableStack()
+  let [network, edge, commands] = [] as unknown as [TeamNetwork, TeamEdge, CommandProcess]
+  let [objects, records] = ['', '']
+  const at = (path: string): string => join(network.folder, path)
+  const output = ({ code, stdout, stderr }: Ran): string =>
+    code === 0 ? stdout : assert.fail(stdout + stderr)
+  /** Paths that begin with ./ are in the folder of the test. */
+  const run = (line: string, ...more: string[]): Promise<Ran> =>
+    commands.run([...line.split(' ').map(word => (word.startsWith('./') ? at(word) : word)), ...more], {
+      XDG_CONFIG_HOME: at('ada'),
+      XDG_CACHE_HOME: at('ada'),
+    })
+  const inxt = (line: string, ...more: string[]): Promise<string> => run(line, ...more).then(output)
+  const sql = (text: string): Promise<string> => inxt('db query --database main', text, 'shop')
+  const visit = async (path: string, method = 'GET'): Promise<string> =>
+    output(
+      await ran('curl', [
+        '-sSfX',
+        method,
+        '-H',
+        'Host: shop.cdn.test',
+        `http://${edge.address}:${edge.httpPort}${path}`,
+      ]),
+    )
+
+  /** Runs lines with a folder for units of their own, and a systemctl that does nothing. */
+  function shell(...lines: string[]): Promise<Ran> {
+    const script = `mount -nt tmpfs none /run; mount -nt tmpfs none /etc/systemd; mkdir -p /run/systemd/system
+      ln -s /bin/true /run/systemctl; export PATH=/run:$PATH HOME=$PWD/server
+      sudo() { "$@"; }; inxt() { '${process.execPath}' '${join(projectRoot, 'cli', 'inxt.mjs')}' "$@"; }
+      ${lines.join('\n')}`
+      .replaceAll('edge backup', `$& --data ${edge.data}`)
+      .replace(/sftp:\S+/, at('repository'))
+      .replaceAll('/etc/restic-password', at('password'))
+    return ran('unshare', ['--mount', 'bash', '-eo', 'pipefail', '-c', script], { cwd: network.folder })
+  }
+
+  before(async () => {
+    network = await startTeamNetwork(1, stack)
+    edge = network.edges[0]!
+    commands = stack.adopt(startCommandProcess(), one => one.stop())
+    await inxt(`network join ${network.invitation} --as ada`)
+    for (const [path, text] of Object.entries(site)) await writeWhole(at(`site/${path}`), text)
+    await inxt('publish ./site shop --hidden')
+    objects = await visit('/objects', 'PUT')
+    assert.equal(JSON.parse(objects).length, keys.length)
+    await sql("CREATE TABLE orders (item); INSERT INTO orders VALUES ('tea')")
+    await inxt(`domain claim example.com shop --yes --roots ${network.rootAddress}`)
+    await inxt('dns add example.com note TXT kept')
+    records = await inxt('dns list example.com')
+  })
+  after(() => stack.disposeAsync())
+
+  test('restic gets scheduled backups, and no snapshot of a failed one', async () => {
+    const state = async () => (await checkBackups(edge.data, true, Date.now()))[0]!.state
+    assert.equal(await state(), 'warning')
+    const lines = await recipe('Encrypted and remote, with restic')
+    const printed = output(
+      await shell(
+        ...lines,
+        `ln -s unmounted ${edge.data}/evidence-disk`,
+        `sh -c "$(sed -n 's/^ExecStart=//p' /etc/systemd/system/inxt-backup.service)" 2>&1 && exit 1`,
+        `rm ${edge.data}/evidence-disk`,
+        '$restic dump latest inxt.tar >inxt-backup.tar.gz',
+      ),
+    )
+    assert.match(
+      printed,
+      /site +shop\n +database +shop\/main\n +bucket +shop\/uploads\n +zone +example.com\n/,
+    )
+    assert.match(
+      JSON.parse(await readFile(join(edge.data, 'backup-schedule.json'), 'utf8')).failure,
+      /evidence-disk/,
+    )
+    assert.equal((await readdir(at('repository/snapshots'))).length, 1)
+    assert.equal(await state(), 'ok')
+  })
+
+  test('a database, a bucket, a zone and a site are taken out and put back', async () => {
+    await sql('DROP TABLE orders')
+    assert.equal(await visit('/objects', 'DELETE'), '[]')
+    await inxt('dns remove example.com note TXT')
+    await writeWhole(at('wrong/index.html'), 'wrong')
+    await inxt('publish ./wrong shop --yes')
+    let advice = ''
+    for (const line of await recipe('Restore a database, bucket, zone or site')) {
+      const words = line.replace('inxt ', '').replace('inxt-backup', './$&')
+      if (words.startsWith('edge')) advice = await inxt(words)
+      else {
+        assert.ok(advice.includes(words.replace('./', at('/'))), advice)
+        await inxt(words + (words.startsWith('domain') ? ' --yes' : ''))
+      }
+    }
+    assert.match(advice, /--hidden/)
+    output(await ran('diff', ['-r', at('site'), at('shop')]))
+    assert.deepEqual([await visit('/'), await visit('/objects')], [site['index.html'], objects])
+    assert.match(await sql('SELECT item FROM orders'), /tea/)
+    assert.equal(await inxt('dns list example.com'), records)
+    assert.match((await run('edge extract ./inxt-backup.tar.gz site shop ./site')).stderr, /exists already/)
+  })
+
+  test('objects that a backup lacks are named', async () => {
+    const { code, stdout } = await shell(
+      'inxt edge backup - --no-content | inxt edge extract - bucket shop part --json',
+    )
+    assert.deepEqual([code, JSON.parse(stdout).lost], [1, keys.filter(key => key !== 'empty')])
+  })
+
+  test('a restore beside the running original is refused, and leaves nothing', async () => {
+    const spare = edge.address.replace(/1$/, '9')
+    for (const more of ['', ` --address ${spare} --listen ${spare} --original-is-gone`]) {
+      assert.match(
+        (await run(`edge restore ./inxt-backup.tar.gz --data ./copy${more}`)).stderr,
+        /still runs at/,
+      )
+      assert.deepEqual(await readdir(at('copy')), [])
+    }
+  })
+})
