@@ -35,7 +35,7 @@ import { StatementTable } from '../../services/statement-table.ts'
 import { checkChainFiles } from '../chain/damaged-chain.ts'
 import { DamagedBlocks } from '../content/damaged-blocks.ts'
 import type { StorageContext } from '../edge-context.ts'
-import { openDamagedFiles } from '../health/watch-damage.ts'
+import { openDamagedFiles, watchIdentity } from '../health/watch-damage.ts'
 import { tableFiles } from '../open-statements.ts'
 import { addBackup } from './backup-folder.ts'
 import { findDamage } from './find-damage.ts'
@@ -361,4 +361,15 @@ test('damage to the identity, the chain and the ledger is found, and consent giv
     [resolved, remaining].map(list => list.map(({ file }) => file)),
     [['payments.sqlite'], ['chain/blocks', 'identity.pem']],
   )
+})
+
+test('a running edge writes its damaged identity again', async t => {
+  const { run, pathOf } = await newEdge(t)
+  const key = await fs.readFile(pathOf('identity.pem'))
+  for (const kind of damageKinds)
+    await run(watchIdentity, async (_, { damage }) => {
+      await damageFile(pathOf('identity.pem'), kind)
+      await damage.scrub()
+      assert.deepEqual(await fs.readFile(pathOf('identity.pem')), key, kind)
+    })
 })

@@ -1,8 +1,10 @@
 // Opens the policy for damaged files of an edge, runs its scrub, and turns its findings into the problem `damage`.
 
+import { readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { marksIn } from '../../base/io/damage-marks.ts'
 import { DamagedFiles } from '../../base/io/damaged-files.ts'
-import { makeFolder } from '../../base/io/file.ts'
+import { makeFolder, writeWhole } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { classOfFile } from '../backup/data-files.ts'
 import type { StorageContext } from '../edge-context.ts'
@@ -21,7 +23,24 @@ export async function openDamagedFiles({
   return new DamagedFiles(folder, log, classOfFile).refresh()
 }
 
-export function watchDamage({ damage, stack, log }: StorageContext, problems: Problems): void {
+/** Writes the key again from memory if its file changes in place. A new file is the operator's work. */
+export async function watchIdentity({
+  folder,
+  damage,
+}: Pick<StorageContext, 'folder' | 'damage'>): Promise<void> {
+  const path = join(folder, 'identity.pem')
+  const key = await readFile(path)
+  const fileId = (): Promise<string> => stat(path).then(({ ino, birthtimeMs }) => `${ino} ${birthtimeMs}`)
+  let known = await fileId()
+  damage.watch(path, async () => {
+    if (known !== (await fileId()) || (await readFile(path).catch(() => undefined))?.equals(key)) return
+    await damage.setAside(path, 'it differs from the key in use', new Map(), { isReplacedAtOnce: true })
+    await writeWhole(path, key, { file: 0o600 })
+    known = await fileId()
+  })
+}
+
+export function watchDamage({ folder, damage, stack, log }: StorageContext, problems: Problems): void {
   const report = async (): Promise<void> => {
     if (damage.list().length > 0) damage.refresh()
     problems.setAll(
@@ -35,6 +54,7 @@ export function watchDamage({ damage, stack, log }: StorageContext, problems: Pr
   }
   const onError = (err: unknown): void => log.error({ err }, 'checking the data folder failed')
   report().catch(onError)
+  watchIdentity({ folder, damage }).catch(onError)
   stack.defer(startInterval(reportMs, report, onError))
   stack.defer(startInterval(scrubMs, () => damage.scrub(), onError))
 }

@@ -176,7 +176,9 @@ export class Lab {
       for (const machine of this.running()) {
         const { serving, problems: all = [] } = await this.status(machine)
         // A trial may leave a machine off, and the count of errors lags behind their end.
-        const problems = all.filter(({ kind }) => !['edge', 'delegation', 'errors'].includes(kind))
+        const problems = all.filter(
+          ({ kind }) => !['edge', 'delegation', 'errors', 'repaired'].includes(kind),
+        )
         if (serving.length !== this.#running.size || problems.length > 0)
           throw new Error(`edge ${machine} names ${serving.join(', ')}; ${problems.map(({ what }) => what)}`)
       }
