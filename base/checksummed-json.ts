@@ -1,4 +1,4 @@
-// A JSON object whose last field is the CRC-32 of the text before it. Earlier releases ignore the field, and write none.
+// A JSON object whose last field is the CRC-32 of the text before it. Earlier releases ignore it, and write none.
 
 import { crc32 } from 'node:zlib'
 import { Fault } from './fault.ts'

@@ -98,6 +98,6 @@ function identityOf(key: KeyObject): Identity {
 
 function broken(path: string): Fault {
   return new Fault('state/broken', `the identity file ${path} does not contain an Ed25519 private key`, {
-    hint: 'Take it from a backup with `inxt edge repair --from BACKUP`. Without the file, this is a new edge that cannot read its secrets.',
+    hint: 'Take it from a backup with `inxt edge repair --from BACKUP`. A new key makes a new edge.',
   })
 }

@@ -1,4 +1,4 @@
-// Copies the intact stores out of a damaged stores.sqlite, or out of that of a backup. A store is copied whole or not at all.
+// Copies the intact stores out of a damaged stores.sqlite or a backup. A store is copied whole or not at all.
 
 import type { DatabaseSync } from 'node:sqlite'
 import { isDamage } from '../../../base/io/database.ts'
