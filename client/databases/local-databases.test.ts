@@ -122,6 +122,8 @@ test('a dump that is cut at any place changes nothing', async () => {
     assert.equal(await database.export(), own)
     assert.deepEqual(await database.import(sql, { replaces: true }), { changes: 2 })
   }
+  // Without line feeds, the first comment never ends.
+  await assert.rejects(database.import(own.replaceAll('\n', '\r'), { replaces: true }), /incomplete/)
   await query('DROP TABLE t')
   assert.deepEqual(await database.import(await database.export(), { replaces: true }), { changes: 0 })
 })

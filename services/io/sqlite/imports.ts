@@ -104,9 +104,9 @@ export class Import {
     const statement = fromFirstStatement(text)
     const comments = text.slice(0, text.length - statement.length)
     if (comments.includes(exportStart)) this.#lacksEnd = true
-    if (comments.includes(exportEnd)) this.#lacksEnd = false
+    if (comments.includes(`\n${exportEnd}`)) this.#lacksEnd = false
     const word = leadingWords(statement, 1)
-    this.#hasEnd ||= word === 'COMMIT' || comments.includes(exportEnd)
+    this.#hasEnd ||= word === 'COMMIT' || comments.includes(`\n${exportEnd}`)
     if (word === 'BEGIN') this.#lacksCommit = true
     else if (word === 'COMMIT' || word === 'END') this.#lacksCommit = false
     else if (word === 'PRAGMA' && turnsOffForeignKeys(statement)) this.#turnsOffForeignKeys = true
