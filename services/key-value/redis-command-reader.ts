@@ -7,6 +7,8 @@ export interface CommandLimits {
   readonly argumentBytesMax: number
   /** This limit applies to all arguments of one command together. */
   readonly commandBytesMax: number
+  /** Whether arguments may be views of the chunks, because the caller does not keep them. */
+  readonly isTransient?: boolean
   /** Takes memory for an argument. Returns false if there is none. */
   reserve(bytes: number): boolean
 }
@@ -68,8 +70,9 @@ export class CommandReader {
       const length = this.#length
       if (length === undefined) return refusal
       if (this.#end - this.#start < length + 2) return undefined
+      const word = this.#buffer.subarray(this.#start, this.#start + length)
       // The copy keeps a stored value from retaining the whole buffer.
-      this.#words.push(Buffer.from(this.#buffer.subarray(this.#start, this.#start + length)))
+      this.#words.push(limits.isTransient ? word : Buffer.from(word))
       this.#start += length + 2
       this.#length = undefined
     }

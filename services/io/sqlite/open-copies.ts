@@ -48,6 +48,8 @@ export class OpenCopies {
     copy.checkpoint()
     if (copy.path !== this.#draftPath) return
     for (const path of [copy.path, this.#pathOf(database)]) this.#close(path)
+    // ext4 would flush a file that replaces another one, and the edge's own writes would wait for that.
+    rmSync(this.#pathOf(database), { force: true })
     renameSync(copy.path, this.#pathOf(database))
   }
 

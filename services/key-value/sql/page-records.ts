@@ -60,6 +60,7 @@ const limits = {
   argumentsMax: 4,
   argumentBytesMax: pageBytes,
   commandBytesMax: 2 * pageBytes,
+  isTransient: true,
   reserve: () => true,
 }
 
