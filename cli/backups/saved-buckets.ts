@@ -65,5 +65,5 @@ async function writeObjects(
     )
   }
   await writeFile(join(folder, objectListName), `${JSON.stringify({ version: 1, objects }, null, 2)}\n`)
-  return lost
+  return lost.sort()
 }

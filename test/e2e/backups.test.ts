@@ -151,7 +151,7 @@ describe('backups of a running edge', { skip }, () => {
     const { code, stdout } = await shell(
       'inxt edge backup - --no-content | inxt edge extract - bucket shop part --json',
     )
-    assert.deepEqual([code, JSON.parse(stdout).lost], [1, keys.filter(key => key !== 'empty')])
+    assert.deepEqual([code, JSON.parse(stdout).lost], [1, keys.filter(key => key !== 'empty').sort()])
   })
 
   test('a restore beside the running original is refused, and leaves nothing', async () => {
