@@ -42,6 +42,7 @@ const longest = [
   'hosting',
   'container',
   'neighbours',
+  'names-from-pgrid',
   'rights',
   'discovery',
   'access',

@@ -38,6 +38,8 @@ export const freshBlockMs = 15_000
 export const askMs = 4000
 /** Time for the endpoints to deliver a block that others have, or to recover from an error. */
 const graceMs = 4000
+/** The same while a read is still running. */
+const slowReadMs = 10_000
 const wakeMs = 20_000
 /** Time to find missing records before the edge leaves DNS. */
 const incompleteMs = 10_000
@@ -80,7 +82,9 @@ export class LagWatch {
         wake()
       }
       const isLive = this.#blockAgeMs() < freshBlockMs
-      if (!this.#isBehind && !isLive && now() >= this.#lag.since + graceMs) {
+      const lagMs = now() - this.#lag.since
+      const isReading = status().fault === undefined && status().behindMs > lagMs
+      if (!this.#isBehind && !isLive && lagMs >= (isReading ? slowReadMs : graceMs)) {
         this.#isBehind = true
         this.#differsSince &&= now()
       }

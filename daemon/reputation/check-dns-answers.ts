@@ -60,7 +60,7 @@ export interface AnswerAudit extends Pick<AnswerCheck, 'isDoubted'> {
 
 export function createAnswerAudit(
   { settings }: EdgeContext,
-  { follower }: Pick<Network, 'follower'>,
+  { follower, standing }: Pick<Network, 'follower' | 'standing'>,
 ): AnswerAudit {
   const { isWrong, isDoubted } = createAnswerCheck()
   const registered = new Set<string>()
@@ -75,7 +75,7 @@ export function createAnswerAudit(
   const run: AnswerAudit['run'] = async ({ peer, address: server, dnsPort: port }) => {
     const label = someName()
     // With outdated data this edge cannot judge others.
-    if (label === undefined || port === 0 || !follower.status().healthy) return false
+    if (label === undefined || port === 0 || !follower.status().healthy || !standing.isCurrent) return false
     const name = `${label}.${settings['edge.suffix']}`
     const response = await queryDns({ server, port, name, type: types.A, timeoutMs }).catch(withoutFault)
     if (response === undefined) return false

@@ -12,7 +12,7 @@ import { silentLog as log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { resolverNetwork } from '../../cli/commands/resolver/network-options.ts'
 import { startEdge } from '../../cli/devnet/edges.ts'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import { type Network, type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
 import { openNetworkNames } from '../../local-resolver/io/network-names.ts'
 import { rcodeText, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
@@ -127,6 +127,11 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     t.diagnostic(edges.map(({ address, resolvedMs }) => `${address}: ${resolvedMs} ms`).join(', '))
     assert.ok(!holders.includes(edge.address))
     await assertServes('fresh', 'second', root)
+    const alone = join(data, '..', 'alone')
+    await mkdir(alone)
+    await writeNetwork(alone, { ...network, edges: [edge] })
+    const refused = await commands.run(['publish', join(data, '..', 'fresh'), 'welcome', '--data', alone])
+    assert.match(refused.stderr, /has not caught up with the chain/)
   })
 
   test('the resolver hides names from its endpoint, and goes on without it, also after a restart', async () => {
@@ -145,6 +150,8 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.match(await visit('welcome'), /^NOERROR .* record of edge [\d.]+$/)
     assert.equal(own.counts.get('eth_getProof'), 1, 'only the proof of the suffix, at the start')
     await own.setState('over quota')
+    assert.match(await visit('welcome'), /^NOERROR .* attested/)
+    await own.close()
     assert.match(await visit('fresh', false), /^SERVFAIL/)
     assert.match(await visit('fresh'), /^NOERROR .* attested/)
   })

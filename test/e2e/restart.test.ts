@@ -2,11 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { proofsAt } from '../../daemon/names/name-records.ts'
 import { toolsMissing } from '../tools.ts'
 import { inxt, type Place, processesNaming, projectRoot, reservePlace, startDevnet, until } from './devnet.ts'
 import { edgeView, fetchSite, publish } from './reader.ts'
@@ -41,6 +42,9 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.deepEqual(await processesNaming(place.folder), [])
 
     const keys = await Promise.all(before.edges.map(edge => identityOf(edge.number)))
+    // All records expire while the edges are off for some days.
+    for (const { number } of before.edges)
+      await rm(join(place.folder, '.inxt', `edge-${number}`, 'records'), { recursive: true })
     const second = await startDevnet(place)
     try {
       const { edges } = await second.network()
@@ -51,6 +55,11 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
         return isDeepStrictEqual(found, root) || undefined
       })
       assert.equal((await fetchSite(edges[1]!, 'welcome.inxt', '/')).status, 200)
+      await until(
+        'the name has a record again',
+        180_000,
+        async () => (await proofsAt(edges[0]!, 'name/inxt/welcome'))[0],
+      )
 
       const again = await inxt(['devnet', ...place.flags])
       assert.equal(again.code, 1)
