@@ -98,6 +98,7 @@ const leftOut = [
   'edge.log',
   'lost+found',
   'scrubbed',
+  'cut-off-work.json',
   'databases',
   'cut-off-work.json',
   'records',

@@ -38,3 +38,22 @@ test('one edge runs a schedule at its minutes, and another one takes over', asyn
   await clock.pass(5 * minuteMs, stepMs)
   assert.equal(runs.length, 2)
 })
+
+test('a schedule that is refused does not skip the others of its minute', async () => {
+  const clock = new TestClock()
+  const events: string[] = []
+  runSchedules({
+    clock,
+    date: clock.now,
+    sites: () => [{ label: 'mysite', rank: 0 }],
+    cronsOf: async () => ['* * * * *', '*/1 * * * *'],
+    claim: async () => true,
+    async run(_, cron) {
+      if (cron === '* * * * *') throw new Fault('function/limited', 'no memory')
+      events.push('ran')
+    },
+    onError: () => void events.push('failed'),
+  })
+  await clock.pass(minuteMs, stepMs)
+  assert.deepEqual(events, ['failed', 'ran'])
+})

@@ -1,0 +1,37 @@
+// Requests of functions to a server of the test.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { noBody } from '../../edge/semantics/body.ts'
+import { createOutbound } from './outbound-fetch.ts'
+
+test('requests above the limit wait for a slot, and a full queue is reported', async ({ signal }) => {
+  await using server = createServer((_, response) => response.writeHead(204).end()).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const values = {
+    'functions.requestsMax': 1,
+    'origin.ports': `${port}`,
+    'origin.privateNetworks': '127.0.0.1/32',
+  }
+  const settings = settingsFrom([{ source: 'test', values }])
+  const rules = createOriginRules({ settings, onReload() {} }, { suffix: 'inxt', isOurs: () => false })
+  let refusals = 0
+  const send = createOutbound(settings, rules, () => refusals++)
+  const request = { method: 'GET', url: `http://127.0.0.1:${port}/`, fields: [], body: noBody, signal }
+  const outcomes = await Promise.all(
+    Array.from({ length: 18 }, () =>
+      send(request).then(
+        ({ status }) => status,
+        ({ code }) => code,
+      ),
+    ),
+  )
+  send.close()
+  assert.deepEqual([outcomes, refusals], [[...Array(17).fill(204), 'function/limited'], 1])
+})
