@@ -38,6 +38,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^daemon\/chain\/|^registry-contract\//, 'chain'],
     [/^daemon\/certificates\//, 'certificates'],
     [/^daemon\/gateway\//, 'gateway'],
+    [/^services\/io\/sqlite\//, 'databases'],
     [/^content\//, 'blocks'],
     [/\/(replicate-volumes|volume-(?!handlers)\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
     [/\/container-(files|pod)\.ts$/, 'hosting/pods/app'],
