@@ -18,7 +18,9 @@ import type { OpenChain } from './wallet/chain-access.ts'
 export type ListedValues = ResponseOf<typeof valuesApi.list>
 
 const grantMs = 10 * 60_000
-const timeoutMs = 15_000
+const answerMs = 15_000
+/** Enough for the largest value at 2 Mbit/s. */
+const transferMs = 150_000
 
 /** The values and the databases of a site are reached with this. */
 export interface ValueAccess {
@@ -64,20 +66,28 @@ export class SiteValues {
   }
 
   async get(key: string): Promise<Buffer> {
-    return Buffer.from((await this.#ask(valuesApi.get, { key })).value, 'base64')
+    return Buffer.from((await this.#ask(valuesApi.get, { key }, transferMs)).value, 'base64')
   }
 
   async put(key: string, value: Uint8Array): Promise<void> {
     if (value.length > valueBytesMax)
       throw new Fault('bytes/too-large', `a value has at most ${valueBytesMax} bytes, not ${value.length}`)
-    await this.#ask(valuesApi.put, { key, value: Buffer.from(value).toString('base64') })
+    await this.#ask(
+      valuesApi.put,
+      { key, value: Buffer.from(value).toString('base64') },
+      answerMs + Math.ceil((transferMs * value.length) / valueBytesMax),
+    )
   }
 
   async delete(key: string): Promise<void> {
     await this.#ask(valuesApi.put, { key, value: null })
   }
 
-  async #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
+  async #ask<R extends JsonRoute>(
+    route: R,
+    body: EdgeCall<R>['body'],
+    timeoutMs = answerMs,
+  ): Promise<ResponseOf<R>> {
     const { name, edges, authorize } = this.#access
     const call = { params: { name }, body, authorization: await authorize(), timeoutMs }
     return askInTurn(edges, edge => callEdge(edge, route, ...([call] as never)))

@@ -55,6 +55,8 @@ export type RouteDefinition = Access &
      * This is the schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped.
      */
     readonly response?: Schema | string
+    /** Limit of a JSON response that clients accept. Default: 16 MiB. */
+    readonly responseBytesMax?: number
     /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
     readonly isBelowSites?: true
     /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */

@@ -4,7 +4,8 @@ import * as v from 'valibot'
 import { about, nonNegative } from '../schema.ts'
 import { defineRoutes } from './route.ts'
 
-export const valueBytesMax = 1024 * 1024
+export const valueBytesMax = 25 * 1024 * 1024
+const messageBytesMax = 4 * 1024 + 4 * Math.ceil(valueBytesMax / 3)
 export const listedKeysMax = 1000
 
 const keyText = v.pipe(v.string(), v.maxBytes(512, 'must have at most 512 bytes'))
@@ -41,6 +42,7 @@ export const valuesApi = defineRoutes({
     bytesMax: 4 * 1024,
     body: v.object({ key }),
     response: v.object({ value }),
+    responseBytesMax: messageBytesMax,
   },
   put: {
     method: 'POST',
@@ -49,7 +51,7 @@ export const valuesApi = defineRoutes({
       'Stores a value, or deletes its key for null. An existing key keeps its metadata and its expiry.',
     caller: 'publisher',
     action: 'values',
-    bytesMax: 4 * 1024 + 4 * Math.ceil(valueBytesMax / 3),
+    bytesMax: messageBytesMax,
     body: v.object({ key, value: v.nullable(value) }),
     response: v.object({}),
   },

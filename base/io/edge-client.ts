@@ -46,6 +46,7 @@ export async function callEdge<R extends JsonRoute>(
       ...(isJson && { 'content-type': 'application/json' }),
     },
     body: isJson ? JSON.stringify(call.body) : ((call.body as Uint8Array | undefined) ?? ''),
+    responseBytesMax: route.responseBytesMax ?? usualResponseBytesMax,
     timeoutMs,
     signal,
   })
@@ -57,18 +58,19 @@ interface EdgeRequest {
   readonly target: string
   readonly headers: Readonly<Record<string, string>>
   readonly body: string | Uint8Array
+  readonly responseBytesMax: number
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
 }
 
-const responseBytesMax = 16 * 1024 * 1024
+const usualResponseBytesMax = 16 * 1024 * 1024
 
 /** Idle connections close before the edge would close them, and last from one exchange of load to the next. */
 const client = createHttpClient({ connectionsMax: 32, idleConnectionMs: 10_000 })
 
 /** The transport of all calls. */
 async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status: number; text: string }> {
-  const { method, target, headers, body, timeoutMs, signal } = request
+  const { method, target, headers, body, responseBytesMax, timeoutMs, signal } = request
   const host = edge.address.includes(':') ? `[${edge.address}]` : edge.address
   const url = `http://${host}:${edge.httpPort}${target}`
   const stream = await edge.connect?.()

@@ -14,6 +14,8 @@ export interface BindingRequest {
 
 export interface BindingResponse {
   readonly status: number
+  /** Reason phrase. The runtime puts it into the exception of a failed KV operation. */
+  readonly reason?: string
   readonly fields: readonly Field[]
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>
 }

@@ -7,9 +7,9 @@ import { LRUCache } from 'lru-cache'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
+import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, textResponse } from './binding-messages.ts'
-import { valueBytesMax } from './key-value-binding.ts'
 
 interface CachedResponse {
   readonly status: number
@@ -92,7 +92,7 @@ async function writeShared(
   { status, fields, body, expiresAt }: CachedResponse,
 ): Promise<boolean> {
   const metadata = JSON.stringify({ status, fields })
-  if (body.length > valueBytesMax || metadata.length > sharedFieldsBytesMax) return false
+  if (body.length > smallValueBytesMax || metadata.length > sharedFieldsBytesMax) return false
   try {
     await shared.put(url, body, { metadata, expiresAt })
     return true

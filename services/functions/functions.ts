@@ -5,6 +5,7 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
+import { smallValueBytesMax } from '../key-value/large-values.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { tenureOfSpace } from '../key-value/value-spaces.ts'
@@ -66,7 +67,10 @@ export async function openFunctions(
     refusesCall: (caller, called) =>
       sites.belongTogether(caller, called) ? undefined : 'it is not registered, or has another owner',
     countryOf: host.countryOfClient,
-    keysOf: space => (space === tenureOfSpace(space) ? ownKeysOf(space) : keysOf(values, space)),
+    keysOf: space =>
+      space === tenureOfSpace(space)
+        ? ownKeysOf(space)
+        : { ...keysOf(values, space), valueBytesMax: smallValueBytesMax },
     objectsOf,
     databasesOf,
     elsewhere: others.request,

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { valueBytesMax } from '../../base/api/values.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
-import { keyValueBinding, valueBytesMax } from './key-value-binding.ts'
+import { keyValueBinding } from './key-value-binding.ts'
 
 test('errors of a function are statuses, and no bugs of the edge', async t => {
   const keys = { get: async () => ({ value: utf8('no JSON') }), put: async () => {} } as unknown as KeyValues

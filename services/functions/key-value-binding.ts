@@ -1,7 +1,8 @@
 // `env.KV`: the HTTP protocol by which workerd asks for keys (src/workerd/api/kv.c++ of its source).
 
-import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { valueBytesMax } from '../../base/api/values.ts'
+import { fromUtf8, sizeText, utf8 } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
@@ -10,6 +11,7 @@ import { type Binding, type BindingRequest, type BindingResponse, textResponse }
 /** Returns a view of the keys that begin with `start`, without that prefix. */
 export function keysBelow(keys: KeyValues, start: string): KeyValues {
   return {
+    ...keys,
     get: (key, mayBeOld) => keys.get(start + key, mayBeOld),
     put: (key, value, options) => keys.put(start + key, value, options),
     delete: key => keys.delete(start + key),
@@ -22,7 +24,6 @@ export function keysBelow(keys: KeyValues, start: string): KeyValues {
 }
 
 const keyBytesMax = 512
-export const valueBytesMax = 1024 * 1024
 const metadataBytesMax = 1024
 /** A list returns at most `listMax` keys, and a bulk read takes at most `bulkMax`. */
 const listMax = 1000
@@ -44,11 +45,11 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       await keys.delete(key)
       return textResponse(200)
     } catch (error) {
-      // The runtime shows the status to the function as an exception, and nothing else.
+      // The runtime shows the status line to the function as an exception, and nothing else.
       if (error instanceof SyntaxError) return textResponse(400, 'a value is no JSON')
       if (!isFault(error)) throw error
       const status = error.code === 'bytes/too-large' ? 413 : error.code === 'store/full' ? 507 : 503
-      return textResponse(status, error.message)
+      return { ...textResponse(status, error.message), reason: error.message }
     }
   }
 }
@@ -58,7 +59,7 @@ async function get(keys: KeyValues, key: string, mayBeOld: boolean): Promise<Bin
   const found = await keys.get(key, mayBeOld)
   if (found === undefined) return textResponse(404)
   const fields = found.metadata === undefined ? [] : [[metadataField, found.metadata] as const]
-  return { status: 200, fields, body: found.value }
+  return { status: 200, fields: [...fields, ['Content-Length', `${found.value.length}`]], body: found.value }
 }
 
 async function put(
@@ -73,7 +74,13 @@ async function put(
     return textResponse(413, `the metadata of a key has at most ${metadataBytesMax} bytes`)
   const [at, inS] = [Number(query.get('expiration') ?? 0), Number(query.get('expiration_ttl') ?? 0)]
   const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
-  await keys.put(key, await collect(request.body, valueBytesMax), { metadata, expiresAt })
+  const bytesMax = keys.valueBytesMax ?? valueBytesMax
+  const value = await collect(request.body, bytesMax).catch(error => {
+    throw isFault(error, 'bytes/too-large')
+      ? new Fault(error.code, `a value has at most ${sizeText(bytesMax)}`)
+      : error
+  })
+  await keys.put(key, value, { metadata, expiresAt })
   return textResponse(200)
 }
 
@@ -102,10 +109,14 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
   } = question as Record<string, unknown> & { keys?: string[] }
   if (!Array.isArray(names) || names.length > bulkMax)
     return textResponse(400, `at most ${bulkMax} keys at once`)
+  let bytes = 0
   const found = await Promise.all(
     names.map(async name => {
       const one = await keys.get(`${name}`, cacheTtl !== undefined)
       if (one === undefined) return [name, null]
+      bytes += one.value.length
+      if (bytes > valueBytesMax)
+        throw new Fault('bytes/too-large', `a bulk read returns at most ${sizeText(valueBytesMax)}`)
       const text = Buffer.from(one.value).toString()
       const value = type === 'json' ? JSON.parse(text) : text
       const metadata = one.metadata === undefined ? null : JSON.parse(one.metadata)

@@ -18,6 +18,8 @@ export interface KeyOptions {
 
 /** Gives access to the keys of one site at all its edges. Faults: net/unreachable, store/full. */
 export interface KeyValues {
+  /** Limit of one value, if it is below the usual one. */
+  readonly valueBytesMax?: number
   /** With `mayBeOld`, the edge may answer with what it read up to a second ago. */
   get(key: string, mayBeOld?: boolean): Promise<KeyValue | undefined>
   put(key: string, value: Uint8Array, options: KeyOptions): Promise<void>

@@ -1,6 +1,8 @@
 // The values of replicated-values.ts, as one edge stores them.
 
+import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { labelOfSpace } from './value-spaces.ts'
 
 export interface StoredValue {
   /** It is undefined for a deleted key. The deletion is kept for a while, so that no old copy brings the key back. */
@@ -56,8 +58,12 @@ export function sizeOf({ value, metadata }: Pick<StoredValue, 'value' | 'metadat
   return (value?.length ?? 0) + (metadata?.length ?? 0)
 }
 
-export function siteIsFull(site: string, bytesMax: number): Fault {
-  return new Fault('store/full', `the values of ${site} would exceed ${bytesMax} bytes`, {
-    hint: 'Delete keys, or let them expire.',
-  })
+export function siteIsFull(space: string, bytesMax: number): Fault {
+  return new Fault(
+    'store/full',
+    `the values of ${labelOfSpace(space)} would exceed ${sizeText(bytesMax)} (functions.storeBytesMax)`,
+    {
+      hint: 'Delete keys, let them expire, or ask the operator to raise the limit.',
+    },
+  )
 }

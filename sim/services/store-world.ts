@@ -17,6 +17,7 @@ import {
   type Pointer,
 } from '../../services/key-value/leader/store-log.ts'
 import type { KeyRequest, KeyResult } from '../../services/key-value/leader/store-messages.ts'
+import { fixedAccount } from '../../services/key-value/store-accounts.ts'
 import { VirtualClock } from '../content/virtual.ts'
 import { Network } from '../network.ts'
 
@@ -164,7 +165,13 @@ export class StoreWorld {
     const self = `${number}`
     const date = (): number => 1e12 + this.clock.now() + edge.offsetMs
     const onBug = (error: unknown): void => void this.bugs.push(error)
-    const embedded = { memory: new FairShare(1e8), now: date, random: this.random.next, onBug, bytesMax: 1e8 }
+    const embedded = {
+      memory: new FairShare(1e8),
+      now: date,
+      random: this.random.next,
+      onBug,
+      account: fixedAccount(1e8),
+    }
     const peersWith = (is: (edge: StoreEdge, i: number) => boolean): string[] =>
       this.edges.flatMap((one, i) => (one.isAdmitted && one.isRegistered && is(one, i) ? `${i}` : []))
     const isReachable = (to: number): boolean =>

@@ -1,7 +1,7 @@
 // Operations on what a site stores and runs: secrets, values, its application and its services.
 
 import * as v from 'valibot'
-import { listedKeysMax, valueBytesMax } from '../../../base/api/values.ts'
+import { listedKeysMax } from '../../../base/api/values.ts'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { readApplication } from '../../../client/applications/read-application.ts'
 import { scaleApplication } from '../../../client/applications/scale-application.ts'
@@ -14,6 +14,9 @@ import { flag, operation, site, text, whole } from './operation.ts'
 const word = text(65_535)
 const number = whole(0, 1_000_000)
 const secret = { site, key: word, isPreview: flag, copies: v.optional(number) }
+
+/** Larger values are for `inxt kv put`. */
+const editedLengthMax = 2 * 1024 * 1024
 
 export const siteDataOperations = {
   'secret.list': operation({
@@ -47,7 +50,7 @@ export const siteDataOperations = {
     },
   }),
   'value.put': operation({
-    input: { site, key: word, value: text(2 * valueBytesMax) },
+    input: { site, key: word, value: text(editedLengthMax) },
     run: (input, { request }) => putValue({ ...input, ...request, value: utf8(input.value) }),
   }),
   'value.delete': operation({

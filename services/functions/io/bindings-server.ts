@@ -18,6 +18,8 @@ export interface BindingsServer {
   close(): void
 }
 
+const reasonLengthMax = 500
+
 /** Without a socket it listens on loopback. `onBug` receives errors that are no Faults. */
 export async function serveBindings(
   { socket, token }: { readonly socket: string | undefined; readonly token: string },
@@ -26,7 +28,9 @@ export async function serveBindings(
   tunnels?: Pick<TcpTunnels, 'accept'>,
 ): Promise<BindingsServer> {
   // Requests in the form for proxies have no Host.
-  const server: Server = http.createServer({ requireHostHeader: false }, (request, response) => {
+  // A timeout would close an idle connection just as the runtime reuses it, and fail that request.
+  const options = { requireHostHeader: false, keepAliveTimeout: 0, requestTimeout: 0 }
+  const server: Server = http.createServer(options, (request, response) => {
     void answer(request, response, bindings, token).catch(error => {
       if (!response.destroyed && !isDisconnect(error)) onBug(error)
       response.destroy()
@@ -76,8 +80,11 @@ async function answer(
   await send(response, outcome)
 }
 
-async function send(response: ServerResponse, { status, fields, body }: BindingResponse): Promise<void> {
-  response.writeHead(status, fields.flat())
+async function send(
+  response: ServerResponse,
+  { status, reason, fields, body }: BindingResponse,
+): Promise<void> {
+  response.writeHead(status, reason?.replace(/[^ -~]/g, ' ').slice(0, reasonLengthMax), fields.flat())
   if (body === undefined || body instanceof Uint8Array) response.end(body)
   else await pipeline(Readable.from(body, { objectMode: false }), response)
 }

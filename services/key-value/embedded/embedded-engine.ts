@@ -2,17 +2,19 @@
 
 import type { Duplex } from 'node:stream'
 import { onlyInternal } from '../internal-stores.ts'
+import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { writeReply } from '../redis-protocol.ts'
-import { type Change, type KeyRange, type StoredValue, siteIsFull, sizeOf } from '../value-store.ts'
+import type { StoreAccount } from '../store-accounts.ts'
+import { type Change, type KeyRange, type StoredValue, sizeOf } from '../value-store.ts'
 import type { CommandContext } from './redis-values.ts'
 import { type EmbeddedOptions, embeddedServer } from './serve-commands.ts'
 import { inParts, readRecords, recordOf, type Value } from './value-records.ts'
 
 export interface EmbeddedEngineOptions extends EmbeddedOptions {
   readonly space: string
-  readonly bytesMax: number
+  readonly account: StoreAccount
 }
 
 /** Expired keys that nobody reads are removed at most this often. */
@@ -28,6 +30,8 @@ export async function runRequest(
   switch (request.kind) {
     case 'get': {
       const found = await values.get(site, request.key)
+      const bytes = found?.value?.length ?? 0
+      if (bytes > readLimitOf(request)) return sizeOnly(request, bytes)
       return { found: found?.value && { value: found.value, metadata: found.metadata } }
     }
     case 'list': {
@@ -83,6 +87,7 @@ export class EmbeddedEngine implements Engine {
     this.#options = options
     this.#values = values
     for (const [key, value] of values) this.#bytes += bytesOf(key, value)
+    options.account.setUsed(this.#bytes)
     const inOneStep = this.#inOneStep.bind(this)
     this.connect = embeddedServer(options, { values: this, site: options.space, inOneStep })
   }
@@ -90,10 +95,6 @@ export class EmbeddedEngine implements Engine {
   /** Fault bytes/malformed. */
   static async open(options: EmbeddedEngineOptions, content: Iterable<Uint8Array>): Promise<EmbeddedEngine> {
     return new EmbeddedEngine(options, await readRecords(content))
-  }
-
-  get freeBytes(): number {
-    return this.#options.bytesMax - this.#bytes
   }
 
   run(request: KeyRequest): Promise<KeyResult> {
@@ -123,11 +124,11 @@ export class EmbeddedEngine implements Engine {
     if (wanted === undefined) return
     const { value, metadata, expiresAt } = wanted
     const stored = value && { value, metadata, expiresAt }
-    const { bytesMax, space } = this.#options
+    const { account } = this.#options
     const growth = (): number => bytesOf(key, stored) - bytesOf(key, this.#values.get(key))
-    const isTooMuch = (): boolean => growth() > 0 && this.#bytes + growth() > bytesMax
+    const isTooMuch = (): boolean => growth() > 0 && this.#bytes + growth() > account.allowedBytes()
     if (isTooMuch()) this.#sweep()
-    if (isTooMuch()) throw siteIsFull(space, bytesMax)
+    if (isTooMuch()) throw account.refuse()
     this.#set(key, stored)
   }
 
@@ -163,6 +164,7 @@ export class EmbeddedEngine implements Engine {
         for (const [key, value] of this.#undo) this.#set(key, value)
         throw error
       } finally {
+        if (this.#undo.size > 0) this.#options.account.setUsed(this.#bytes)
         this.#undo.clear()
       }
     })

@@ -65,7 +65,8 @@ export async function change<Result>(
   let result: Result | undefined
   await values.change(site, keyOf(key), current => {
     const [value, given] = next(current)
-    if ((value?.value?.length ?? 0) > valueBytesMax) throw tooLong()
+    // A function may have stored a larger value, whose expiry can still change.
+    if (value?.value !== current?.value && (value?.value?.length ?? 0) > valueBytesMax) throw tooLong()
     result = given
     return value
   })

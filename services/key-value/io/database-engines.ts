@@ -13,6 +13,7 @@ import { leaderChanged } from '../leader/append-entries.ts'
 import type { EngineOptions } from '../leader/engine.ts'
 import { isComplete, type StoreLogs } from '../leader/store-log.ts'
 import { LogMoved } from '../sql/log-view.ts'
+import type { StorageQuota } from '../storage-quota.ts'
 import { isDatabaseSpace, labelOfSpace } from '../value-spaces.ts'
 import { DatabaseEngine } from './database-engine.ts'
 import { startSqlite } from './sqlite-process.ts'
@@ -42,7 +43,7 @@ const historyFactor = 8
 export class DatabaseEngines {
   readonly #host: DatabaseHost
   readonly #logs: StoreLogs
-  readonly #freeBytesOf: (space: string, usedBytes: number) => number
+  readonly #quota: StorageQuota
   readonly #folder: string
   /** An engine holds the turn of its store for as long as it runs. */
   readonly #inTurn = createKeyedMutex()
@@ -52,14 +53,10 @@ export class DatabaseEngines {
   readonly #emptied: Promise<void>
   #isClosed = false
 
-  constructor(
-    host: DatabaseHost,
-    logs: StoreLogs,
-    freeBytesOf: (space: string, usedBytes: number) => number,
-  ) {
+  constructor(host: DatabaseHost, logs: StoreLogs, quota: StorageQuota) {
     this.#host = host
     this.#logs = logs
-    this.#freeBytesOf = freeBytesOf
+    this.#quota = quota
     this.#folder = join(host.folder, 'databases')
     // If this fails, the first update of each store reports it.
     this.#emptied = rm(this.#folder, { recursive: true, force: true }).catch(() => {})
@@ -71,6 +68,11 @@ export class DatabaseEngines {
       host.every(followMs, 'updating the files of databases', () => this.#follow())
     host.limits.watch(() => this.#uses())
     host.stack.defer(() => this.#close())
+  }
+
+  bytesOf(space: string): number | undefined {
+    const heads = this.#copies.get(space)?.catalog.heads
+    return heads && [...heads.values()].reduce((sum, { pageCount }) => sum + pageCount * pageBytes, 0)
   }
 
   /** Starts SQLite at once, so that an edge that cannot run it lets another lead. Faults: function/*, store/full. */
@@ -122,9 +124,9 @@ export class DatabaseEngines {
     return new DatabaseEngine({
       ...{ copies, leading, clock, date, bytesMax },
       start: () => memory.admit(processBytes, () => startSqlite(process)),
-      freeBytes: usedBytes => this.#freeBytesOf(space, usedBytes),
+      freeBytes: () => Math.max(0, this.#quota.sharedRoom(space)),
       onFull: limit =>
-        limits.refused(limit === 'database' ? { name: sizeLimit, site } : { name: 'functions.diskBytesMax' }),
+        limit === 'database' ? limits.refused({ name: sizeLimit, site }) : this.#quota.refuseShared(space),
       retention: () => ({
         bytesMax: Math.min(historyFactor * bytesMax, settings['functions.diskBytesMax'] / 4),
         onDropped({ length: count }) {

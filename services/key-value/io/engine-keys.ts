@@ -7,6 +7,7 @@ import { commandsOf, metadataDatabase, metadataPrefix, type Words } from '../emb
 import { encodeFields } from '../embedded/redis-hashes.ts'
 import { hashMetadata } from '../embedded/redis-values.ts'
 import { onlyInternal } from '../internal-stores.ts'
+import { readLimitOf, sizeOnly, smallValueBytesMax } from '../large-values.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 
 export interface EngineClient {
@@ -16,17 +17,21 @@ export interface EngineClient {
   close(): void
 }
 
+/** A list trusts the metadata of large values, because hashing them all would stall the engine. */
 const functions = `local function metadata(key, value)
   redis.call('SELECT', ${metadataDatabase})
   local stored = redis.pcall('GET', '${metadataPrefix}' .. key)
   redis.call('SELECT', 0)
   if type(stored) ~= 'string' then return false end
+  if not value and redis.call('STRLEN', key) > ${smallValueBytesMax} then return string.sub(stored, 41) end
   return string.sub(stored, 1, 40) == redis.sha1hex(value or redis.call('GET', key)) and string.sub(stored, 41)
 end
 `
 const getScript = `${functions}local kind = redis.call('TYPE', KEYS[1]).ok
 if kind == 'hash' then return {redis.call('HGETALL', KEYS[1])} end
 if kind ~= 'string' then return {} end
+local bytes = redis.call('STRLEN', KEYS[1])
+if bytes > tonumber(ARGV[1]) then return {bytes} end
 local value = redis.call('GET', KEYS[1])
 return {value, metadata(KEYS[1], value)}`
 /** Unlike a transaction, this script also runs while the store is full. */
@@ -45,8 +50,6 @@ for _, key in ipairs(keys) do
   end
 end
 return page`
-/** A reply must fit into a message between edges. */
-const valueBytesMax = 8 * 1024 * 1024
 /** Functions cannot read longer keys. */
 const keyBytesMax = 512
 
@@ -68,7 +71,11 @@ export async function connectEngine(where: string): Promise<EngineClient> {
   return {
     send: async <Reply>(words: Words) =>
       (await client
-        .sendCommand(words.map(word => (typeof word === 'string' ? word : Buffer.from(word))))
+        .sendCommand(
+          words.map(word =>
+            typeof word === 'string' ? word : Buffer.from(word.buffer, word.byteOffset, word.length),
+          ),
+        )
         .catch(fail)) as Reply,
     get isOpen() {
       return client.isReady
@@ -82,24 +89,32 @@ function fail(cause: Error): never {
   throw new Fault('net/unreachable', `the engine of the store fails: ${cause.message}`, { cause })
 }
 
-/** Faults: store/full, net/unreachable. */
-export async function runInEngine({ send }: EngineClient, request: KeyRequest): Promise<KeyResult> {
+/** `withPut` are further commands for the transaction of a put. Faults: store/full, net/unreachable. */
+export async function runInEngine(
+  { send }: EngineClient,
+  request: KeyRequest,
+  withPut: readonly Words[] = [],
+): Promise<KeyResult> {
   switch (request.kind) {
     case 'get': {
-      const [found, metadata] = await send<[Buffer[] | Buffer, Buffer?] | []>([
+      const [found, metadata] = await send<[Buffer[] | Buffer | number, Buffer?] | []>([
         'EVAL',
         getScript,
         '1',
         request.key,
+        `${readLimitOf(request)}`,
       ])
       if (found === undefined) return {}
+      if (typeof found === 'number') return sizeOnly(request, found)
       const value = Array.isArray(found) ? encodeFields(fieldsIn(found)) : found
-      if (value.length > valueBytesMax) throw new Fault('store/full', `the value has ${value.length} bytes`)
+      if (value.length > readLimitOf(request)) return sizeOnly(request, value.length)
       return { found: { value, metadata: Array.isArray(found) ? hashMetadata : metadata?.toString() } }
     }
     case 'put': {
       const { key, value, metadata, expiresAt } = request
-      await Promise.all([['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ['EXEC']].map(send))
+      await Promise.all(
+        [['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ...withPut, ['EXEC']].map(send),
+      )
       return {}
     }
     case 'sql':

@@ -5,7 +5,7 @@
 
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { access, constants, mkdir, realpath, writeFile } from 'node:fs/promises'
+import { access, constants, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
 import { basename, delimiter, dirname, isAbsolute, join } from 'node:path'
 import type { Writable } from 'node:stream'
 import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
@@ -21,7 +21,6 @@ export interface EngineSettings {
   /** Clients may authenticate again as this user. */
   readonly label: string
   readonly bytesMax: number
-  readonly evictionPolicy: string
 }
 
 export interface EngineProcess {
@@ -37,8 +36,6 @@ export interface EngineProcess {
  * the packages of the servers, start no service at the port of Redis.
  */
 const names = ['valkey-server', 'redis-server', 'valkey-check-rdb', 'redis-check-rdb']
-/** An empty engine counts about this much against its limit. */
-const ownBytes = 2 * 1024 * 1024
 const bufferBytes = 256 * 1024 * 1024
 const outputMax = 2000
 const siteRights = '~* &* +@all -@admin -migrate -script|debug -acl +acl|whoami +config|get +client|list'
@@ -62,9 +59,9 @@ export async function findEngine(wanted: string): Promise<EngineProgram | undefi
 
 /**
  * The engine starts as the replica of nobody, because a replica lets no key expire. An expiry before the edge follows
- * the changes would be missing in the log.
+ * the changes would be missing in the log. engine-limit.ts sets `maxmemory` when the values are loaded.
  */
-function configuration({ label, bytesMax, evictionPolicy }: EngineSettings, password: string): string {
+function configuration({ label, bytesMax }: EngineSettings, password: string): string {
   return `port 0
 unixsocket /data/socket
 dir /data
@@ -78,8 +75,7 @@ repl-backlog-size 16384
 repl-timeout 2000000
 repl-ping-replica-period 1000000
 client-output-buffer-limit replica ${bufferBytes + bytesMax} 0 0
-maxmemory ${bytesMax + ownBytes}
-maxmemory-policy ${evictionPolicy}
+maxmemory-policy noeviction
 maxmemory-clients ${bufferBytes}
 maxclients 4000
 proto-max-bulk-len 64mb
@@ -100,8 +96,9 @@ export async function startEngine(
   const password = randomBytes(24).toString('hex')
   await mkdir(data)
   await writeFile(join(data, 'appendonly.aof'), inLargeWrites(content))
-  // `maxmemory` does not count what scripts allocate.
-  const memoryKb = Math.ceil((4 * settings.bytesMax + 3 * bufferBytes) / 1024)
+  const { size } = await stat(join(data, 'appendonly.aof'))
+  // `maxmemory` does not count what scripts allocate. A store above a lowered limit must still load.
+  const memoryKb = Math.ceil((4 * Math.max(settings.bytesMax, size) + 3 * bufferBytes) / 1024)
   const limited = ['-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
   const devices = ['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device])
   const sandbox = [...isolation, '--seccomp', '3', ...devices, '--bind', data, '/data', ...words]

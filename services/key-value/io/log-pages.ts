@@ -1,6 +1,5 @@
 // The pages of a site's databases in the log of their store, for the time of one engine.
 
-import { pageBytes } from '../../../base/databases/limits.ts'
 import { appendChange, type Leading, leaderChanged } from '../leader/append-entries.ts'
 import { LogMoved, LogView, lastMark } from '../sql/log-view.ts'
 import { compacted, pagesAt, type Retention } from '../sql/page-history.ts'
@@ -21,7 +20,7 @@ export interface LogPagesOptions {
   readonly leading: Leading | undefined
   readonly date: () => number
   /** Returns by how much databases of this total size may grow. */
-  freeBytes(usedBytes: number): number
+  freeBytes(): number
   retention(): Omit<Retention, 'droppedUpTo'>
 }
 
@@ -53,8 +52,7 @@ export class LogPages implements PageStore {
   }
 
   freeBytes(): number {
-    const pages = [...this.#copies.catalog.heads.values()].reduce((sum, { pageCount }) => sum + pageCount, 0)
-    return this.#options.freeBytes(pages * pageBytes)
+    return this.#options.freeBytes()
   }
 
   async write(_database: string, _before: Head, batches: RecordBatches): Promise<void> {

@@ -1,82 +1,122 @@
 // The engines of an edge: the embedded one, and Valkey or Redis if it can run in a sandbox (`redis.engine`).
 
 import { Fault } from '../../../base/fault.ts'
-import { FairShare } from '../../../base/limits/fair-share.ts'
 import type { Host } from '../../host.ts'
 import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
 import type { EmbeddedOptions } from '../embedded/serve-commands.ts'
+import { createEngineSlots } from '../engine-slots.ts'
 import type { Engine, EngineOptions, Engines } from '../leader/engine.ts'
 import { embeddedFormat } from '../leader/store-log.ts'
+import type { QuotaHost } from '../storage-quota.ts'
+import { fixedAccount, type StoreAccount, type StoreAccounts } from '../store-accounts.ts'
 import { isDatabaseSpace, labelOfSpace } from '../value-spaces.ts'
 import type { DatabaseEngines } from './database-engines.ts'
 import { type EngineProgram, findEngine } from './engine-process.ts'
+import { WatchedEngine } from './watched-engine.ts'
 
-export type EngineHost = Pick<Host, 'settings' | 'log'> & { readonly sites: Pick<Host['sites'], 'ownerOf'> }
+export type EngineHost = QuotaHost & Pick<Host, 'log' | 'memory'>
 
-/** `bytesMaxOf` returns how much a site may store. The engine is first tried when a store needs it. */
+/** Smaller stores load into the reserve of memory, so that a site whose functions run also gets its values. */
+const admittedBytesMin = 4 * 1024 * 1024
+
+/** The installed engine is first tried when a store needs it. */
 export function openEngines(
-  { settings, log, sites }: EngineHost,
+  host: EngineHost,
   embedded: EmbeddedOptions,
-  bytesMaxOf: (space: string) => number,
+  accounts: StoreAccounts,
   databases: DatabaseEngines,
 ): Engines {
-  const processes = new FairShare(settings['redis.processesMax'])
-  const start = async (program: EngineProgram, { space, ...options }: EngineOptions) => {
-    // Only an edge with an engine needs the client library.
-    const { RedisEngine } = await import('./redis-engine.ts')
-    const own = { label: labelOfSpace(space), bytesMax: bytesMaxOf(space) }
-    return RedisEngine.open(program, { ...own, evictionPolicy: settings['redis.evictionPolicy'] }, options)
-  }
-  const find = async (): Promise<{ program: EngineProgram; format: number } | undefined> => {
-    const wanted = settings['redis.engine']
-    if (wanted === 'off') return undefined
-    try {
-      const program = await findEngine(wanted)
-      if (program === undefined)
-        throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is no program`)
-      const trial = await start(program, { space: 'trial', content: [], onChange() {}, onEnd() {} })
-      trial.close()
-      log.info({ program: program.path }, 'the stores of sites can use an engine')
-      return { program, format: trial.format }
-    } catch (error) {
-      const what = (error as Error).message
-      log.warn(
-        { what, setting: 'redis.engine' },
-        'without Valkey or Redis, stores have no transactions or scripts',
-      )
-      return undefined
-    }
-  }
-  const sqlProcesses = new FairShare(settings['redis.processesMax'])
+  const { settings, memory, clock } = host
+  const [takeRedisSlot, takeSqlSlot] = [createEngineSlots(host), createEngineSlots(host)]
+  let found: ReturnType<typeof findWorking> | undefined
+  const installed = () => (found ??= findWorking(host))
+  const running = new Map<WatchedEngine, EngineOptions['onEnd']>()
+  memory.addIdle(() => {
+    const [engine] = [...running.keys()].filter(({ isIdle }) => isIdle).sort((a, b) => a.usedAt - b.usedAt)
+    return (
+      engine && {
+        usedAt: engine.usedAt,
+        end: () => running.get(engine)?.('it was idle, and memory is short'),
+      }
+    )
+  })
   const openSql = async (options: EngineOptions): Promise<Engine> => {
-    const owner = sites.ownerOf(labelOfSpace(options.space)) ?? options.space
     if (settings['functions.run'] === 'off') throw new Fault('net/limited', 'this edge runs no functions')
-    if (!sqlProcesses.acquire(owner))
-      throw new Fault('net/limited', 'this edge has reached redis.processesMax')
-    const onClose = (): void => sqlProcesses.release(owner)
+    const release = takeSqlSlot(options.space)
     const opening = databases.open(options)
-    opening.then(engine => engine.closed).then(onClose, onClose)
+    opening.then(engine => engine.closed).then(release, release)
     return opening
   }
-  let found: ReturnType<typeof find> | undefined
+  const load = async (format: number, options: EngineOptions, account: StoreAccount): Promise<Engine> => {
+    const { space, content } = options
+    if (format === embeddedFormat) return EmbeddedEngine.open({ ...embedded, space, account }, content)
+    const { program } = (await installed())!
+    const release = takeRedisSlot(space)
+    const onEnd = (why: string): void => {
+      release()
+      options.onEnd(why)
+    }
+    return startRedis(host, program, account, { ...options, onEnd })
+  }
   return {
-    format: async () => (await (found ??= find()))?.format ?? embeddedFormat,
+    format: async () => (await installed())?.format ?? embeddedFormat,
     async open(format, options) {
-      const { space, content, onEnd } = options
-      if (isDatabaseSpace(space)) return openSql(options)
-      if (format === embeddedFormat)
-        return EmbeddedEngine.open({ ...embedded, space, bytesMax: bytesMaxOf(space) }, content)
-      const { program } = (await (found ??= find()))!
-      const owner = sites.ownerOf(labelOfSpace(space)) ?? space
-      if (!processes.acquire(owner))
-        throw new Fault('net/limited', 'this edge has reached redis.processesMax')
-      return start(program, {
-        ...options,
-        onEnd(why) {
-          processes.release(owner)
-          onEnd(why)
-        },
+      if (isDatabaseSpace(options.space)) return openSql(options)
+      const account = accounts.open(options.space)
+      const bytes = Math.min(accounts.logBytes(options.space), account.bytesMax)
+      const start = (): Promise<Engine> => load(format, options, account)
+      const loaded = await (bytes < admittedBytesMin && !memory.isCritical
+        ? start()
+        : memory.admit(bytes, start))
+      const engine: WatchedEngine = new WatchedEngine(loaded, {
+        account,
+        now: clock.now,
+        onClose: () => running.delete(engine),
       })
+      running.set(engine, options.onEnd)
+      return engine
     },
+  }
+}
+
+async function startRedis(
+  { settings }: EngineHost,
+  program: EngineProgram,
+  account: StoreAccount,
+  { space, ...options }: EngineOptions,
+) {
+  // Only an edge with an engine needs the client library.
+  const { RedisEngine } = await import('./redis-engine.ts')
+  const own = { label: labelOfSpace(space), account, evictionPolicy: settings['redis.evictionPolicy'] }
+  return RedisEngine.open(program, own, options)
+}
+
+async function findWorking(
+  host: EngineHost,
+): Promise<{ program: EngineProgram; format: number } | undefined> {
+  const { settings, log } = host
+  const wanted = settings['redis.engine']
+  if (wanted === 'off') return undefined
+  try {
+    const program = await findEngine(wanted)
+    if (program === undefined)
+      throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is no program`)
+    const account = fixedAccount(settings['functions.storeBytesMax'])
+    const trial = await startRedis(host, program, account, {
+      space: 'trial',
+      content: [],
+      onChange() {},
+      onEnd() {},
+    })
+    trial.close()
+    log.info({ program: program.path }, 'the stores of sites can use an engine')
+    return { program, format: trial.format }
+  } catch (error) {
+    const what = (error as Error).message
+    log.warn(
+      { what, setting: 'redis.engine' },
+      'without Valkey or Redis, stores have no transactions or scripts',
+    )
+    return undefined
   }
 }

@@ -14,6 +14,7 @@ import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
+import { withLargeValues } from '../large-values.ts'
 import { regainStores } from '../leader/regain-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
@@ -23,7 +24,7 @@ import type { Reply } from '../redis-protocol.ts'
 import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
-import { createOwnerShares } from '../storage-quota.ts'
+import { StoreAccounts } from '../store-accounts.ts'
 import { internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
 import { DatabaseEngines } from './database-engines.ts'
 import { openEngines } from './open-engines.ts'
@@ -47,16 +48,13 @@ const reviewMs = 5000
 
 /** Faults: config/unreadable, config/invalid. */
 export async function openStores(host: Host, logs: StoreLogs, values: ReplicatedValues): Promise<Stores> {
-  const { settings, peers, sites, clock, date, log, stack } = host
+  const { settings, peers, clock, date, log, stack } = host
   const onBug = (err: unknown): void =>
     log.error({ err }, 'a command of a Redis client failed because of a bug')
   const embedded = { memory: new FairShare(commandMemoryBytes), now: date, random: Math.random, onBug }
-  const shareOf = createOwnerShares({
-    bytesMax: settings['functions.diskBytesMax'],
-    ownerOf: sites.ownerOf,
-    sites: () => logs.spaces().filter(space => logs.of(space).state !== undefined),
-    now: clock.now,
-  })
+  const accounts = new StoreAccounts(host, logs)
+  const databases = new DatabaseEngines(host, logs, accounts.quota)
+  accounts.databaseBytesOf = space => databases.bytesOf(space)
   const registered = memoize(peers.registered, edges => new Map(edges.map(edge => [edge.peer, edge])))
   const seen = new Set<string>()
   const context: StoreContext = {
@@ -69,12 +67,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     readEarlierKeys: space => inParts(recordsOf(values, space)),
     random: { next: Math.random },
     soon: setImmediate,
-    engines: openEngines(
-      host,
-      embedded,
-      space => Math.min(settings['functions.storeBytesMax'], shareOf(space)),
-      new DatabaseEngines(host, logs, (space, usedBytes) => shareOf(space) - usedBytes),
-    ),
+    engines: openEngines(host, embedded, accounts, databases),
     edgesOf: createSiteEdges(host),
     isRegistered: peer => registered().has(peer),
     isUnseen: peer => !logs.isNew && !seen.has(peer),
@@ -105,7 +98,10 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   return {
     routes: recoveryRoute(host, stores),
     keysOf: createSiteKeys(
-      (space, request) => servers.get(labelOfSpace(space))?.run(request) ?? stores.run(space, request),
+      withLargeValues(
+        (space, request) => servers.get(labelOfSpace(space))?.run(request) ?? stores.run(space, request),
+        host.memory,
+      ),
       clock.now,
     ),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),

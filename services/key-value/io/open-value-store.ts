@@ -1,16 +1,14 @@
 // The two files in which this edge stores the values of sites.
 
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../../host.ts'
 import type { StoreLogs } from '../leader/store-log.ts'
-import { createOwnerShares } from '../storage-quota.ts'
+import { logBytesPerValueByte } from '../store-accounts.ts'
 import type { ValueStore } from '../value-store.ts'
 import { importRedisFolder } from './import-redis-folder.ts'
 import { openSalvagedValues } from './salvage-values.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
-
-/** A log holds a snapshot, as much in changes, and the next snapshot. */
-const logBytesPerValueByte = 3
 
 /** Faults: config/unreadable, state/locked. */
 export async function openValueFiles(
@@ -22,14 +20,21 @@ export async function openValueFiles(
     path: join(folder, 'values.sqlite'),
     bytesMax,
     siteBytesMax: settings['functions.storeBytesMax'],
-    shareOf: createOwnerShares({ ownerOf: host.sites.ownerOf, bytesMax, now, sites: () => store.sites() }),
+    host,
     now,
     damage,
   })
   stack.defer(() => store.close())
   await importRedisFolder(host, store)
   const path = join(folder, 'stores.sqlite')
-  const logs = await openSqliteLogs({ path, bytesMax: logBytesPerValueByte * bytesMax, damage })
+  // Reads and deletions need an election and a snapshot, also in a file above a limit that was lowered.
+  const fileBytesMin =
+    (statSync(path, { throwIfNoEntry: false })?.size ?? 0) + settings['functions.storeBytesMax']
+  const logs = await openSqliteLogs({
+    path,
+    bytesMax: Math.max(fileBytesMin, logBytesPerValueByte * bytesMax),
+    damage,
+  })
   stack.defer(() => logs.close())
   return { store, logs }
 }

@@ -8,16 +8,24 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
-import { connectEngine, type EngineClient, runInEngine } from './engine-keys.ts'
+import type { StoreAccount } from '../store-accounts.ts'
+import { connectEngine, type EngineClient } from './engine-keys.ts'
+import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
-import { type EngineProcess, type EngineProgram, type EngineSettings, startEngine } from './engine-process.ts'
+import { type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
 import { ReplicationStream } from './replication-stream.ts'
+
+export interface RedisSettings {
+  readonly label: string
+  readonly account: StoreAccount
+  readonly evictionPolicy: string
+}
 
 interface Parts {
   readonly socket: string
   readonly process: EngineProcess
   readonly offsets: EngineOffsets
-  readonly keys: EngineClient
+  readonly control: EngineClient
   readonly stream: ReplicationStream
   /** It is the version of the RDB files that the engine writes. */
   readonly format: number
@@ -29,15 +37,17 @@ const readBuffer = Buffer.allocUnsafe(64 * 1024)
 
 export class RedisEngine implements Engine {
   readonly #parts: Parts
+  readonly #limit: EngineLimit
 
-  private constructor(parts: Parts) {
+  private constructor(parts: Parts, limit: EngineLimit) {
     this.#parts = parts
+    this.#limit = limit
   }
 
   /** `onEnd` is called in any case, when the process and its folder are gone. Fault net/unreachable. */
   static async open(
     program: EngineProgram,
-    settings: EngineSettings,
+    { label, account, evictionPolicy }: RedisSettings,
     { content, onChange, onEnd }: Omit<EngineOptions, 'space'>,
   ): Promise<RedisEngine> {
     let folder: string | undefined
@@ -49,10 +59,18 @@ export class RedisEngine implements Engine {
     try {
       // The path of a socket has at most 107 bytes, which the data folder may exceed.
       folder = await mkdtemp(join(tmpdir(), 'inxt-store-'))
-      process = await startEngine(program, settings, join(folder, 'data'), content)
+      process = await startEngine(
+        program,
+        { label, bytesMax: account.bytesMax },
+        join(folder, 'data'),
+        content,
+      )
       void process.ended.then(end)
       const timer = setTimeout(process.kill, startMsMax)
-      return new RedisEngine(await takeOver(process, folder, onChange).finally(() => clearTimeout(timer)))
+      const parts = await takeOver(process, folder, onChange).finally(() => clearTimeout(timer))
+      const limit = new EngineLimit(parts.control, account, evictionPolicy)
+      await limit.start()
+      return new RedisEngine(parts, limit)
     } catch (cause) {
       process?.kill()
       const why = `${(cause as Error).message} (${await (process?.ended ?? end('').then(() => 'no process'))})`
@@ -66,6 +84,7 @@ export class RedisEngine implements Engine {
 
   /** One buffer for all reads saves the allocation of 64 kB for each reply. */
   connect(): Socket {
+    this.#limit.onRedisClient()
     const callback = (length: number): boolean => {
       socket.emit('data', Buffer.from(readBuffer.subarray(0, length)))
       return true
@@ -75,12 +94,14 @@ export class RedisEngine implements Engine {
   }
 
   run(request: KeyRequest): Promise<KeyResult> {
-    return runInEngine(this.#parts.keys, request)
+    return this.#limit.run(request)
   }
 
   /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
-    return this.#parts.stream.upTo(await this.#parts.offsets.next())
+    const changes = await this.#parts.stream.upTo(await this.#parts.offsets.next())
+    await this.#limit.afterChanges(changes.length)
+    return changes
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
@@ -131,9 +152,9 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true })
   const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
   if (!(format > 0)) throw new Error('its snapshot has an unknown format')
-  control.close()
+  await control.send(['CLIENT', 'NO-EVICT', 'on'])
   const offsets = new EngineOffsets(socket, process.password)
-  return { socket, process, offsets, stream, format, keys: await connectEngine(socket) }
+  return { socket, process, offsets, stream, format, control }
 }
 
 function isPassing(error: NodeJS.ErrnoException): boolean {

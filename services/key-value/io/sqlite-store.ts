@@ -5,8 +5,9 @@
 import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
-import { type DatabaseOptions, isEnvironmental, isFull } from '../../../base/io/database.ts'
+import { type DatabaseOptions, isDamage, isEnvironmental, isFull } from '../../../base/io/database.ts'
 import { isDiskFull } from '../../../content/io/disk-space.ts'
+import { type QuotaHost, StorageQuota } from '../storage-quota.ts'
 import { isCachedSpace } from '../value-spaces.ts'
 import {
   type KeyRange,
@@ -22,8 +23,8 @@ import { checksumOf, checkValueRow, insertValue, openValueTable, type Row } from
 /** With the path ':memory:' nothing is kept. */
 export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'bytesMax' | 'onBroken'> {
   readonly siteBytesMax: number
-  /** Returns a lower limit for some sites. */
-  readonly shareOf?: (site: string) => number
+  /** Edge whose shared limits apply too. */
+  readonly host?: QuotaHost
   readonly now: () => number
 }
 
@@ -71,21 +72,42 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   const transaction = new GroupCommit(database)
   const disk = new GroupFlush(database, options.path)
   const space = measureSpace(database)
+  // Requests find damage and start its salvage, which closes this connection. A count must not fail other sites.
+  const ifReadable = <T>(read: () => T): T | undefined => {
+    try {
+      return database.isOpen ? read() : undefined
+    } catch (error) {
+      if (isDamage(error) || isEnvironmental(error)) return undefined
+      throw error
+    }
+  }
+  const quota =
+    options.host &&
+    new StorageQuota(options.host, {
+      spaces: () => ifReadable(file.sites) ?? [],
+      bytesOf: site => ifReadable(() => space.of(site)) ?? 0,
+    })
   /** `before` is the size of the value that it replaces. Returns when it is in the file. */
   const put = (site: string, name: Uint8Array, stored: StoredValue, before: number): Promise<void> => {
     const { value, metadata, expiresAt, version } = stored
     const bytes = name.length + (value?.length ?? 0) + Buffer.byteLength(metadata ?? '')
-    const bytesMax = Math.min(options.siteBytesMax, options.shareOf?.(site) ?? options.siteBytesMax)
-    const isTooMuch = (): boolean => space.of(site) + bytes - before > bytesMax
+    const isSiteFull = (): boolean => space.of(site) + bytes - before > options.siteBytesMax
+    const isTooMuch = (): boolean =>
+      bytes > before && (isSiteFull() || bytes - before > (quota?.sharedRoom(site) ?? Infinity))
     if (value !== undefined && isTooMuch()) {
       space.removeExpired(now())
       before = space.ofKey(site, name).bytes
-      if (isTooMuch()) throw siteIsFull(site, bytesMax)
+      if (isTooMuch())
+        throw (
+          (isSiteFull() ? quota?.refuseOwn(site) : quota?.refuseShared(site)) ??
+          siteIsFull(site, options.siteBytesMax)
+        )
     }
     const row = [site, name, value ?? null, metadata ?? null, expiresAt ?? null, version]
     try {
       const { result, committed } = transaction.run(() => write.run(...row, checksumOf(row), now()))
       if (result.changes > 0) space.add(site, bytes - before)
+      quota?.count(site)
       return committed.then(() => (isCachedSpace(site) ? undefined : disk.flush()), failedWrite)
     } catch (cause) {
       return failedWrite(cause)

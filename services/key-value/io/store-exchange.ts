@@ -1,12 +1,15 @@
 // Carries the messages and requests about stores over the channel between edges.
 
 import type { Duplex } from 'node:stream'
+import { valueBytesMax } from '../../../base/api/values.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { sqlAnswerMs } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
-import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
+import { EarlierEdgeFault, UnknownServiceFault } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
+import { isLargeRequest } from '../large-values.ts'
 import type { LocalStores } from '../leader/local-stores.ts'
 import type { StoreContext } from '../leader/store-context.ts'
 import {
@@ -14,6 +17,7 @@ import {
   encode,
   memberMessage,
   type StoreReply,
+  type StoreRequest,
   storeReply,
   storeRequest,
 } from '../leader/store-messages.ts'
@@ -27,6 +31,8 @@ export type ExchangeHost = Pick<Host, 'clock' | 'log'> & {
 export type Exchange = Pick<StoreContext, 'send' | 'ask' | 'isReachable'>
 
 const answerMs = 5000
+/** Enough for the largest value at 10 Mbit/s, to the leader and on to a follower. */
+const largeAnswerMs = 60_000
 const requestBytesMax = 16 * 1024 * 1024
 const messageBytesMax = 1024 * 1024
 /** Messages to an edge are dropped while this much waits for it. */
@@ -38,10 +44,10 @@ const earlierEdgeMs = 600_000
 export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {
   const { peers, clock, log } = host
   const onBug = (err: unknown): void => log.error({ err }, 'a message about a store failed because of a bug')
-  const open = (name: string, timeoutMs: number): PeerRequests =>
+  const open = (name: string, timeoutMs: number, bytesMax = requestBytesMax): PeerRequests =>
     new PeerRequests(peers.channel, {
       name,
-      bytesMax: requestBytesMax,
+      bytesMax,
       timeoutMs,
       onBug,
       async answer(bytes, from) {
@@ -50,6 +56,17 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
       },
     })
   const [requests, queries] = [open('stores', answerMs), open('databases', sqlAnswerMs)]
+  // Large values have a stream of their own, where they delay no other request.
+  const large = open('large-values', largeAnswerMs, valueBytesMax + messageBytesMax)
+  const inTurn = createKeyedMutex()
+  const carry = (peer: string, space: string, request: StoreRequest): Promise<Uint8Array> => {
+    const over = async (way: PeerRequests) => way.ask(peer, encode({ ...aboutOf(host, space), request }))
+    if (!isLargeRequest(request)) return over(request.kind === 'sql' ? queries : requests)
+    return inTurn(peer, () => over(large)).catch(error => {
+      if (!(error instanceof UnknownServiceFault)) throw error
+      throw new Fault('store/full', 'the leader of the store takes values of up to 1 MiB: upgrade all edges')
+    })
+  }
   const send = openMessages(host, (bytes, from) => {
     try {
       const { id, message, ...about } = decode(memberMessage, bytes)
@@ -66,13 +83,7 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
     },
     async ask(peer, space, request): Promise<StoreReply> {
       try {
-        const reply = decode(
-          storeReply,
-          await (request.kind === 'sql' ? queries : requests).ask(
-            peer,
-            encode({ ...aboutOf(host, space), request }),
-          ),
-        )
+        const reply = decode(storeReply, await carry(peer, space, request))
         earlierUntil.delete(peer)
         return reply
       } catch (cause) {

@@ -6,6 +6,7 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { realClock } from '../../../base/io/clock.ts'
+import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { noLimitReports } from '../../../base/limits/limit-monitor.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -27,6 +28,8 @@ export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
   /** Whether this edge won the last election. */
   leads(site: string): boolean
   readonly logs: StoreLogs
+  /** Changes apply to the next engine that starts. */
+  readonly settings: Settings
   readonly folder: string
   /** Runs each periodic task once. */
   runTasks(): Promise<unknown>
@@ -39,6 +42,8 @@ export interface TestStoreOptions
   /** A further edge has no channel, like one of release 0.2.0. */
   readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
+  readonly limits?: Host['limits']
+  readonly isPrivateNetwork?: boolean
   readonly date?: () => number
 }
 
@@ -71,7 +76,9 @@ export async function openTestStores(
       const tasks: (() => Promise<void>)[] = []
       const host = {
         folder,
-        limits: noLimitReports,
+        damage: DamagedFiles.ofCaches(silentLog),
+        limits: options.limits ?? noLimitReports,
+        isPrivateNetwork: options.isPrivateNetwork ?? false,
         memory: new ProcessMemory(realClock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
         settings: { ...settingsFrom([]), ...options.settings },
         log: Object.assign(Object.create(silentLog), { error: onBug }),
@@ -108,6 +115,7 @@ export async function openTestStores(
         earlier,
         logs,
         leads,
+        settings: host.settings,
         folder,
         runTasks: () => Promise.all(tasks.map(task => task())),
         stop: () => close().then(() => own.disposeAsync()),

@@ -35,7 +35,7 @@ async function failureOf(program: EngineProgram): Promise<string | undefined> {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-store-'))
   try {
     const data = join(folder, 'data')
-    const settings = { label: 'trial', bytesMax: 1024 * 1024, evictionPolicy: 'noeviction' }
+    const settings = { label: 'trial', bytesMax: 1024 * 1024 }
     const { ended, kill } = await startEngine(program, settings, data, [])
     const timer = setTimeout(kill, trialMs)
     let failure: string | undefined

@@ -7,6 +7,8 @@ import type { KeyRequest, KeyResult } from './store-messages.ts'
 
 /** An engine knows nothing of other edges. Its replies must wait until its changes are committed. */
 export interface Engine {
+  /** Whether so much was deleted that a snapshot would free space on the disk. */
+  readonly hasShrunk?: boolean
   /** Opens a connection that speaks the Redis protocol, and needs no password. */
   connect(): Duplex
   /** Faults: store/full, net/unreachable. */

@@ -166,7 +166,7 @@ export class RunningEngine {
 
   /** Starts a snapshot if that shortens the log of an unused store. Returns whether it did. */
   compact(): boolean {
-    if (!this.#isLogLonger(idleChangesBytesMax)) return false
+    if (!this.#engine.hasShrunk && !this.#isLogLonger(idleChangesBytesMax)) return false
     this.#snapshot = 'due'
     this.afterCommit(() => {})
     return true

@@ -5,6 +5,7 @@ import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
+import { isLargeRequest } from '../large-values.ts'
 import { describeSpace } from '../value-spaces.ts'
 import { LocalStores } from './local-stores.ts'
 import { isWritten } from './replica.ts'
@@ -97,7 +98,8 @@ export class SiteStores {
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
       try {
         const asking = ask(leader.peer, space, request)
-        if (request.kind === 'sql' && leader.peer !== self) await this.#whileLeading(space, leader, asking)
+        if ((request.kind === 'sql' || isLargeRequest(request)) && leader.peer !== self)
+          await this.#whileLeading(space, leader, asking)
         return (await asking).result
       } catch (error) {
         if (!isFault(error) || error.code === 'store/full') throw error

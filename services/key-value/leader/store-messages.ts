@@ -63,7 +63,7 @@ export type KeyChanges = Infer<typeof keyChanges>
 const keyRequests = [
   sqlRequestSchema,
   keyChanges,
-  v.object({ kind: v.literal('get'), key: text }),
+  v.object({ kind: v.literal('get'), key: text, bytesMax: v.optional(wholeNumber) }),
   v.object({ kind: v.literal('put'), key: text, value: bytes, ...options }),
   v.object({ kind: v.literal('delete'), key: text }),
   v.object({
@@ -79,6 +79,8 @@ export type KeyRequest = Infer<(typeof keyRequests)[number]>
 const keyResult = v.object({
   found: v.optional(v.object({ value: bytes, ...options })),
   keys: v.optional(v.array(v.object({ ...keyAndValue, ...options }))),
+  /** Size of a value above the `bytesMax` of its read, in place of `found`. */
+  largeBytes: v.optional(wholeNumber),
   next: v.optional(text),
   isChanged: v.optional(v.boolean()),
   sql: v.optional(sqlResultSchema),

@@ -1,0 +1,44 @@
+// Moves large values a few at a time. A read first learns the size of such a value, and then waits for its turn, so
+// that many concurrent reads cannot fill the memory of an edge or the buffers of an engine.
+
+import { valueBytesMax } from '../../base/api/values.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Host } from '../host.ts'
+import type { KeyRequest, KeyResult, StoreRequest } from './leader/store-messages.ts'
+
+type Run = (space: string, request: KeyRequest) => Promise<KeyResult>
+
+export const smallValueBytesMax = 1024 * 1024
+/** Edges up to release 0.4.0 name no limit in a read, and accept this much. */
+const earlierReadBytesMax = 8 * 1024 * 1024
+/** Copies of a value on its way: the message, the engine's reply, and the log. */
+const copies = 3
+
+export const isLargeRequest = (request: StoreRequest): boolean =>
+  (request.kind === 'put' && request.value.length > smallValueBytesMax) ||
+  (request.kind === 'get' && (request.bytesMax ?? 0) > smallValueBytesMax)
+
+export const readLimitOf = ({ bytesMax }: KeyRequest & { kind: 'get' }): number =>
+  Math.min(valueBytesMax, bytesMax ?? earlierReadBytesMax)
+
+/** Answers a read whose value exceeds `readLimitOf`. Fault store/full, which no release takes for a missing key. */
+export function sizeOnly(request: KeyRequest & { kind: 'get' }, bytes: number): KeyResult {
+  if (request.bytesMax !== undefined && bytes <= valueBytesMax) return { largeBytes: bytes }
+  const bytesMax = request.bytesMax === undefined ? earlierReadBytesMax : valueBytesMax
+  throw new Fault('store/full', `the value has ${bytes} bytes, and this edge reads at most ${bytesMax}`)
+}
+
+/** Adds Fault function/limited while memory is short. */
+export function withLargeValues(run: Run, memory: Pick<Host['memory'], 'admit'>): Run {
+  const inOrder = createKeyedMutex()
+  const inTurn = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> =>
+    inOrder(space, () => memory.admit(copies * bytes, () => run(space, request)))
+  return async (space, request) => {
+    if (request.kind === 'put' && isLargeRequest(request)) return inTurn(space, request, request.value.length)
+    if (request.kind !== 'get') return run(space, request)
+    const result = await run(space, { ...request, bytesMax: smallValueBytesMax })
+    if (result.largeBytes === undefined) return result
+    return inTurn(space, { ...request, bytesMax: valueBytesMax }, Math.min(valueBytesMax, result.largeBytes))
+  }
+}

@@ -1,0 +1,142 @@
+// A limit refuses writes and keeps confirmed values, in the embedded store and on a real Redis.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { describe, test } from 'node:test'
+import { Redis } from 'ioredis'
+import { valueBytesMax } from '../../base/api/values.ts'
+import { isFault } from '../../base/fault.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
+import { mib } from '../../config/setting-definition.ts'
+import { openTestStores, type TestStore } from '../../services/key-value/io/testing-stores.ts'
+import type { KeyValues } from '../../services/key-value/site-keys.ts'
+import { toolsMissing } from '../tools.ts'
+
+const redis = process.env['INXT_TEST_ENGINE'] ?? 'auto'
+const noRedis = toolsMissing('redis-check-rdb', 'bwrap')
+const expiring = { metadata: '{"kept":true}', expiresAt: Date.now() + 86_400_000 }
+const value = randomBytes(100_000)
+
+/** Writes until the store refuses. Returns the number of confirmed values. */
+async function fill(keys: KeyValues, prefix: string, countMax = 500): Promise<number> {
+  for (let count = 0; count < countMax; count++)
+    try {
+      await keys.put(`kept ${prefix}${count}`, value, expiring)
+    } catch (error) {
+      if (isFault(error, 'store/full')) return count
+      throw error
+    }
+  return countMax
+}
+
+async function countKept(keys: KeyValues): Promise<number> {
+  const listed = await keys.list({ prefix: 'kept ', after: '', countMax: 1000 })
+  return listed.keys.filter(({ metadata }) => metadata === expiring.metadata).length
+}
+
+function clientOf(stack: AsyncDisposableStack, { port }: TestStore): Redis {
+  const client = new Redis({ port, username: 'shop', password: 'any' }).on('error', () => {})
+  stack.defer(() => client.disconnect())
+  return client
+}
+
+async function cache(client: Redis, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await client.set(`cached ${i}`, value, 'EX', 1000)
+}
+
+/** Stops the leader of `shop`. Returns another edge when the store answers there. */
+async function failOver(edges: readonly TestStore[], storeBytesMax: number): Promise<TestStore> {
+  const survivor = edges.find(edge => !edge.leads('shop'))!
+  const leader = edges.find(edge => edge.leads('shop'))!
+  for (const { settings } of edges) Object.assign(settings, { 'functions.storeBytesMax': storeBytesMax })
+  await leader.stop()
+  await eventually('another edge leads', () =>
+    survivor
+      .keysOf('shop')
+      .get('none')
+      .then(
+        () => true,
+        () => false,
+      ),
+  )
+  return survivor
+}
+
+for (const [title, engine, skip] of [
+  ['the embedded store', 'off', false],
+  ['Redis', redis, noRedis],
+] as const)
+  describe(`limits of ${title}`, { skip }, () => {
+    test('a full store refuses and says so, and takes writes again after a deletion', async () => {
+      await using stack = new AsyncDisposableStack()
+      const limits = new LimitMonitor(() => 0)
+      const settings = { 'redis.engine': engine, 'functions.storeBytesMax': 4 * mib }
+      const keys = (await openTestStores(stack, { settings, limits }))[0]!.keysOf('shop')
+      const count = await fill(keys, 'a')
+      assert.ok(count >= 30 && count <= 41, `${count}`)
+      await keys.put('kept a0', value, expiring)
+      assert.equal(await countKept(keys), count)
+      const [finding] = limits.findings({ withSites: true })
+      assert.match(finding!.cause, /^functions.storeBytesMax for shop is \d+ % used .* has refused a request/)
+      for (let i = 0; i < 5; i++) await keys.delete(`kept a${i}`)
+      assert.equal(await fill(keys, 'b', 2), 2)
+    })
+
+    test('values of 25 MiB pass through any edge, and a leader with a lower limit keeps all', async () => {
+      await using stack = new AsyncDisposableStack()
+      const edges = await openTestStores(stack, { edges: 3, settings: { 'redis.engine': engine } })
+      assert.equal(await fill(edges[0]!.keysOf('shop'), 'a', 3), 3)
+      const follower = edges.find(edge => !edge.leads('shop'))!.keysOf('shop')
+      const large = randomBytes(valueBytesMax)
+      await follower.put('kept large', large, expiring)
+      for (const found of await Promise.all([follower.get('kept large'), follower.get('kept large')]))
+        assert.ok(large.equals(found!.value))
+      const keys = (await failOver(edges, mib)).keysOf('shop')
+      assert.deepEqual([await fill(keys, 'b'), await countKept(keys)], [0, 4])
+      assert.ok(large.equals((await keys.get('kept large'))!.value))
+      await keys.delete('kept large')
+      assert.equal(await countKept(keys), 3)
+    })
+  })
+
+describe('eviction', { skip: noRedis }, () => {
+  const settings = { 'redis.engine': redis, 'functions.storeBytesMax': 6 * mib }
+
+  test('only the keys of Redis clients are evicted, whichever came first, also at the next leader', async () => {
+    await using stack = new AsyncDisposableStack()
+    const edges = await openTestStores(stack, { edges: 3, settings })
+    const keys = edges[0]!.keysOf('shop')
+    await fill(keys, 'before', 10)
+    await cache(clientOf(stack, edges[0]!), 80)
+    assert.equal(await fill(keys, 'after', 10), 10)
+    const survivor = await failOver(edges, 4 * mib)
+    const client = clientOf(stack, survivor)
+    await cache(client, 60)
+    assert.ok((await client.keys('cached *')).length < 25)
+    assert.equal(await countKept(survivor.keysOf('shop')), 20)
+  })
+
+  test('the first value of a function in a full cache is safe under any policy', async () => {
+    await using stack = new AsyncDisposableStack()
+    const [edge] = await openTestStores(stack, {
+      settings: { ...settings, 'redis.evictionPolicy': 'allkeys-lfu' },
+    })
+    const client = clientOf(stack, edge!)
+    await cache(client, 100)
+    assert.equal(await fill(edge!.keysOf('shop'), 'a', 20), 20)
+    await cache(client, 200)
+    assert.equal(await countKept(edge!.keysOf('shop')), 20)
+  })
+
+  test('a site that fills the edge evicts no key of another', async () => {
+    await using stack = new AsyncDisposableStack()
+    const own = { ...settings, 'functions.diskBytesMax': 8 * mib }
+    const [edge] = await openTestStores(stack, { settings: own, isPrivateNetwork: true })
+    const client = clientOf(stack, edge!)
+    await cache(client, 30)
+    assert.ok((await fill(edge!.keysOf('blog'), 'a')) > 30)
+    await assert.rejects(cache(client, 100), /OOM/)
+    assert.equal(await client.exists(Array.from({ length: 30 }, (_, i) => `cached ${i}`)), 30)
+  })
+})
