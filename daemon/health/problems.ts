@@ -113,8 +113,8 @@ const texts: Record<ProblemKind, Kind> = {
   },
   pages: {
     effect: 'DNS does not name this edge for such a site',
-    hint: 'Check the endpoints in chain.rpc, the disk, and any proxy in front of the edge. It returns by itself.',
-    end: 'other edges get the current version of all sites here again',
+    hint: 'Check chain.rpc, the disk, access to origins, and any proxy in front. The edge returns by itself.',
+    end: 'all sites work here as at other edges again',
     isWarning: true,
   },
   slow: {
