@@ -2,17 +2,21 @@
 // open network with default settings. It needs root.
 //
 // The kernel counts every IP packet at each edge's link, with its headers, also those to the Ethereum endpoint (without
-// TLS). Ten minutes are the lifetime of provider records. Work that is done only every few hours is not included.
+// TLS). Ten minutes are the lifetime of provider records. Name records are renewed once a day; the row "start" is an
+// upper bound for that: all that an edge sent from its start until these records existed, counted once a day.
 
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
-import type { Sink } from '../content/dag/block.ts'
+import { rendezvous } from '../base/rendezvous-hash.ts'
+import type { Block } from '../content/dag/block.ts'
 import { buildDirectory, buildFile } from '../content/dag/build-dag.ts'
 import { formatCid } from '../content/dag/cid.ts'
+import { openIdentity } from '../overlay/io/identity.ts'
 import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork } from '../test/bed/open-network.ts'
 import { until } from '../test/e2e/devnet.ts'
 import { enterPrivateNetwork } from '../test/private-network.ts'
@@ -21,8 +25,9 @@ import { useBuild } from '../test/use-build.ts'
 
 const monthS = 730 * 3600
 const pageBytes = 40_000
-/** Time for the announcements of new copies to spread. */
-const settleMs = 60_000
+/** Default of `content.replicas`. */
+const replicas = 3
+const settleMs = 30_000
 /** Matches of nftables, of which the first counts. `END` stands for the source or the destination. */
 const kindsAt = (hub: string): Record<string, string> => ({
   endpoint: `ip ENDaddr ${hub}`,
@@ -33,24 +38,53 @@ const kindsAt = (hub: string): Record<string, string> => ({
   other: '',
 })
 
-/** Writes a site of its own content to every disk, because 1,000 publications would take hours. Returns its root. */
-async function storeSite({ operators }: OpenNetwork, pages: number): Promise<string> {
-  const sink: Sink = async ({ cid, bytes }) => {
-    const name = formatCid(cid)
-    for (const { shardsFolder } of operators) {
-      const folder = join(shardsFolder, name.slice(-3, -1))
-      await mkdir(folder, { recursive: true })
-      await writeFile(join(folder, name), bytes)
-    }
-  }
+async function buildSite(pages: number): Promise<{ root: string; blocks: Block[] }> {
+  const blocks: Block[] = []
+  const sink = (block: Block): void => void blocks.push(block)
   const entries = Array.from({ length: pages }, async (_, i) => ({
     name: `${i || 'index'}.html`,
     ...(await buildFile([randomBytes(pageBytes)], sink)),
   }))
-  return formatCid((await buildDirectory(await Promise.all(entries), sink)).cid)
+  return { root: formatCid((await buildDirectory(await Promise.all(entries), sink)).cid), blocks }
 }
 
-/** Returns a function that reads the bytes since now: sent ones by kind, and all received ones. */
+/** Writes different sites to the disks of their assigned edges, because 1,000 publications would take hours. */
+async function addSites({ operators, chain }: OpenNetwork, count: number): Promise<void> {
+  const sites = await Promise.all(Array.from({ length: count }, (_, i) => buildSite(i === 0 ? 20 : 1)))
+  const peers = await Promise.all(
+    operators.map(async ({ plan }) => (await openIdentity(join(plan.folder, 'identity.pem'))).id),
+  )
+  for (const [i, { plan, shardsFolder }] of operators.entries()) {
+    const own = sites.filter(({ root }) => rendezvous(root, peers, replicas).includes(peers[i]!))
+    for (const { cid, bytes } of own.flatMap(({ blocks }) => blocks)) {
+      const folder = join(shardsFolder, formatCid(cid).slice(-3, -1))
+      await mkdir(folder, { recursive: true })
+      await writeFile(join(folder, formatCid(cid)), bytes)
+    }
+    await writeFile(
+      join(plan.folder, 'sites.json'),
+      JSON.stringify({ version: 1, roots: own.map(({ root }) => root) }),
+    )
+  }
+  await chain.addNames(sites.map(({ root }, i) => ({ label: `site-${i}`, root })))
+}
+
+/** Waits until the edges have published the records of all names and copies. */
+async function awaitRecords({ operators }: OpenNetwork, sites: number): Promise<void> {
+  let before = 0
+  await until('the number of records stops growing', 1_800_000, async () => {
+    await delay(settleMs)
+    const all = await Promise.all(operators.map(({ status }) => status()))
+    assert.equal(new Set(all.flatMap(({ content }) => content.holds)).size, sites)
+    const count = all.reduce((sum, { grid }) => sum + grid.records.records, 0)
+    console.error(`The edges store ${count} records.`)
+    const isSettled = count <= 1.002 * before
+    before = count
+    return isSettled || undefined
+  })
+}
+
+/** Returns a function that reads the bytes a second since now. */
 function countBytes({ bed }: OpenNetwork, machine: number): () => Record<string, number> {
   const [program, ...inside] = bed.inside(machine)
   const nft = (words: string[], input = ''): string =>
@@ -64,7 +98,7 @@ function countBytes({ bed }: OpenNetwork, machine: number): () => Record<string,
   const atLink = (): { rx: { bytes: number }; tx: { bytes: number } } =>
     JSON.parse(`${execFileSync('ip', ['-n', inside.at(-1)!, '-j', '-s', 'link', 'show', inside.at(-1)!])}`)[0]
       .stats64
-  const before = atLink()
+  const [before, startedAt] = [atLink(), performance.now()]
   return () => {
     const { rx, tx } = atLink()
     const bytes: Record<string, number> = {
@@ -75,39 +109,27 @@ function countBytes({ bed }: OpenNetwork, machine: number): () => Record<string,
       /bytes (\d+) accept comment "(.*)"/g,
     ))
       bytes[`sent: ${kind}`] = (bytes[`sent: ${kind}`] ?? 0) + Number(count)
-    return bytes
+    const spanS = (performance.now() - startedAt) / 1000
+    const rates = Object.entries(bytes).map(([kind, count]) => [kind, count / spanS])
+    return { ...Object.fromEntries(rates), 'start, sent once a day': before.tx.bytes / 86_400 }
   }
 }
 
 async function measure(sites: number, edges: number, spanMs: number): Promise<void> {
   await using stack = new AsyncDisposableStack()
   const network = await prepareOpenNetwork(edges, stack)
-  const { operators, chain } = network
-  const names = []
-  for (let i = 0; i < sites; i++)
-    names.push({ label: `site-${i}`, root: await storeSite(network, i === 0 ? 20 : 1) })
-  await chain.addNames(names)
+  const { operators } = network
+  await addSites(network, sites)
   await network.start()
-  await until('every site has its copies', 900_000, async () => {
-    await delay(5000)
-    const held = (await Promise.all(operators.map(({ status }) => status()))).flatMap(
-      ({ content }) => content.holds,
-    )
-    return (new Set(held).size === sites && held.length >= Math.min(3, edges) * sites) || undefined
-  })
-  await delay(settleMs)
-  const perEdge = await Promise.all(
-    operators.map(async ({ plan }) => {
-      const [read, startedAt] = [countBytes(network, plan.number), performance.now()]
-      await delay(spanMs)
-      return { bytes: read(), spanS: (performance.now() - startedAt) / 1000 }
-    }),
-  )
+  await awaitRecords(network, sites)
+  const counters = operators.map(({ plan }) => countBytes(network, plan.number))
+  await delay(spanMs)
+  const perEdge = counters.map(read => read())
   console.log(
     `\nSites: ${sites}. Edges: ${edges}. GB a month, from ${spanMs / 1000} s:\n${'mean'.padStart(32)} busiest`,
   )
-  for (const kind of Object.keys(perEdge[0]!.bytes)) {
-    const gb = perEdge.map(({ bytes, spanS }) => (bytes[kind]! * monthS) / spanS / 1e9)
+  for (const kind of Object.keys(perEdge[0]!)) {
+    const gb = perEdge.map(rates => (rates[kind]! * monthS) / 1e9)
     const cells = [gb.reduce((sum, one) => sum + one) / edges, Math.max(...gb)]
     console.log(kind.padEnd(24) + cells.map(cell => cell.toFixed(1).padStart(8)).join(''))
   }

@@ -26,6 +26,7 @@ enterPrivateNetwork()
 const deadlineMs = 120_000
 const answerCount = 30
 const fetchCount = 12
+const roundsMax = 8
 const areNear = (a: Operator, b: Operator): boolean => a.plan.number % 2 === b.plan.number % 2
 
 describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
@@ -83,7 +84,8 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
 
   /** Publishes a version. Returns for each edge with near and far holders whether it fetched from a near one. */
   async function fetchNewVersion(): Promise<boolean[]> {
-    const path = 'images/logo.png'
+    // A file in a folder would arrive with that folder, and count as a hit.
+    const path = 'app.js'
     assert.equal(await publisher.publish(site), undefined)
     const edges = await Promise.all(
       network.operators.map(async edge => ({ ...edge, ...(await edge.status()) })),
@@ -103,7 +105,7 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
 
   test('from the nearest holder: an edge fetches within its region', async t => {
     const areNearest: boolean[] = []
-    for (let round = 0; round < fetchCount && areNearest.length < fetchCount; round++)
+    for (let round = 0; round < roundsMax && areNearest.length < fetchCount; round++)
       areNearest.push(...(await fetchNewVersion()))
     const far = areNearest.filter(isNearest => !isNearest).length
     t.diagnostic(`${far} of ${areNearest.length} fetches left the region`)
