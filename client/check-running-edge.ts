@@ -67,8 +67,9 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
   ]
 }
 
-function checkStore({ content: { bytes, bytesMax } }: EdgeStatus): CheckResult[] {
-  if (bytes <= fullShare * bytesMax) return []
+/** Edges that state `pinnedBytes` report a full store as a problem. */
+function checkStore({ content: { bytes, pinnedBytes, bytesMax } }: EdgeStatus): CheckResult[] {
+  if (pinnedBytes !== undefined || bytes <= fullShare * bytesMax) return []
   return [
     warning(
       'store',

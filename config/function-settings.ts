@@ -112,7 +112,7 @@ export const functionSettings = {
     min: 8 * mib,
     max: 1024 * gib,
     description:
-      'Disk space for the key-value stores of all sites. The sites of one owner can use a quarter of it.',
+      'Disk space for the values and databases of all sites. In an open network, one owner can use a quarter of it.',
     advice: 'The changes since the last snapshot can take twice as much again.',
   },
   'functions.storage': {
@@ -147,7 +147,7 @@ export const functionSettings = {
     pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
     expected: 'a maxmemory-policy of Redis',
     description:
-      'What the engine of a full store evicts. By default, these are the least used keys with an expiry.',
+      'Which expiring keys of Redis clients a full store evicts. `allkeys-*` acts like `volatile-*`.',
     advice: 'Use noeviction if sites keep locks or queues in stores that may become full.',
   },
   'redis.serversFile': {

@@ -40,6 +40,8 @@ export const presets = {
     'hosting.growMs': 2000,
     'hosting.shrinkMs': 5000,
     'store.bytesMax': 20 * 1024 ** 3,
+    // The one developer gets a quarter of it.
+    'functions.diskBytesMax': 16 * 1024 ** 3,
     'store.memoryBytesMax': 32 * 1024 ** 2,
     // One person runs all edges. With 40, audits are a third of the CPU time of an idle one.
     'content.auditRequests': 4,

@@ -45,6 +45,14 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     of: ({ memoryBytes }) => Math.min(memoryBytes / (16 * mib), 1024),
   },
   'functions.processorMs': { text: '500 ms', of: () => 500 },
+  'functions.objectBytesMax': {
+    text: 'a quarter of the disk, up to 16 GiB',
+    of: ({ diskBytes }) => diskBytes / 4,
+  },
+  'cache.bytesMax': { text: '1/32 of the memory', of: ({ memoryBytes }) => memoryBytes / 32 },
+  'zones.totalBytesMax': { text: '1/64 of the memory', of: ({ memoryBytes }) => memoryBytes / 64 },
+  // Let's Encrypt allows an account 300 orders in three hours.
+  'certificates.ordersPerHour': { text: '100', of: () => 100 },
   'redis.processesMax': {
     text: 'one for each 16 MiB of memory',
     of: ({ memoryBytes }) => memoryBytes / (16 * mib),

@@ -59,6 +59,7 @@ import { watchSandboxes } from './health/try-sandboxes.ts'
 import { zoneEnds } from './health/warnings.ts'
 import { type CheckSuffix, Watch } from './health/watch.ts'
 import { openDamagedFiles, watchDamage } from './health/watch-damage.ts'
+import { watchLimits } from './health/watch-limits.ts'
 import { openHttp } from './http/http.ts'
 import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
@@ -253,6 +254,7 @@ async function joinNetwork(context: ServiceContext) {
   const witnessRoutes = await names.start(events, network, draws)
   const reputation = openReputation(context, network, draws)
   const content = await openContent(context, network, reputation)
+  watchLimits(context, content, isPrivateNetwork(chain.addresses))
   const health = await Health.open(context, { network, chain, content })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinThroughRegistry(events, chain.follower, overlay)
@@ -323,7 +325,7 @@ async function openNaming(context: ServiceContext, core: Core, { host, discovery
   })
   const sockets = openDomainSockets(context.settings)
   const domains = await openDomains(host, names, sockets)
-  const ownerZones = await openZones(context, network, content, domains, events)
+  const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
   const domainZones = await DomainZones.open({ host, names, domains, published: ownerZones, sockets })
   network.addReferences(() => ownerZones.roots())
   const labelOf = (name: string): string | undefined =>

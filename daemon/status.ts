@@ -46,7 +46,7 @@ export function createStatus(
   const missing = missingAddOns()
   return () => {
     const { height, healthy, behindMs, endpoints } = follower.status()
-    const { blocks, bytes, bytesMax } = content.store.usage()
+    const { blocks, bytes, pinnedBytes, bytesMax } = content.store.usage()
     const siteBytesMax = edgeContext.settings['content.siteBytesMax']
     return {
       peer: overlay.peer,
@@ -81,6 +81,7 @@ export function createStatus(
         blocks,
         bytes,
         bytesMax,
+        pinnedBytes,
         siteBytesMax,
         siteBlocksMax: siteBlocksMax(siteBytesMax),
         deniedSites: content.denied.sites().size,

@@ -14,6 +14,7 @@ import { commandsPage } from './manual/commands-page.ts'
 import { errorsPage } from './manual/errors-page.ts'
 import { httpApiPage } from './manual/http-api-page.ts'
 import { libraryPage } from './manual/library-page.ts'
+import { limitsPage } from './manual/limits-page.ts'
 import { rightsPage } from './manual/rights-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
@@ -30,6 +31,7 @@ const [apiPage, teamPage] = await Promise.all([httpApiPage(), rightsPage()])
 describe('docs', () => {
   for (const [path, text] of [
     ['docs/reference/settings.md', settingsPage()],
+    ['docs/reference/limits.md', limitsPage(readFileSync(join(root, 'docs/reference/limits.md'), 'utf8'))],
     ['docs/reference/commands.md', commandsPage()],
     ['docs/reference/errors.md', errorsPage()],
     ['docs/reference/http-api.md', apiPage],

@@ -196,6 +196,7 @@ const edgeStatus = v.object({
     blocks: v.number(),
     bytes: v.number(),
     bytesMax: v.number(),
+    pinnedBytes: about(v.optional(v.number()), 'The part of `bytes` that cannot be evicted.'),
     siteBytesMax: v.optional(v.number()),
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),

@@ -5,6 +5,7 @@ import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
 import { Fault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
+import { delay } from './clock.ts'
 import { createHttpClient } from './http-client.ts'
 
 export interface EdgeEndpoint {
@@ -38,7 +39,7 @@ export async function callEdge<R extends JsonRoute>(
 ): Promise<ResponseOf<R>> {
   const { authorization, timeoutMs = 10_000, signal } = call
   const isJson = typeof route.body === 'object'
-  const { status, text } = await send(edge, {
+  const { status, text } = await (waitingCallers.includes(route.caller) ? sendWithBackoff : send)(edge, {
     method: route.method,
     target: targetOf(route, call),
     headers: {
@@ -67,6 +68,20 @@ const usualResponseBytesMax = 16 * 1024 * 1024
 
 /** Idle connections close before the edge would close them, and last from one exchange of load to the next. */
 const client = createHttpClient({ connectionsMax: 32, idleConnectionMs: 10_000 })
+
+/** A team that publishes many sites at once shares one address, so a rate limit must slow it, not fail it. */
+const waitingCallers: readonly string[] = ['publisher', 'signer', 'member', 'purger', 'account']
+const backoffMs = { first: 200, max: 2000, total: 20_000 }
+
+async function sendWithBackoff(edge: EdgeEndpoint, request: EdgeRequest): ReturnType<typeof send> {
+  const endAt = performance.now() + Math.min(request.timeoutMs, backoffMs.total)
+  for (let pauseMs = backoffMs.first; ; pauseMs = Math.min(2 * pauseMs, backoffMs.max)) {
+    const response = await send(edge, request)
+    if (response.status !== 429 || performance.now() + pauseMs > endAt || request.signal?.aborted)
+      return response
+    await delay(pauseMs * (0.5 + Math.random() / 2))
+  }
+}
 
 /** The transport of all calls. */
 async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status: number; text: string }> {

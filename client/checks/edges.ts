@@ -103,16 +103,25 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
   return obstacles.every(Boolean) ? obstacles[0] : undefined
 }
 
+/** Room for a small site. */
+const publicationBytesMin = 1024 * 1024
+
+const hasFullStore = ({ content: { pinnedBytes = 0, bytesMax } }: EdgeStatus): boolean =>
+  pinnedBytes + publicationBytesMin > bytesMax
+
 function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeReport[]): Obstacle | undefined {
   const needed = copiesNeeded(reports.length)
   const full = live.filter(status => problemOf(status, 'disk')).map(({ address }) => address)
+  const atLimit = live.filter(hasFullStore).map(({ address }) => address)
   const untimely = live.filter(status => problemOf(status, 'clock')).map(({ address }) => address)
   // Edges also copy to those that this machine cannot reach.
   const storing = new Set(live.flatMap(({ address, serving }) => [address, ...serving]))
-  for (const address of [...full, ...untimely]) storing.delete(address)
+  for (const address of [...full, ...atLimit, ...untimely]) storing.delete(address)
   if (storing.size >= needed) return undefined
   const what = `${storing.size} of ${reports.length} edges can store a new version, and a publication needs ${needed}`
   if (full.length > 0) return { what, hint: `Free some space on ${full.join(', ')}.` }
+  if (atLimit.length > 0)
+    return { what, hint: `The block store is full. Raise store.bytesMax on ${atLimit.join(', ')}.` }
   if (untimely.length > 0) return { what, hint: `Start a time service on ${untimely.join(', ')}.` }
   const silent = reports.find(({ status }) => status === undefined)
   return { what, hint: startHint(silent?.edge.address ?? 'the other servers', (silent?.edge.pid ?? 0) !== 0) }

@@ -21,7 +21,7 @@ export interface OtherCopies {
 }
 
 /** Objects are refused while this share of the store is pinned. The rest is for the versions of sites. */
-const pinnedShareMax = 0.75
+export const pinnedShareMax = 0.75
 const windowBlocks = 4
 /** A part of 64 GiB has this many blocks. */
 const blocksMax = 2 ** 18

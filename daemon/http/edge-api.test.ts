@@ -7,6 +7,7 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import type { RouteDefinition } from '../../base/api/route.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
 import { type Block, blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
@@ -34,8 +35,8 @@ const nothing = new Set<string>()
 const statusMs = 10
 
 /** One edge, whose clock stands at `at`, and what others hold. */
-function openEdge() {
-  const store = createMemoryStore({ bytesMax: 1_000_000 })
+function openEdge(bytesMax = 1_000_000) {
+  const store = createMemoryStore({ bytesMax })
   const elsewhere = new Map<string, Block>()
   let fetchedBytes = 0
   const get = async (cid: CID): Promise<Uint8Array> => {
@@ -76,6 +77,7 @@ function openEdge() {
   const edge = {
     at: 0,
     lookups: 0,
+    limits: new LimitMonitor(() => 0),
     statusReads: 0,
     store,
     elsewhere,
@@ -107,6 +109,7 @@ function openEdge() {
     records: lookUp,
     certificate: async () => assert.fail('nobody asks'),
     invite() {},
+    limits: edge.limits,
     now: () => now,
     steadyNow: () => edge.at,
   })
@@ -165,6 +168,18 @@ describe('what one name may bring to an edge', () => {
     edge.replication.reconcile(edge.at)
     await edge.replication.idle()
     await publish(edge, 'one', await site(5, 9))
+  })
+
+  test('a version that does not fit into the store is refused by name, and published sites stay', async () => {
+    const edge = openEdge(12_000)
+    const first = await site(1, 9)
+    await publish(edge, 'one', first)
+    await assert.rejects(publish(edge, 'two', await site(2, 9)), {
+      code: 'store/full',
+      hint: /store.bytesMax/,
+    })
+    assert.equal(edge.limits.findings({ withSites: false })[0]?.subject, 'store.bytesMax')
+    for (const { cid } of first.blocks.values()) assert.ok(await edge.store.has(cid))
   })
 
   test('one root brings one site, in however many pieces', async () => {

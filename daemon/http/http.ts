@@ -102,6 +102,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const ownRoutes = createRoutes({
     status: sources.status,
     seesDetails: sources.seesDetails,
+    limits: context.limits,
     usage: context.usage,
     trafficDetails: context.trafficDetails,
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),

@@ -90,6 +90,7 @@ export function openOrigins(
     streamsPerSiteMax: settings['origin.streamsPerSiteMax'],
     requestsPerSiteMax: settings['origin.requestsPerSiteMax'],
     onFull(site) {
+      context.meter.count('origin.limited')
       if (refused.has(site) || refused.size < loggedSitesMax) refused.set(site, (refused.get(site) ?? 0) + 1)
       note()
     },

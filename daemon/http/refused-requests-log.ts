@@ -7,7 +7,7 @@ import type { Meter } from '../../base/meter.ts'
 import type { SettingName } from '../../config/all-settings.ts'
 
 /** Counters of refusals, with the setting that an operator would change. */
-const settingOf: ReadonlyMap<string, SettingName> = new Map([
+export const settingOfRefusal: ReadonlyMap<string, SettingName> = new Map([
   ['http.refused', 'http.connectionsMax'],
   ['http.limited.rate', 'http.requestsPerClientPerS'],
   ['http.limited.site', 'http.activeResponsesMax'],
@@ -29,7 +29,7 @@ export function withLimitLog(meter: Meter, log: Log, clock?: Pick<Clock, 'after'
     ...meter,
     count(name, by = 1) {
       meter.count(name, by)
-      const setting = settingOf.get(name)
+      const setting = settingOfRefusal.get(name)
       if (setting === undefined) return
       refused.set(setting, (refused.get(setting) ?? 0) + by)
       note()

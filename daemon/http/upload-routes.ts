@@ -4,9 +4,12 @@
 // name fills the store, and expire unless the chain refers to them. When an upload is complete, other edges are asked
 // to store it too, before any name refers to it.
 
+import { LRUCache } from 'lru-cache'
 import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
+import type { LimitReports } from '../../base/limits/limit-monitor.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -17,12 +20,14 @@ import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
+import { blockStoreLimit } from '../health/watch-limits.ts'
 import type { GrantCheck, GrantCheckOptions, Granted } from './check-grant.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
 
 export interface UploadsOptions extends GrantCheckOptions {
   readonly store: BlockStore
   readonly blocks: Blocks
+  readonly limits: LimitReports
   readonly replication: ReplicationController
   /** Asks other edges to store the root too; never throws. */
   readonly invite: (upload: Upload, authorization: string) => void
@@ -40,6 +45,7 @@ export interface UploadsOptions extends GrantCheckOptions {
 
 /** Roots of one name that are fetched at once: a site and its zone. */
 const fetchesMax = 2
+const unpinnedUploadsMax = 1000
 
 /** An upload writes two messages of the block writer at a time. More would lengthen the collections of garbage. */
 const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 256]
@@ -61,6 +67,13 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   const { store, replication, steadyNow } = options
   const quota = createUploadQuota(options)
   const fetch = createFetch(options, quota)
+  /** Uploads that a nearly full store took without pins. Their later blocks may have evicted the earlier ones. */
+  const unpinned = new LRUCache<string, true>({ max: unpinnedUploadsMax })
+  const explain = (error: unknown, { name, root }: Upload): never => {
+    if (isFault(error, 'store/full') || (isFault(error, 'content/missing') && unpinned.has(root)))
+      throw refuseUpload(options, name, error)
+    throw error
+  }
 
   const missing = serve(publisherApi.missing, granted, async ({ caller: { grant }, body }) => {
     const root = parseCid(grant.root)
@@ -73,7 +86,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
       // Above the quota a block is not pinned. It stays while nothing else needs the space.
       if (!quota.hasRoom(grant.name, grant.root, sizeBytes ?? Number.POSITIVE_INFINITY, steadyNow())) continue
       const { pinnedBytes } = store.usage()
-      replication.blockUploaded(root, cid, steadyNow())
+      if (!replication.blockUploaded(root, cid, steadyNow())) unpinned.set(grant.root, true)
       quota.count(grant.name, grant.root, store.usage().pinnedBytes - pinnedBytes, steadyNow())
     }
     return { missing: absent }
@@ -84,9 +97,11 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     const root = parseCid(grant.root)
     const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<number> => {
-      await options.blocks.put({ cid, bytes })
-      if (!replication.blockUploaded(root, cid, steadyNow()))
+      await options.blocks.put({ cid, bytes }).catch(error => explain(error, grant))
+      if (!replication.blockUploaded(root, cid, steadyNow())) {
         quota.notPinned(grant.name, grant.root, bytes.length)
+        unpinned.set(grant.root, true)
+      }
       return bytes.length
     }
     let stored = 0
@@ -109,7 +124,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   })
 
   const complete = serve(publisherApi.complete, granted, async ({ caller }) => {
-    await fetch(caller)
+    await fetch(caller).catch(error => explain(error, caller.grant))
     requireValid(caller, 'publish/refused')
     options.invite(caller.grant, caller.authorization)
     return { complete: true as const }
@@ -117,7 +132,9 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
   // It does not wait for the fetch, because publishers count provider records.
   const hold = serve(publisherApi.hold, granted, ({ caller }) => {
-    fetch(caller).catch(withoutFault)
+    fetch(caller)
+      .catch(error => explain(error, caller.grant))
+      .catch(withoutFault)
     return { taken: true as const }
   })
 
@@ -128,6 +145,16 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   })
 
   return { ...missing, ...take, ...complete, ...hold, ...preview }
+}
+
+function refuseUpload({ store, limits }: UploadsOptions, name: string, cause: unknown): Fault {
+  limits.refused(blockStoreLimit)
+  const what = `the block store of ${sizeText(store.usage().bytesMax)} has no space left for this version of ${name}`
+  return new Fault('store/full', what, {
+    cause,
+    meaning: 'The edge has not stored the version. Published sites are not affected.',
+    hint: blockStoreLimit.hint,
+  })
 }
 
 /**

@@ -30,7 +30,7 @@ import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import { type Claimant, logKey } from '../../services/domains/change-logs.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { ContentPart } from '../content/content.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { ServiceContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import type { Network } from '../live-network.ts'
 
@@ -48,11 +48,12 @@ const stored = v.object({
 
 /** Zones that an earlier run validated are served as soon as they are read. */
 export async function openZones(
-  context: EdgeContext,
+  context: ServiceContext,
   network: Network,
   content: ContentPart,
   domains: ZoneDomains,
   events: EdgeEvents,
+  isPrivateNetwork: boolean,
 ): Promise<OwnerZones> {
   const { settings, folder, log, meter, stack } = context
   const text = (): string => `${JSON.stringify({ version: 1, zones: zones.saved() }, null, 1)}\n`
@@ -76,6 +77,7 @@ export async function openZones(
       replaced: (label, before) => void (isOfLog(label) || events.emit('zone', label, before)),
       clock: realClock,
       wallNow: Date.now,
+      isOneTeam: isPrivateNetwork,
       zonesMax: settings['zones.countMax'],
       bytesMax: settings['zones.totalBytesMax'],
       log,
@@ -88,6 +90,13 @@ export async function openZones(
     stopped.abort(new Fault('content/missing', 'the edge is stopping'))
     await closed
     await state.close()
+  })
+  context.limits.watch(() => {
+    const { count, bytes } = zones.usage()
+    return [
+      { name: 'zones.countMax', used: count, max: settings['zones.countMax'] },
+      { name: 'zones.totalBytesMax', used: bytes, max: settings['zones.totalBytesMax'], unit: 'bytes' },
+    ]
   })
   zones.refresh(withZone(network, domains))
   domains.logs.onChange(claimant => zones.refresh([logKey(claimant)]))

@@ -338,11 +338,13 @@ export class CertificateManager implements Certificates {
     const { now, meter, ordersPerHourMax } = this.#options
     const at = now()
     while (this.#orderedAt.length > 0 && this.#orderedAt[0]! <= at - hourMs) this.#orderedAt.shift()
-    if (this.#orderedAt.length >= ordersPerHourMax)
+    if (this.#orderedAt.length >= ordersPerHourMax) {
+      meter.count('certificates.limited')
       return new Fault(
         'certificate/refused',
         `the limit of ${ordersPerHourMax} certificate orders an hour is reached`,
       )
+    }
     this.#orderedAt.push(at)
     meter.count('certificates.ordered')
     return undefined

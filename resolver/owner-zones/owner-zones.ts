@@ -50,6 +50,8 @@ export interface OwnerZonesOptions {
   readonly clock: Clock
   /** The system's clock in ms, which may jump, unlike `clock`. */
   readonly wallNow: () => number
+  /** Owners have no shares, so a new zone never displaces another one. */
+  readonly isOneTeam?: boolean
   readonly zonesMax: number
   /** All zones together may have this size as published. */
   readonly bytesMax: number
@@ -125,7 +127,7 @@ export class OwnerZones {
       else if (this.#entries.size < zonesMax) this.#enter(label, claim, areChanged)
       else {
         counts ??= new NameCounts(Array.from(this.#entries.values(), ({ claim }) => claim.owner))
-        if (this.#displace(claim.owner, counts)) this.#enter(label, claim, false)
+        if (!this.#options.isOneTeam && this.#displace(claim.owner, counts)) this.#enter(label, claim, false)
         this.#hasLeftOut = true
         meter.count('zones.refused.too-many')
       }
@@ -185,6 +187,11 @@ export class OwnerZones {
       this.refresh(this.#options.labels())
     }
     this.#advance()
+  }
+
+  usage(): { count: number; bytes: number } {
+    const bytes = [...this.#entries.values()].reduce((sum, { served }) => sum + (served?.bytes ?? 0), 0)
+    return { count: this.#entries.size, bytes }
   }
 
   /** Resolves when no zone is being read or validated. */
@@ -342,7 +349,10 @@ export class OwnerZones {
         ? []
         : [{ entry: other, owner: other.served.owner, size: other.served.bytes }],
     )
-    return evictionsFor(held, { owner, size: bytes }, this.#options.bytesMax)?.map(({ entry }) => entry)
+    const evicted = evictionsFor(held, { owner, size: bytes }, this.#options.bytesMax)
+    if (evicted?.length === 0) return []
+    this.#options.meter.count('zones.full')
+    return this.#options.isOneTeam ? undefined : evicted?.map(({ entry }) => entry)
   }
 
   #evict(entry: ZoneEntry): void {

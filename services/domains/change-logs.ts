@@ -287,6 +287,7 @@ export class ChangeLogs {
       await removeLogFile(this.#fileOf(logKey(id)))
     }
     if (fits()) return
+    this.#options.meter.count('zones.full')
     throw new Fault('store/full', `this edge has no room for the records of ${domain}`, {
       hint: 'Its operator can raise zones.totalBytesMax. A confirmed domain gets room first.',
     })

@@ -31,6 +31,7 @@ import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
 import { leadsToEdges, serversOfClaim } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
+import { domainLimits } from './domain-limits.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
@@ -137,6 +138,7 @@ export async function openDomains(
       state.touch()
     },
   })
+  host.limits.watch(() => domainLimits(settings, served.count(), logs.all()))
   const readClaims = (remembered: readonly SavedDelegation[] = []): void => {
     if (settings['domains.countMax'] > 0) running.claims(registry.claims(), remembered)
     for (const domain of atEdges) if (monitor.status(domain) === undefined) atEdges.delete(domain)

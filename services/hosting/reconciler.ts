@@ -45,6 +45,10 @@ export class Reconciler {
 
   constructor(host: Host, options: ReconcilerOptions) {
     this.#host = host
+    host.limits.watch(() => {
+      const max = host.settings['hosting.memoryBytesMax']
+      return [{ name: 'hosting.memoryBytesMax', used: max - this.free().memoryBytes, max, unit: 'bytes' }]
+    })
     this.#options = options
     this.#versions = new Versions(host, options, { free: () => this.free(), changed: () => this.#changed() })
     this.#writer = new VolumeWriter(host, options, this.#versions)

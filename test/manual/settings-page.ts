@@ -82,6 +82,8 @@ const introduction = `# Settings
 2. \`--config FILE\`: a JSON file. Names may be flat or nested, and comments are allowed.
 3. \`--set name=value\`, which may be repeated.
 
+In a private network, the defaults of some [limits](limits.md#settings) grow with the machine.
+
 \`\`\`json
 {
   "edge.address": "203.0.113.7",

@@ -17,6 +17,7 @@ import { checkRunning } from '../../../client/check-running-edge.ts'
 import { isLeftOut } from '../../../client/checks/named-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { contentSettings } from '../../../config/content-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
@@ -143,7 +144,9 @@ export class MachineCheck {
     if (free <= 0)
       return failed(name, `the disk of ${folder} is full`, 'Free some space: an edge keeps a reserve.')
     const wanted = settings['store.bytesMax']
-    if (free >= wanted) return ok(name, `${gib(free)} free`)
+    // A limit that follows from the size of the disk says nothing about the space that sites need.
+    if (free >= Math.min(wanted, contentSettings['store.bytesMax'].default))
+      return ok(name, `${gib(free)} free`)
     const hint = `The edge stores less than store.bytesMax (${gib(wanted)}). This is not an error.`
     return warning(name, `${gib(free)} free`, hint)
   }

@@ -59,6 +59,13 @@ export function openTunnels(
     counts.set(host, (counts.get(host) ?? 0) + change)
     if (counts.get(host) === 0) counts.delete(host)
   }
+  edge.limits.watch(() => [
+    {
+      name: 'discovery.carriedMax',
+      used: clients.size + [...tcp.hosts].length,
+      max: settings['discovery.carriedMax'],
+    },
+  ])
   const open = async (host: string, authorization: string) => {
     const carried = [...clients.keys(), ...tcp.hosts]
     if (!carried.includes(host) && carried.length >= settings['discovery.carriedMax'])

@@ -75,6 +75,15 @@ export async function openObjects(
       },
     }
   }
+  const limitOf = (space: string) => ({ name: 'functions.objectBytesMax', site: labelOfSpace(space) })
+  host.limits.watch(() =>
+    [...spaces].map(([space, { usedBytes }]) => ({
+      ...limitOf(space),
+      used: usedBytes,
+      max: settings['functions.objectBytesMax'],
+      unit: 'bytes',
+    })),
+  )
   const copiesOf = (space: string): ObjectCopies => {
     const copies =
       spaces.get(space) ??
@@ -85,6 +94,7 @@ export async function openObjects(
         keys: keysOf(space),
         edges: siteEdges(space),
         bytesMax: settings['functions.objectBytesMax'],
+        onFull: () => host.limits.refused(limitOf(space)),
         onIncomplete: () => log.warn({ site: space }, 'some objects could not be copied to this edge yet'),
       })
     spaces.set(space, copies)

@@ -58,6 +58,7 @@ export interface CopiesOptions {
   readonly clock: Clock
   readonly date: () => number
   readonly isClockRight: () => boolean
+  readonly onFull?: () => void
   readonly onIncomplete: () => void
 }
 
@@ -91,6 +92,10 @@ export class ObjectCopies implements ObjectSpace {
   #isBusy = false
   /** This edge is asked for blocks first. */
   #source: string | undefined
+
+  get usedBytes(): number {
+    return this.#keeper.usedBytes
+  }
 
   constructor(options: CopiesOptions) {
     const { pins, keys, date, isClockRight } = options

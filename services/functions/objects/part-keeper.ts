@@ -15,6 +15,8 @@ export interface KeeperOptions {
   readonly pins: PinnedObjects
   readonly keys: InternalKeys
   readonly bytesMax: number
+  /** Called when `bytesMax` refuses a part. */
+  readonly onFull?: () => void
   readonly now: () => number
   /** Returns undefined while the clock is wrong. */
   readonly date: () => number | undefined
@@ -52,6 +54,10 @@ export class PartKeeper {
     this.#options = options
     const { pins, now } = options
     for (const root of pins.roots()) this.#held.set(root, { size: pins.bytesOf(root) ?? 0, heldAt: now() })
+  }
+
+  get usedBytes(): number {
+    return this.#bytes().used
   }
 
   get isEmpty(): boolean {
@@ -137,7 +143,10 @@ export class PartKeeper {
       return used + added <= bytesMax && stored + added <= 2 * bytesMax
     }
     if (size <= bytesMax && !fits()) await this.#recount()
-    if (!fits()) throw new QuotaFault(bytesMax)
+    if (!fits()) {
+      this.#options.onFull?.()
+      throw new QuotaFault(bytesMax)
+    }
     this.#arrivingBytes += counted(size)
     return () => void (this.#arrivingBytes -= counted(size))
   }
