@@ -3,12 +3,16 @@
 // released-responses.json has responses of a devnet of release 0.2.0, by method and path.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { hostingApi } from '../base/api/hosting.ts'
 import { paymentApi } from '../base/api/payments.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { type JsonRoute, readResponse } from '../base/api/response.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { apiTables } from './manual/api-tables.ts'
 import released from './released-responses.json' with { type: 'json' }
@@ -63,4 +67,18 @@ test('an error has the code of what happened, also from an edge of the last rele
   ]
   for (const [route, status, text, code] of rows)
     assert.throws(() => readResponse(route, 'edge', status, text), { code }, `${route.path} ${text}`)
+})
+
+test('a publisher waits for a rate limit, within the time of its call', async t => {
+  let refusals = 2
+  const server = createServer((_, response) =>
+    response.writeHead(refusals-- > 0 ? 429 : 200).end('{"missing":[]}'),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  const edge = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const call = (timeoutMs: number) => callEdge(edge, publisherApi.missing, { body: { cids: [] }, timeoutMs })
+  assert.deepEqual(await call(20_000), { missing: [] })
+  refusals = Infinity
+  await assert.rejects(call(3000), { code: 'net/limited' })
 })

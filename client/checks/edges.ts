@@ -112,7 +112,9 @@ const hasFullStore = ({ content: { pinnedBytes = 0, bytesMax } }: EdgeStatus): b
 function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeReport[]): Obstacle | undefined {
   const needed = copiesNeeded(reports.length)
   const full = live.filter(status => problemOf(status, 'disk')).map(({ address }) => address)
-  const atLimit = live.filter(hasFullStore).map(({ address }) => address)
+  const atLimit = live
+    .filter(status => problemOf(status, 'limit') && hasFullStore(status))
+    .map(({ address }) => address)
   const untimely = live.filter(status => problemOf(status, 'clock')).map(({ address }) => address)
   // Edges also copy to those that this machine cannot reach.
   const storing = new Set(live.flatMap(({ address, serving }) => [address, ...serving]))

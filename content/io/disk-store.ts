@@ -16,6 +16,7 @@ import { type Dirent, readFileSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
+import { sizeText } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { makeFolder, unwritten } from '../../base/io/file.ts'
@@ -222,9 +223,18 @@ function createPut(
   }
 }
 
-function noSpace({ folder, bytesMax }: DiskStoreOptions, eviction: EvictionPolicy, sizeBytes: number): Fault {
-  if (eviction.bytesMax >= bytesMax)
-    return new Fault('store/full', `no space for a block of ${sizeBytes} bytes within ${bytesMax}`)
+function noSpace(
+  { folder, bytesMax, meter }: DiskStoreOptions,
+  eviction: EvictionPolicy,
+  sizeBytes: number,
+): Fault {
+  if (eviction.bytesMax >= bytesMax) {
+    meter.count('store.full')
+    return new Fault(
+      'store/full',
+      `the block store of ${sizeText(bytesMax)} has no space for ${sizeText(sizeBytes)} more`,
+    )
+  }
   return new Fault('store/full', `a block in ${folder} cannot be written: the disk has no space left`, {
     hint: 'Free some space on the disk.',
   })

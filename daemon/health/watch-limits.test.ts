@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { watchLimits } from './watch-limits.ts'
 
 function watched(isPrivateNetwork: boolean) {
-  const context = { limits: new LimitMonitor(() => 0), meter: createMeter() }
+  const settings = { ...settingsFrom([]), 'store.bytesMax': 1000 }
+  const context = { settings, limits: new LimitMonitor(() => 0), meter: createMeter() }
   const usage = { blocks: 1, bytes: 1000, pinnedBytes: 0, bytesMax: 1000 }
   const spaces: string[] = []
   watchLimits(context, { store: { usage: () => usage }, objects: { spaces: () => spaces } }, isPrivateNetwork)

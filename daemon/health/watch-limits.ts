@@ -6,9 +6,9 @@ import type { BlockStore } from '../../content/store/block-store.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { settingOfRefusal } from '../http/refused-requests-log.ts'
 
-export const blockStoreLimit = {
+const blockStoreLimit = {
   name: 'store.bytesMax',
-  hint: 'Raise store.bytesMax, free space on the disk, or remove sites and objects.',
+  hint: 'Raise store.bytesMax, or remove sites and objects.',
 }
 
 const limitOfCounter = new Map<string, Limit>([
@@ -19,7 +19,7 @@ const limitOfCounter = new Map<string, Limit>([
   ['certificates.limited', { name: 'certificates.ordersPerHour' }],
   ['zones.full', { name: 'zones.totalBytesMax' }],
   ['zones.refused.too-many', { name: 'zones.countMax' }],
-  ['replication.failed.store/full', blockStoreLimit],
+  ['store.full', blockStoreLimit],
 ])
 /** Refusals of single clients and sites, which are routine in an open network. */
 const routineCounters = ['http.limited.rate', 'http.tls.limited', 'http.limited.buffers', 'origin.limited']
@@ -30,7 +30,7 @@ interface Content {
 }
 
 export function watchLimits(
-  { limits, meter }: Pick<ServiceContext, 'limits' | 'meter'>,
+  { limits, meter, settings }: Pick<ServiceContext, 'limits' | 'meter' | 'settings'>,
   content: Content,
   isPrivateNetwork: boolean,
 ): void {
@@ -43,12 +43,13 @@ export function watchLimits(
         limits.refused(limit, refusals)
     }
     before = counts
-    return storeUses(content)
+    return storeUses(content, settings['store.bytesMax'])
   })
 }
 
-function* storeUses({ store, objects }: Content): Generator<LimitUse> {
-  const { pinnedBytes, bytesMax } = store.usage()
+/** A disk that is smaller than the setting is the problem `space`. */
+function* storeUses({ store, objects }: Content, bytesMax: number): Generator<LimitUse> {
+  const { pinnedBytes } = store.usage()
   const use = { ...blockStoreLimit, used: pinnedBytes, max: bytesMax, unit: 'bytes' } as const
   yield use
   if (objects.spaces().length > 0)

@@ -7,7 +7,6 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import type { RouteDefinition } from '../../base/api/route.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
 import { type Block, blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
@@ -77,7 +76,7 @@ function openEdge(bytesMax = 1_000_000) {
   const edge = {
     at: 0,
     lookups: 0,
-    limits: new LimitMonitor(() => 0),
+    refusals: 0,
     statusReads: 0,
     store,
     elsewhere,
@@ -109,7 +108,7 @@ function openEdge(bytesMax = 1_000_000) {
     records: lookUp,
     certificate: async () => assert.fail('nobody asks'),
     invite() {},
-    limits: edge.limits,
+    onStoreFull: () => edge.refusals++,
     now: () => now,
     steadyNow: () => edge.at,
   })
@@ -178,7 +177,7 @@ describe('what one name may bring to an edge', () => {
       code: 'store/full',
       hint: /store.bytesMax/,
     })
-    assert.equal(edge.limits.findings({ withSites: false })[0]?.subject, 'store.bytesMax')
+    assert.equal(edge.refusals, 1)
     for (const { cid } of first.blocks.values()) assert.ok(await edge.store.has(cid))
   })
 

@@ -102,7 +102,9 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const ownRoutes = createRoutes({
     status: sources.status,
     seesDetails: sources.seesDetails,
-    limits: context.limits,
+    onStoreFull() {
+      if (content.store.usage().bytesMax >= settings['store.bytesMax']) meter.count('store.full')
+    },
     usage: context.usage,
     trafficDetails: context.trafficDetails,
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),

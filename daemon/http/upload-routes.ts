@@ -9,7 +9,6 @@ import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
-import type { LimitReports } from '../../base/limits/limit-monitor.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -20,14 +19,14 @@ import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
-import { blockStoreLimit } from '../health/watch-limits.ts'
 import type { GrantCheck, GrantCheckOptions, Granted } from './check-grant.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
 
 export interface UploadsOptions extends GrantCheckOptions {
   readonly store: BlockStore
   readonly blocks: Blocks
-  readonly limits: LimitReports
+  /** Called when an upload has displaced its own blocks. */
+  readonly onStoreFull: () => void
   readonly replication: ReplicationController
   /** Asks other edges to store the root too; never throws. */
   readonly invite: (upload: Upload, authorization: string) => void
@@ -69,11 +68,6 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   const fetch = createFetch(options, quota)
   /** Uploads that a nearly full store took without pins. Their later blocks may have evicted the earlier ones. */
   const unpinned = new LRUCache<string, true>({ max: unpinnedUploadsMax })
-  const explain = (error: unknown, { name, root }: Upload): never => {
-    if (isFault(error, 'store/full') || (isFault(error, 'content/missing') && unpinned.has(root)))
-      throw refuseUpload(options, name, error)
-    throw error
-  }
 
   const missing = serve(publisherApi.missing, granted, async ({ caller: { grant }, body }) => {
     const root = parseCid(grant.root)
@@ -97,7 +91,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     const root = parseCid(grant.root)
     const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<number> => {
-      await options.blocks.put({ cid, bytes }).catch(error => explain(error, grant))
+      await options.blocks.put({ cid, bytes })
       if (!replication.blockUploaded(root, cid, steadyNow())) {
         quota.notPinned(grant.name, grant.root, bytes.length)
         unpinned.set(grant.root, true)
@@ -124,7 +118,10 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   })
 
   const complete = serve(publisherApi.complete, granted, async ({ caller }) => {
-    await fetch(caller).catch(error => explain(error, caller.grant))
+    await fetch(caller).catch(error => {
+      const isDisplaced = isFault(error, 'content/missing') && unpinned.has(caller.grant.root)
+      throw isDisplaced ? refuseUpload(options, caller.grant.name, error) : error
+    })
     requireValid(caller, 'publish/refused')
     options.invite(caller.grant, caller.authorization)
     return { complete: true as const }
@@ -132,9 +129,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
   // It does not wait for the fetch, because publishers count provider records.
   const hold = serve(publisherApi.hold, granted, ({ caller }) => {
-    fetch(caller)
-      .catch(error => explain(error, caller.grant))
-      .catch(withoutFault)
+    fetch(caller).catch(withoutFault)
     return { taken: true as const }
   })
 
@@ -147,13 +142,13 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   return { ...missing, ...take, ...complete, ...hold, ...preview }
 }
 
-function refuseUpload({ store, limits }: UploadsOptions, name: string, cause: unknown): Fault {
-  limits.refused(blockStoreLimit)
+function refuseUpload({ store, onStoreFull }: UploadsOptions, name: string, cause: unknown): Fault {
+  onStoreFull()
   const what = `the block store of ${sizeText(store.usage().bytesMax)} has no space left for this version of ${name}`
   return new Fault('store/full', what, {
     cause,
     meaning: 'The edge has not stored the version. Published sites are not affected.',
-    hint: blockStoreLimit.hint,
+    hint: 'Its operator can raise store.bytesMax, or free space on the disk.',
   })
 }
 

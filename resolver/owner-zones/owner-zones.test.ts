@@ -268,6 +268,25 @@ describe('zones of owners on an edge', () => {
     const labels = world.zones.status().map(({ label }) => label)
     assert.deepEqual([labels.length, labels.includes('other')], [3, true])
   })
+  test('within a team, neither limit lets a new zone displace a served one', async () => {
+    const size = version(1).zone.length + version(1).addresses!.length
+    for (const [zonesMax, bytesMax] of [
+      [3, 100 * size],
+      [100, 3.5 * size],
+    ]) {
+      world = Object.assign(new World(zonesMax), { bytesMax, isOneTeam: true })
+      world.zones = world.edge()
+      for (const label of ['a', 'b', 'c', 'd'])
+        await world.name(label, version(1, { zone: `${label}.inxt` }), {
+          label,
+          owner: label === 'd' ? 'B' : 'A',
+        })
+      assert.deepEqual(
+        world.zones.zones().map(({ apex }) => nameText(apex)),
+        ['a.inxt.', 'b.inxt.', 'c.inxt.'],
+      )
+    }
+  })
   test('a change of one zone does not check all others', async () => {
     const count = 50
     world = new World(count)

@@ -52,6 +52,7 @@ function serialOf(zone: Zone): number {
 }
 
 export class World {
+  isOneTeam = false
   readonly zonesMax: number
   readonly claims = new Map<string, ZoneClaim>()
   readonly content = new Map<string, PublishedFiles>()
@@ -112,6 +113,7 @@ export class World {
       clock: { now: () => this.steadyMs, after: () => () => {} },
       wallNow: () => this.wallS * 1000,
       zonesMax: this.zonesMax,
+      isOneTeam: this.isOneTeam,
       bytesMax: this.bytesMax,
       log: silentLog,
       meter: this.meter,

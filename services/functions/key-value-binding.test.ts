@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { valueBytesMax } from '../../base/api/values.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { eventually } from '../../base/io/eventually.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { keyValueBinding } from './key-value-binding.ts'
@@ -13,4 +14,28 @@ test('errors of a function are statuses, and no bugs of the edge', async t => {
     (await binding({ method, url, fields: [], body: chunksOf(utf8(text)), signal: t.signal })).status
   assert.equal(await statusOf('POST', '/bulk/get', '{"keys":["a"],"type":"json"}'), 400)
   assert.equal(await statusOf('PUT', '/a', 'x'.repeat(valueBytesMax + 1)), 413)
+})
+
+test('large writes take turns, and small ones pass them', async t => {
+  const started: string[] = []
+  const stored = Promise.withResolvers<void>()
+  const put = async (key: string): Promise<void> => {
+    started.push(key)
+    if (key !== 'small') await stored.promise
+  }
+  const binding = keyValueBinding({ put } as unknown as KeyValues, Date.now)
+  const write = (key: string, bytes: number) =>
+    binding({
+      method: 'PUT',
+      url: `/${key}`,
+      fields: [],
+      body: chunksOf(new Uint8Array(bytes)),
+      signal: t.signal,
+    })
+  const large = [...'abcdef'].map(key => write(key, 2_000_000))
+  await eventually('the first writes have begun', () => started.length >= 4)
+  await write('small', 1)
+  assert.deepEqual(started, [...'abcd', 'small'])
+  stored.resolve()
+  for (const { status } of await Promise.all(large)) assert.equal(status, 200)
 })

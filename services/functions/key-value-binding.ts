@@ -2,9 +2,11 @@
 
 import { valueBytesMax } from '../../base/api/values.ts'
 import { fromUtf8, sizeText, utf8 } from '../../base/bytes.ts'
+import { createKeyedSemaphore, type KeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
+import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
 
@@ -28,9 +30,12 @@ const metadataBytesMax = 1024
 /** A list returns at most `listMax` keys, and a bulk read takes at most `bulkMax`. */
 const listMax = 1000
 const bulkMax = 100
+/** Large values that one binding holds in the edge's memory, and those that may wait for that. */
+const largeWrites = { takenMax: 4, waitingMax: 64 }
 const metadataField = 'CF-KV-Metadata'
 
 export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
+  const turns = createKeyedSemaphore(largeWrites)
   return async request => {
     const url = new URL(request.url, 'http://kv')
     const { method } = request
@@ -40,7 +45,10 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       if (method === 'POST' && key === 'bulk/get') return await getMany(keys, request)
       if (utf8(key).length > keyBytesMax) return textResponse(414, `a key has at most ${keyBytesMax} bytes`)
       if (method === 'GET') return await get(keys, key, url.searchParams.has('cache_ttl'))
-      if (method === 'PUT') return await put(keys, key, request, url.searchParams, now())
+      if (method === 'PUT')
+        return await inTurnIfLarge(turns, request, body =>
+          put(keys, key, { ...request, body }, url.searchParams, now()),
+        )
       if (method !== 'DELETE') return textResponse(405)
       await keys.delete(key)
       return textResponse(200)
@@ -60,6 +68,27 @@ async function get(keys: KeyValues, key: string, mayBeOld: boolean): Promise<Bin
   if (found === undefined) return textResponse(404)
   const fields = found.metadata === undefined ? [] : [[metadataField, found.metadata] as const]
   return { status: 200, fields: [...fields, ['Content-Length', `${found.value.length}`]], body: found.value }
+}
+
+/** A stream does not state its size, so the wait begins when enough of it has arrived. */
+async function inTurnIfLarge(
+  turns: KeyedSemaphore,
+  { body, signal }: BindingRequest,
+  write: (body: BindingRequest['body']) => Promise<BindingResponse>,
+): Promise<BindingResponse> {
+  let release: (() => void) | undefined
+  async function* paced(): BindingRequest['body'] {
+    let bytes = 0
+    for await (const chunk of body) {
+      bytes += chunk.length
+      if (bytes > smallValueBytesMax) {
+        release ??= await turns.take('', signal)
+        if (release === undefined) throw new Fault('net/limited', 'too many large values are being written')
+      }
+      yield chunk
+    }
+  }
+  return write(paced()).finally(() => release?.())
 }
 
 async function put(

@@ -6,11 +6,13 @@ import { describe, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { valueBytesMax } from '../../base/api/values.ts'
 import { isFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { mib } from '../../config/setting-definition.ts'
 import { openTestStores, type TestStore } from '../../services/key-value/io/testing-stores.ts'
 import type { KeyValues } from '../../services/key-value/site-keys.ts'
+import { ProcessMemory } from '../../services/process-memory.ts'
 import { toolsMissing } from '../tools.ts'
 
 const redis = process.env['INXT_TEST_ENGINE'] ?? 'auto'
@@ -99,6 +101,21 @@ for (const [title, engine, skip] of [
       assert.equal(await countKept(keys), 3)
     })
   })
+
+test('without memory, a large store stops growing and a further one is refused by name', async () => {
+  await using stack = new AsyncDisposableStack()
+  const state = { totalBytes: 1024 * mib, freeBytes: 1024 * mib }
+  const memory = new ProcessMemory(realClock, () => state)
+  const [edge] = await openTestStores(stack, { settings: { 'redis.engine': 'off' }, memory })
+  const keys = edge!.keysOf('shop')
+  await fill(keys, 'a', 45)
+  state.freeBytes = 0
+  await eventually('the shortage is measured', () => memory.isCritical)
+  await assert.rejects(keys.put('more', value, expiring), /1024 MB of memory/)
+  await assert.rejects(edge!.keysOf('blog').get('key'), /1024 MB of memory/)
+  state.freeBytes = state.totalBytes
+  assert.equal(await countKept(keys), 45)
+})
 
 describe('eviction', { skip: noRedis }, () => {
   const settings = { 'redis.engine': redis, 'functions.storeBytesMax': 6 * mib }

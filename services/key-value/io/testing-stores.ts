@@ -42,6 +42,7 @@ export interface TestStoreOptions
   /** A further edge has no channel, like one of release 0.2.0. */
   readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
+  readonly memory?: ProcessMemory
   readonly limits?: Host['limits']
   readonly isPrivateNetwork?: boolean
   readonly date?: () => number
@@ -79,7 +80,8 @@ export async function openTestStores(
         damage: DamagedFiles.ofCaches(silentLog),
         limits: options.limits ?? noLimitReports,
         isPrivateNetwork: options.isPrivateNetwork ?? false,
-        memory: new ProcessMemory(realClock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
+        memory:
+          options.memory ?? new ProcessMemory(realClock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
         settings: { ...settingsFrom([]), ...options.settings },
         log: Object.assign(Object.create(silentLog), { error: onBug }),
         clock: realClock,

@@ -2,7 +2,7 @@
 
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { within } from '../../../base/concurrency/within.ts'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { leaseMs } from '../../lease.ts'
 import { foundStore, nextId } from './found-store.ts'
@@ -94,7 +94,11 @@ export class LocalStores {
         return { isGranted: this.#recover(space, request.id) }
       default: {
         const leader = this.leaderOf(space)
-        const starting = leader?.engine().catch(withoutFault)
+        const starting = leader?.engine().catch(error => {
+          // Without memory here, the request waits for another leader only if there can be one.
+          if (!isFault(error, 'function/limited') || admitted.length > 1) return withoutFault(error)
+          throw new Fault('store/full', `the store cannot be loaded: ${error.message}`, { hint: error.hint })
+        })
         const engine = await (starting && within(this.#context.clock, startWaitMs, starting))
         return { result: await engine?.run(request) }
       }
