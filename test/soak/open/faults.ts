@@ -53,6 +53,8 @@ export const faults: Readonly<Record<string, Mistake>> = {
   },
 }
 
+export const beginsWithRestart = (name: string): boolean => /^(damaged disk|no funds):/.test(name)
+
 /** Yields names without end. Every kind has its turn before one is repeated. */
 export function* drawFaults(names: readonly string[], random: Random): Generator<string, never> {
   const kinds = [...Map.groupBy(names, name => name.split(':')[0]).values()].map(kind =>

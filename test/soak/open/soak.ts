@@ -6,7 +6,7 @@ import { type OpenNetwork, type Operator, suffix } from '../../bed/open-network.
 import { until } from '../../e2e/devnet.ts'
 import { Violation } from '../model.ts'
 import { Browser, lookUp } from '../requests.ts'
-import { faults } from './faults.ts'
+import { beginsWithRestart, faults, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
 
@@ -67,18 +67,17 @@ export class OpenSoak {
   /** Gives each fault to another operator, repairs all, and waits for the return of their edges. */
   async suffer(names: readonly string[], random: Random): Promise<void> {
     const careless = sample(random, this.#network.operators, names.length)
-    const beginning = careless.map(async (operator, i) => {
-      const repair = await faults[names[i]!]!(
-        operator,
-        this.#network,
-        seededRandom(integerBelow(random, 2 ** 31)),
-      )
+    const repairs: Repair[] = []
+    const begin = async (name: string, i: number): Promise<void> => {
+      const own = seededRandom(integerBelow(random, 2 ** 31))
+      repairs[i] = await faults[name]!(careless[i]!, this.#network, own)
       this.#faultAt = performance.now()
       this.counts.faults++
-      this.#observer.log(`FAULT at ${operator.plan.address}, ${names[i]}`)
-      return repair
-    })
-    const repairs = await Promise.all(beginning)
+      this.#observer.log(`FAULT at ${careless[i]!.plan.address}, ${name}`)
+    }
+    // A graceful restart takes half a minute, which must not extend the grace of the other fault.
+    await Promise.all(names.map((name, i) => beginsWithRestart(name) && begin(name, i)))
+    await Promise.all(names.map((name, i) => beginsWithRestart(name) || begin(name, i)))
     await delay(graceMs + judgedMs)
     this.#observer.log('the operators repair their edges')
     await Promise.all(
