@@ -1,4 +1,4 @@
-// Admission of processes on a machine with 1000 bytes, of which 200 are the reserve.
+// Admission of processes on a machine with 1000 bytes, of which 200 are the reserve. Stores may use 70 of these.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -8,7 +8,7 @@ import { TestClock } from './testing-clock.ts'
 test('concurrent starts cannot overbook the memory', async () => {
   const clock = new TestClock()
   let [started, refusals] = [0, 0]
-  const measure = () => ({ totalBytes: 1000, freeBytes: 450 })
+  const measure = () => ({ totalBytes: 1000, freeBytes: 380 })
   const memory = new ProcessMemory(clock, measure, { watch() {}, refused: () => refusals++ })
   const start = () => memory.admit(100, () => new Promise(() => started++))
   void start()
@@ -20,7 +20,7 @@ test('concurrent starts cannot overbook the memory', async () => {
 test('the least recently used idle process of any kind gives way, and no more than needed', async () => {
   const clock = new TestClock()
   const ended: number[] = []
-  const memory = new ProcessMemory(clock, () => ({ totalBytes: 1000, freeBytes: 200 + 50 * ended.length }))
+  const memory = new ProcessMemory(clock, () => ({ totalBytes: 1000, freeBytes: 130 + 50 * ended.length }))
   for (const usedAt of [3, 1, 2])
     memory.addIdle(() => (ended.includes(usedAt) ? undefined : { usedAt, end: () => ended.push(usedAt) }))
   await Promise.all([memory.admit(100, async () => {}), clock.pass(1000)])

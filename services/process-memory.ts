@@ -2,6 +2,8 @@
 //
 // A process starts only while memory is really free, so no kind has a fixed part of it. A reserve stays free for the
 // growth of running processes and for the page cache. Idle processes of any kind give way to a new one.
+//
+// The stores of running sites come before new sites. Otherwise a full server would start every site and serve none.
 
 import { Fault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
@@ -23,6 +25,8 @@ export const roomCheckMs = 100
 const mib = 1024 ** 2
 const reserveShare = 0.2
 const reserveBytesMax = 512 * mib
+/** Part of the reserve that stores may use. */
+const storeShare = 0.35
 const measurementTtlMs = 50
 const limit = {
   name: 'the memory of the server',
@@ -38,6 +42,7 @@ export class ProcessMemory {
   /** Memory promised to processes that are still starting. */
   #promisedBytes = 0
   #endedAt = -Infinity
+  #storeRefusals = 0
 
   constructor(clock: Clock, measure: () => MemoryState, reports = noLimitReports) {
     this.#clock = clock
@@ -53,9 +58,14 @@ export class ProcessMemory {
     return this.#state.totalBytes - this.#reserveBytes
   }
 
-  /** Memory for new processes; negative while the reserve is in use. */
+  /** Memory for new sites; negative while the reserve is in use. */
   get spareBytes(): number {
     return this.#state.freeBytes - this.#reserveBytes - this.#promisedBytes
+  }
+
+  /** Number of calls of `admit` that have failed. */
+  get storeRefusals(): number {
+    return this.#storeRefusals
   }
 
   /** Whether half of the reserve is gone, so that the kernel may soon kill a process. */
@@ -69,19 +79,24 @@ export class ProcessMemory {
   }
 
   /** Ends the least recently used idle process, unless the effect of the last call is not measured yet. */
-  endIdle(): void {
+  endIdle(mayEnd = (_: IdleProcess): boolean => true): void {
     const now = this.#clock.now()
     if (now - this.#endedAt < measurementTtlMs) return
-    this.#endedAt = now
     const idle = this.#idleFinders.flatMap(find => find() ?? [])
-    idle.sort((a, b) => a.usedAt - b.usedAt)[0]?.end()
+    const [oldest] = idle.filter(mayEnd).sort((a, b) => a.usedAt - b.usedAt)
+    if (oldest === undefined) return
+    this.#endedAt = now
+    oldest.end()
   }
 
-  /** Calls `start` as soon as there is memory for its process. Fault function/limited. */
+  /** Calls `start` as soon as there is memory for the work of a store. Fault function/limited. */
   async admit<T>(expectedBytes: number, start: () => Promise<T>): Promise<T> {
     const deadlineAt = this.#clock.now() + roomWaitMs
-    while (this.spareBytes < expectedBytes) {
-      if (this.#clock.now() >= deadlineAt) throw this.refuse()
+    while (this.spareBytes + storeShare * this.#reserveBytes < expectedBytes) {
+      if (this.#clock.now() >= deadlineAt) {
+        this.#storeRefusals++
+        throw this.refuse()
+      }
       this.endIdle()
       await new Promise<void>(resolve => this.#clock.after(roomCheckMs, resolve))
     }

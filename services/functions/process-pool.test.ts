@@ -33,9 +33,10 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   const code = { yields: true, tasks: 0 }
   const used: number[] = []
   const freeBytes = (): number => totalBytes - usage.memoryBytes * (started.length - ended.length)
+  const memory = new ProcessMemory(clock, () => ({ totalBytes, freeBytes: freeBytes() }))
   const processes = new ProcessPool({
     clock,
-    memory: new ProcessMemory(clock, () => ({ totalBytes, freeBytes: freeBytes() })),
+    memory,
     limits: { ...usual, ...limits },
     onUsage: (_, { cpuMs }) => void used.push(cpuMs),
     reports: noLimitReports,
@@ -71,7 +72,7 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   const isRefused = (site: FunctionSite, why: RegExp) =>
     Promise.all([assert.rejects(acquire(site), why), clock.pass(6000)])
   const actions = { acquire, stream, visit, compute, isRefused, close: () => processes.close() }
-  return { clock, started, ended, priorities, logged, usage, code, used, ...actions }
+  return { clock, memory, started, ended, priorities, logged, usage, code, used, ...actions }
 }
 
 const site = (label: string, owner = label, root = '1'): FunctionSite => ({
@@ -267,13 +268,21 @@ test('one member of a team may fill the memory; then only idle processes give wa
   assert.deepEqual(ended, ['s7 1'])
 })
 
+test('a new site does not displace the store of a running one', async () => {
+  const { stream, isRefused, clock, memory } = pool({}, 130)
+  await stream(site('a'))
+  memory.addIdle(() => ({ usedAt: clock.now() - 2000, end: () => assert.fail('the store was ended') }))
+  await isRefused(site('b'), /memory are in use/)
+  await memory.admit(10, async () => {})
+})
+
 for (const [resource, processesMax, totalBytes] of [
   ['processes', 8, 100_000],
   ['memory', 1000, 1000],
 ] as const)
   test(`a stranger leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
     const { stream, visit, isRefused, clock } = pool({ hasShares: true, processesMax }, totalBytes)
-    const soon = (request: Promise<unknown>) => Promise.all([request, clock.pass(500)])
+    const soon = (request: Promise<unknown>) => Promise.all([request, clock.pass(1500)])
     for (let i = 0; i < 20; i++) await soon(visit(site(`idle${i}`, 'ann')))
     for (let i = 0; i < 6; i++) await soon(stream(site(`s${i}`, 'ann')))
     await isRefused(site('more', 'ann'), /of this owner/)

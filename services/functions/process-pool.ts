@@ -18,7 +18,7 @@ import {
 
 export interface PoolLimits extends ProcessLimits {
   readonly processesMax: number
-  /** Memory that a site is expected to take until its first response, with the processes of its stores. */
+  /** Memory that a site is expected to take at its start, with the processes of its stores. */
   readonly startBytes: number
 }
 
@@ -38,6 +38,8 @@ interface Pause {
 type Shortage = 'share' | 'processes' | 'memory'
 
 const unreservedShare = 0.75
+/** Pause after which a store gives way to a new site; shorter than the wait for room. */
+const storeIdleMs = 4000
 const pauseMs = 1000
 const pauseMsMax = 60_000
 const pausesMax = 1000
@@ -128,7 +130,8 @@ export class ProcessPool<Process extends PooledProcess> {
         onLog(site, `requests were refused: ${fault.message}`)
         throw fault
       }
-      if (shortage === 'memory') memory.endIdle()
+      if (shortage === 'memory')
+        memory.endIdle(one => one instanceof ProcessSupervisor || clock.now() - one.usedAt > storeIdleMs)
       await new Promise<void>(resolve => clock.after(roomCheckMs, resolve))
     }
     if (this.#isClosed) throw new Fault('function/unavailable', 'this edge is shutting down')
@@ -148,7 +151,7 @@ export class ProcessPool<Process extends PooledProcess> {
     if (limits.hasShares && !isSuccessor && this.#exceedsShare(owner)) return 'share'
     if (all.filter(one => one.takesRequests).length >= limits.processesMax) return 'processes'
     if (isSuccessor) return memory.isCritical ? 'memory' : undefined
-    const starting = all.filter(one => !one.hasAnswered && one.open > 0).length
+    const starting = all.filter(one => one.isStarting).length
     return memory.spareBytes < (starting + 1) * limits.startBytes ? 'memory' : undefined
   }
 

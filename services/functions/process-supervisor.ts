@@ -72,6 +72,7 @@ const busyShare = 0.8
 const shortMs = 1
 /** Time above the memory limit after which new requests get a new process. */
 const oversizedMsMax = 10_000
+const startingMs = 1000
 const noWork: BackgroundWork = { count: 0, requests: [] }
 
 export class ProcessSupervisor<Process extends PooledProcess> {
@@ -82,7 +83,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
   memoryBytes = 0
   /** Requests that wait, run, or send their response. */
   open = 0
-  hasAnswered = false
+  #firstAnswerAt = Infinity
   readonly #options: SupervisorOptions
   readonly #started: Promise<Process>
   readonly #cpu: CpuWatch
@@ -127,6 +128,11 @@ export class ProcessSupervisor<Process extends PooledProcess> {
 
   get takesRequests(): boolean {
     return this.#state === 'current'
+  }
+
+  /** Whether the site may be about to start its stores. */
+  get isStarting(): boolean {
+    return this.open > 0 && this.#options.clock.now() - this.#firstAnswerAt < startingMs
   }
 
   /** Whether the process can end now without loss, or its background work is overdue. */
@@ -217,7 +223,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     return {
       running,
       answered: () => {
-        this.hasAnswered = true
+        this.#firstAnswerAt = Math.min(this.#firstAnswerAt, this.#last.at)
         this.#answeredInSample++
         this.#cpu.requestAnswered()
         freeSlot()

@@ -56,8 +56,8 @@ async function expectClearRefusals(server: Server, shops: readonly Shop[]): Prom
   const refused = shops.find(({ refusals }) => refusals.length > 0)
   assert.ok(refused, 'the server was not overloaded: use more sites or less memory')
   assert.ok(
-    shops.some(({ confirmed }) => confirmed.length > 0),
-    'no site was served',
+    shops.some(({ refusals }) => refusals.length === 0),
+    'no site was served throughout',
   )
   for (const { name, refusals } of shops) {
     const unclear = refusals.find(refusal => !/^503 .*memory/.test(refusal))

@@ -204,7 +204,7 @@ export class FunctionRunner implements SiteFunctions {
     request: OriginRequest,
     { isOnlyHere } = anywhere,
   ): Promise<OriginAnswer> {
-    const { meter, use, elsewhere, showsErrors = false } = this.#sources
+    const { meter, memory, use, elsewhere, showsErrors = false } = this.#sources
     const { label } = site
     const table = this.#tableOf(site.root, request)
     const problem = (table instanceof Promise ? await table : table)?.problem
@@ -214,8 +214,10 @@ export class FunctionRunner implements SiteFunctions {
     const call = this.#calls.find(label, request.fields)
     const own = this.#fieldsOf(request, route)
     const fields = call === undefined ? own : withCallFields(own, call)
+    const { storeRefusals } = memory
     try {
-      return withoutError(await this.#send(site, withChanges(request, { fields })), label, showsErrors)
+      const answer = await this.#send(site, withChanges(request, { fields }))
+      return withoutError(answer, label, showsErrors, memory.storeRefusals > storeRefusals)
     } catch (error) {
       // Another edge would take the call of a preview for a visit of the live version.
       const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
@@ -465,14 +467,25 @@ export class FunctionRunner implements SiteFunctions {
 const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField])
 const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
 
-/** Throws Fault function/failed for the response of a function that threw an error. */
-function withoutError(answer: OriginAnswer, label: string, showsErrors: boolean): OriginAnswer {
+/** Throws Fault function/failed or function/limited for the response of a function that threw an error. */
+function withoutError(
+  answer: OriginAnswer,
+  label: string,
+  showsErrors: boolean,
+  lackedMemory: boolean,
+): OriginAnswer {
   const text = answer.status === 500 ? fieldValue(answer.fields, errorField) : undefined
   if (text === undefined) return answer
   discard(answer.body)
   if (showsErrors) {
     throw new Fault('function/failed', `the function threw ${decodeURIComponent(text)}`, {
       hint: 'The log shows the line of the code.',
+    })
+  }
+  if (lackedMemory) {
+    throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
+      meaning: 'A database or store could not start. Stored data is not affected.',
+      hint: `Try again later. The site's owner finds the error in the log: inxt logs ${label}`,
     })
   }
   throw new Fault('function/failed', `a function of ${label} threw an error`, {
