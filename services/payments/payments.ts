@@ -157,8 +157,8 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   repeat(untilCountMs, count)
   repeat(untilCountMs, async () => opened?.billing.settle(nowS()))
   if (vouchers !== undefined) repeat(untilCountMs, async () => opened && vouchers.step())
-  const credit = parseAmount(settings['payments.credit'])
-  if (credit !== undefined)
+  const credit = parseAmount(settings['payments.credit']) ?? 0n
+  if (settings['payments.credit'] !== '')
     repeat(
       () => Math.min(creditMs, untilCountMs()),
       () => checkCredit(credit),
