@@ -244,3 +244,19 @@ test('an only edge with a full disk answers reads, also after a start', async ()
     }
   })
 })
+
+test('a slow SQL write after a pause is confirmed, also if the same edge leads again', () =>
+  inWorld(3, async world => {
+    world.sqlMs = 3000
+    const write = {
+      kind: 'sql',
+      database: 'main',
+      action: 'import',
+      input: Buffer.of(),
+      isRead: false,
+    } as const
+    for (let round = 0; round < 4; round++) {
+      for (const edge of [0, 1, 2]) assert.notEqual(await world.request(edge, write), undefined)
+      await world.clock.wait(100_000)
+    }
+  }))

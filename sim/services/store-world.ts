@@ -92,6 +92,8 @@ export class StoreWorld {
   /** Each edge tries its engine until this time, and an engine takes `startMs` to load its values. */
   triedAt = 0
   startMs = 0
+  /** Duration of a request with SQL, which has no other effect here. */
+  sqlMs = 0
 
   private constructor(seed: number, edges: readonly StoreEdge[], lossShare: number) {
     this.random = seededRandom(seed)
@@ -214,6 +216,9 @@ export class StoreWorld {
         open: async (_, { content }) => {
           const engine = await EmbeddedEngine.open({ ...embedded, space }, content)
           if (this.startMs > 0) await this.clock.wait(this.startMs)
+          const run = engine.run.bind(engine)
+          engine.run = request =>
+            request.kind === 'sql' ? this.clock.wait(this.sqlMs).then(() => ({})) : run(request)
           return engine
         },
       },

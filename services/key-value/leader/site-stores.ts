@@ -182,9 +182,16 @@ export class SiteStores {
   /** Waits for a reply that may take long. Fault net/unreachable. */
   async #whileLeading(space: string, leader: Location, asking: Promise<unknown>): Promise<void> {
     const settled = Promise.allSettled([asking])
-    while ((await within(this.#context.clock, checkMs, settled)) === undefined)
-      if (!(await this.stillLeads(space, leader)))
-        throw new Fault('net/unreachable', 'the leader of the store has changed')
+    let current: Location | undefined
+    while ((await within(this.#context.clock, checkMs, settled)) === undefined) {
+      if (await this.stillLeads(space, current ?? leader)) current ??= leader
+      else {
+        // The epoch may have been out of date from the start, because the same edge often wins again after a pause.
+        current = current === undefined ? await this.locate(space).catch(withoutFault) : undefined
+        if (current?.peer !== leader.peer)
+          throw new Fault('net/unreachable', 'the leader of the store has changed')
+      }
+    }
   }
 
   #forget(space: string, leader: Known['outcome']): void {
