@@ -3,6 +3,7 @@
 import { databaseApi } from '../../base/api/databases.ts'
 import { sqlAnswerMs } from '../../base/databases/limits.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
+import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import type { ValueAccess } from '../site-values.ts'
@@ -10,6 +11,8 @@ import type { ValueAccess } from '../site-values.ts'
 /** The first request waits for the leader of the store. */
 const listMs = 30_000
 const runMs = sqlAnswerMs + 10_000
+/** Edges take 50 requests a second from a command, and a large script has a thousand parts. */
+const partMsMin = 25
 
 /** All operations go to the first edge that answers, because a write must not be repeated. Faults of the edges. */
 export function remoteDatabases(
@@ -28,7 +31,8 @@ export function remoteDatabases(
       async run({ database, action, input }) {
         const body = { isPreview, database, action, input: Buffer.from(input).toString() }
         const call = { params, body, authorization: await authorize(), timeoutMs: runMs }
-        const { answer, error } = await callEdge(edge, databaseApi.run, call)
+        const pause = action === 'upload' || action === 'export' ? delay(partMsMin) : undefined
+        const [{ answer, error }] = await Promise.all([callEdge(edge, databaseApi.run, call), pause])
         return { answer: answer === undefined ? undefined : Buffer.from(answer), error }
       },
     }

@@ -31,6 +31,10 @@ export class DatabaseEngine implements Engine {
     return this.#closed.promise
   }
 
+  get hasShrunk(): boolean {
+    return this.#options.copies.catalog.hasShrunk(this.#options.date())
+  }
+
   /** No Redis client may reach the pages. */
   connect(): Duplex {
     return new PassThrough().destroy()

@@ -71,8 +71,7 @@ export class DatabaseEngines {
   }
 
   bytesOf(space: string): number | undefined {
-    const heads = this.#copies.get(space)?.catalog.heads
-    return heads && [...heads.values()].reduce((sum, { pageCount }) => sum + pageCount * pageBytes, 0)
+    return this.#copies.get(space)?.catalog.bytes
   }
 
   /** Starts SQLite at once, so that an edge that cannot run it lets another lead. Faults: function/*, store/full. */
@@ -117,6 +116,12 @@ export class DatabaseEngines {
         }
   }
 
+  /** The quota counts a long log in place of its databases, so these may grow up to that count without charge. */
+  #freeBytes(space: string, { catalog }: WorkingCopies): number {
+    const room = this.#quota.sharedRoom(space)
+    return room > 0 ? room + this.#quota.ownUse(space).used - catalog.bytes : 0
+  }
+
   #engineOf(copies: WorkingCopies, { space, leading }: EngineOptions): DatabaseEngine {
     const { settings, clock, date, memory, log, limits } = this.#host
     const [bytesMax, site] = [this.#bytesMax, labelOfSpace(space)]
@@ -124,7 +129,7 @@ export class DatabaseEngines {
     return new DatabaseEngine({
       ...{ copies, leading, clock, date, bytesMax },
       start: () => memory.admit(processBytes, () => startSqlite(process)),
-      freeBytes: () => Math.max(0, this.#quota.sharedRoom(space)),
+      freeBytes: () => this.#freeBytes(space, copies),
       onFull: limit =>
         limit === 'database' ? limits.refused({ name: sizeLimit, site }) : this.#quota.refuseShared(space),
       retention: () => ({

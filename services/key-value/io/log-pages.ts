@@ -19,7 +19,7 @@ export interface LogPagesOptions {
   readonly copies: WorkingCopies
   readonly leading: Leading | undefined
   readonly date: () => number
-  /** Returns by how much databases of this total size may grow. */
+  /** Returns by how much the databases may grow. */
   freeBytes(): number
   retention(): Omit<Retention, 'droppedUpTo'>
 }

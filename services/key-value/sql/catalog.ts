@@ -1,5 +1,6 @@
 // The heads and restore points in the log of a store. Nothing else of its databases stays in memory.
 
+import { pageBytes } from '../../../base/databases/limits.ts'
 import { contentOf, type StoreLog } from '../leader/store-log.ts'
 import { decodeRecords, type Head, type PageRecord, type Point } from './page-records.ts'
 
@@ -34,6 +35,15 @@ export class Catalog {
       this.#points.push(record.point)
       if (this.#points.length > pointsMax) this.#points.shift()
     }
+  }
+
+  get bytes(): number {
+    return [...this.heads.values()].reduce((sum, { pageCount }) => sum + pageCount * pageBytes, 0)
+  }
+
+  /** Whether points have expired since the last snapshot, and the log is much larger than the databases. */
+  hasShrunk(date: number): boolean {
+    return this.droppedUpTo(date) > (this.#snapshot.droppedUpTo ?? 0) && this.#log.bytes > 1.5 * this.bytes
   }
 
   get lastSerial(): number {

@@ -151,6 +151,7 @@ test('a clock that was far ahead neither hides later points nor keeps them for l
   )
   for (const day of [1, 5]) add(day)
   assert.deepEqual([daysAt(5), daysAt(9)], [[100, 1, 5], [5]])
+  assert.deepEqual([catalog.hasShrunk(5 * dayMs), catalog.hasShrunk(9 * dayMs)], [false, true])
 })
 
 test('a log of release 0.4.0 opens whole: its heads precede pages, and its records span entries', async context => {

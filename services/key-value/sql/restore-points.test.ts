@@ -102,3 +102,14 @@ test('followers keep their files up to date, and a damaged or missing file is wr
   assert.deepEqual(await extractDatabase(follower.logs.of(space), 'main', extracted), ['main'])
   assert.equal(countIn(extracted), 97)
 })
+
+test('a deleted database that nearly filled its space can be restored', async () => {
+  await using stack = new AsyncDisposableStack()
+  const [edge] = await openTestStores(stack, { settings: { ...settings, 'functions.diskBytesMax': 26e6 } })
+  const { access, query, points, restore } = databaseAt(edge!)
+  await query(fill)
+  await assert.rejects(query('INSERT INTO t (bytes) VALUES (zeroblob(600000))'), /diskBytesMax/)
+  await runOperation(access, 'main', 'delete', {})
+  await restore((await points()).at(-1)!.id)
+  assert.deepEqual(await query('SELECT count(*) FROM t'), [[100]])
+})
