@@ -11,7 +11,7 @@ const certificatesShown = 5
 export const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
 
 const droppedHint =
-  'Check that edge.address is the present public address of this machine, and that overlay.port is open for UDP and TCP.'
+  'Check that edge.address is the public address of this machine, and that overlay.port is open for UDP and TCP.'
 
 const dataHint =
   'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'

@@ -92,7 +92,7 @@ export class Withdrawals {
   }
 
   /**
-   * Returns those of `edges` that are willing to serve a site, as the same array until something changes. `isCutOff` says
+   * Returns those of `edges` that would serve a site, as the same array until something changes. `isCutOff` says
    * that most edges are out of reach: one of them may serve the site, so no incomplete edge is named.
    */
   serving<E extends Edge>(label: string, edges: readonly E[], isCutOff: boolean): readonly E[] {
