@@ -297,11 +297,15 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
     readKey: () => operatorKey(context, addresses),
     contractOwners: new ContractOwners(agreedViews(endpoints), host.clock.now),
   })
-  const isUnpaid = (label: string): boolean => {
-    const name = core.network.name(label)
-    return name !== undefined && payments.isRefused(name)
-  }
-  const withdraw = (): void => core.health.setUnpaidSites(payments.refusedSites().filter(isUnpaid))
+  const byLabel =
+    (test: typeof payments.isRefused) =>
+    (label: string): boolean => {
+      const name = core.network.name(label)
+      return name !== undefined && test(name)
+    }
+  const isUnpaid = byLabel(payments.refusesReaders)
+  const withdraw = (): void =>
+    core.health.setUnpaidSites(payments.refusedSites().filter(byLabel(payments.isRefused)))
   payments.onChange(withdraw)
   core.events.on('chain', withdraw)
   withdraw()

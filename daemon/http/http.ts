@@ -244,14 +244,14 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
     async findVersion(hostLabel) {
       const site = await otherVersions.find(hostLabel)
       const name = site && network.name(site.label)
-      return name === undefined || payments.isRefused(name) ? undefined : site
+      return name === undefined || payments.refusesReaders(name) ? undefined : site
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find: createSiteTable({
       name: label => network.name(label),
       versions: content.versions,
       isDenied: label => content.denied.sites().has(label),
-      isUnpaid: payments.isRefused,
+      isUnpaid: payments.refusesReaders,
       onChange(action) {
         network.onChange(action)
         content.onDenyListChange(action)

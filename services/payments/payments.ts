@@ -19,6 +19,7 @@ import { PriceLists } from './edge-prices.ts'
 import { createSender, openEdgeWallet, type SendingChain } from './io/claim-sender.ts'
 import { Ledger, ledgerFile, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
+import { RefusalNotices } from './refusal-notices.ts'
 import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
 import { type StatementParts, statementRoute } from './statement-route.ts'
 import type { Neighbour, VoucherExchange } from './voucher-exchange.ts'
@@ -29,6 +30,8 @@ export interface PaymentPart extends Service {
   readonly routes: Routes
   /** Whether this edge refuses a site because its owner does not pay. */
   readonly isRefused: (name: { readonly label: string; readonly owner: string }) => boolean
+  /** Like `isRefused`, but only once the DNS answers that named this edge for the site have expired. */
+  readonly refusesReaders: PaymentPart['isRefused']
   /** Returns the labels that are refused for their present or a former owner. */
   readonly refusedSites: () => readonly string[]
   readonly prices: PriceLists['current']
@@ -40,6 +43,8 @@ const countsPerPeriod = 6
 const creditMs = 60_000
 /** Timers may end a little early. */
 const marginMs = 20
+/** Time until the other edges know of a withdrawal. */
+const spreadMs = 10_000
 const retryMs = 2000
 
 /** Faults as `openDatabase`, and `config/invalid` for prices. */
@@ -53,6 +58,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     return {
       routes: {},
       isRefused: () => false,
+      refusesReaders: () => false,
       refusedSites: () => [],
       prices: lists.current,
       onChange() {},
@@ -146,9 +152,18 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   }
   const count = async (): Promise<void> => (await open()).billing.count(nowS())
   const actions: (() => void)[] = []
+  const changed = (): void => {
+    for (const action of actions) action()
+  }
+  const notices = new RefusalNotices(clock, 1000 * settings['dns.addressTtlS'] + spreadMs, changed)
+  stack.defer(() => notices.update(new Set()))
+  const isRefused: PaymentPart['isRefused'] = ({ label, owner }) =>
+    opened?.billing.isRefused(label, owner) ?? false
   const checkCredit = async (credit: bigint): Promise<void> => {
     await count()
-    if (await opened!.billing.checkCredit(nowS(), credit)) for (const action of actions) action()
+    if (!(await opened!.billing.checkCredit(nowS(), credit))) return
+    notices.update(new Set(opened!.billing.refusedSites()))
+    changed()
   }
   open().catch(logError)
   stack.defer(() => opened && count().catch(logError))
@@ -170,7 +185,8 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator, contractOwners }),
       ...reportRoutes(reports),
     },
-    isRefused: ({ label, owner }) => opened?.billing.isRefused(label, owner) ?? false,
+    isRefused,
+    refusesReaders: name => isRefused(name) && notices.hasEnded(name.label),
     refusedSites: () => opened?.billing.refusedSites() ?? [],
     prices: lists.current,
     onChange: action => void actions.push(action),
