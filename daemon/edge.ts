@@ -32,7 +32,7 @@ import { openPayments } from '../services/payments/payments.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { RestoredCopy } from './backup/restored-copy.ts'
-import { watchCopy } from './backup/watch-copy.ts'
+import { joinUnlessTrial, watchCopy } from './backup/watch-copy.ts'
 import { openCertificates } from './certificates/certificates.ts'
 import { ChallengeTable } from './certificates/challenge-table.ts'
 import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
@@ -257,7 +257,9 @@ async function joinNetwork(context: ServiceContext) {
   watchLimits(context, content, isPrivateNetwork(chain.addresses))
   const health = await Health.open(context, { network, chain, content })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
-  joinThroughRegistry(events, chain.follower, overlay)
+  joinUnlessTrial(context, { copy, chain, network }, () =>
+    joinThroughRegistry(events, chain.follower, overlay),
+  )
   const clients = await openEdgeSelector(context, {
     serving: network.liveEdges,
     rttMs: overlay.rttMs,

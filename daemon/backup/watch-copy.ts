@@ -4,7 +4,7 @@ import { isFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { entryElsewhere, findRunning } from '../health/find-twin.ts'
+import { entryElsewhere, findRunning, isKnownGone } from '../health/find-twin.ts'
 import type { Network } from '../live-network.ts'
 import type { RestoredCopy, Standing } from './restored-copy.ts'
 
@@ -47,5 +47,28 @@ export function watchCopy({ settings, log, stack }: EdgeContext, { copy, chain, 
     async () => (copy.isUnconfirmed ? copy.review(standing()) : stop()),
     onError,
   )
+  stack.defer(stop)
+}
+
+/**
+ * Calls `join` once this edge may gossip. The first packet of a copy that was cut off would replace the address of its
+ * original at the other edges, and take that out of DNS.
+ */
+export function joinUnlessTrial(
+  { settings, log, stack }: EdgeContext,
+  { copy, chain, network }: Parts,
+  join: () => void,
+): void {
+  const { registry } = chain.follower
+  const original = () =>
+    copy.isUnconfirmed ? entryElsewhere(settings, registry, network.overlay.publicKey) : undefined
+  if (original() === undefined) return void join()
+  const check = async (): Promise<void> => {
+    const entry = original()
+    if (entry !== undefined && !(await isKnownGone(entry, registry))) return
+    stop()
+    if (!stack.disposed) join()
+  }
+  const stop = startInterval(reviewMs, check, err => log.error({ err }, 'looking for the original failed'))
   stack.defer(stop)
 }

@@ -34,11 +34,24 @@ export function entryElsewhere(
   return isHere ? undefined : entry
 }
 
+/** Whether another edge answers, and none sees an edge at the address of the entry. */
+export async function isKnownGone(entry: EdgeEntry, registry: Registry): Promise<boolean> {
+  return (await askAbout(entry, registry)) === 'gone'
+}
+
 /** Says whether an edge runs at the address of an entry: by its own answer, or by the word of other edges. */
 export async function findRunning(
   entry: EdgeEntry,
   registry: Registry,
 ): Promise<'answers' | 'is seen' | undefined> {
+  const found = await askAbout(entry, registry)
+  return found === 'gone' ? undefined : found
+}
+
+async function askAbout(
+  entry: EdgeEntry,
+  registry: Registry,
+): Promise<'answers' | 'is seen' | 'gone' | undefined> {
   const { peer, address } = withPeer(entry)
   const others = registry.edges().filter(({ peerKey }) => peerKey !== entry.peerKey)
   const [own, ...views] = await Promise.all(
@@ -49,7 +62,7 @@ export async function findRunning(
   if (own?.peer === peer && own.address === address) return 'answers'
   const members = views.flatMap(view => view?.members ?? [])
   const isSeen = members.some(one => one.peer === peer && one.host === address && one.standing === 'alive')
-  return isSeen ? 'is seen' : undefined
+  return isSeen ? 'is seen' : views.some(Boolean) ? 'gone' : undefined
 }
 
 /** Returns the address at which an identity answers: its last one, or one to which the `others` saw it move. */
