@@ -17,6 +17,20 @@ test('concurrent starts cannot overbook the memory', async () => {
   assert.deepEqual([started, refusals], [2, 1])
 })
 
+test('stores take turns in the order of their arrival, and wait while the queue moves', async () => {
+  const clock = new TestClock()
+  const memory = new ProcessMemory(clock, () => ({ totalBytes: 1000, freeBytes: 250 }))
+  const order: string[] = []
+  const useTwice = async (name: string): Promise<void> => {
+    for (let i = 0; i < 2; i++) {
+      await memory.admit(100, () => new Promise<void>(resolve => clock.after(3000, resolve)))
+      order.push(name)
+    }
+  }
+  await Promise.all([...['a', 'b', 'c'].map(useTwice), clock.pass(20_000)])
+  assert.equal(order.join(''), 'abcabc')
+})
+
 test('the least recently used idle process of any kind gives way, and no more than needed', async () => {
   const clock = new TestClock()
   const ended: number[] = []

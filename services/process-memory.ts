@@ -22,6 +22,9 @@ export interface IdleProcess {
 
 export const roomWaitMs = 5000
 export const roomCheckMs = 100
+/** Longest wait while stores take turns. A request may need two of them before its timeout. */
+const queueMsMax = 12_000
+const longWaitMs = 2000
 const mib = 1024 ** 2
 const reserveShare = 0.2
 const reserveBytesMax = 512 * mib
@@ -42,7 +45,10 @@ export class ProcessMemory {
   /** Memory promised to processes that are still starting. */
   #promisedBytes = 0
   #endedAt = -Infinity
-  #storeRefusals = 0
+  /** Stores that wait for memory, the oldest first. */
+  readonly #queue = new Set<{ readonly bytes: number }>()
+  #movedAt = -Infinity
+  #storeDelays = 0
 
   constructor(clock: Clock, measure: () => MemoryState, reports = noLimitReports) {
     this.#clock = clock
@@ -63,9 +69,9 @@ export class ProcessMemory {
     return this.#state.freeBytes - this.#reserveBytes - this.#promisedBytes
   }
 
-  /** Number of calls of `admit` that have failed. */
-  get storeRefusals(): number {
-    return this.#storeRefusals
+  /** Counter that rises while a store has been waiting long for memory. */
+  get storeDelays(): number {
+    return this.#storeDelays
   }
 
   /** Whether half of the reserve is gone, so that the kernel may soon kill a process. */
@@ -91,15 +97,22 @@ export class ProcessMemory {
 
   /** Calls `start` as soon as there is memory for the work of a store. Fault function/limited. */
   async admit<T>(expectedBytes: number, start: () => Promise<T>): Promise<T> {
-    const deadlineAt = this.#clock.now() + roomWaitMs
-    while (this.spareBytes + storeShare * this.#reserveBytes < expectedBytes) {
-      if (this.#clock.now() >= deadlineAt) {
-        this.#storeRefusals++
-        throw this.refuse()
+    const turn = { bytes: expectedBytes }
+    const queuedAt = this.#clock.now()
+    this.#queue.add(turn)
+    try {
+      while (!this.#hasRoomFor(turn)) {
+        const now = this.#clock.now()
+        if (now - queuedAt >= longWaitMs) this.#storeDelays++
+        const isStuck = now - Math.max(queuedAt, this.#movedAt) >= roomWaitMs
+        if (isStuck || now - queuedAt >= queueMsMax) throw this.refuse()
+        this.endIdle()
+        await new Promise<void>(resolve => this.#clock.after(roomCheckMs, resolve))
       }
-      this.endIdle()
-      await new Promise<void>(resolve => this.#clock.after(roomCheckMs, resolve))
+    } finally {
+      this.#queue.delete(turn)
     }
+    this.#movedAt = this.#clock.now()
     this.#promisedBytes += expectedBytes
     try {
       return await start()
@@ -117,6 +130,15 @@ export class ProcessMemory {
       meaning: 'The site needs another process, and no running one is idle. Its stored data is not affected.',
       hint: 'Try again later. The operator can add memory to this server.',
     })
+  }
+
+  #hasRoomFor(turn: object): boolean {
+    let leftBytes = this.spareBytes + storeShare * this.#reserveBytes
+    for (const waiting of this.#queue) {
+      leftBytes -= waiting.bytes
+      if (waiting === turn || leftBytes < 0) break
+    }
+    return leftBytes >= 0
   }
 
   get #reserveBytes(): number {

@@ -36,12 +36,13 @@ assert.ok(process.getuid?.() === 0 && isNetworkPrivate(), 'The suite needs root 
 const mib = 1024 ** 2
 const orderIntervalMs = 2000
 
-/** Opens all streams at once, as browsers do after a restart, and orders at every site. Returns the peak memory. */
-async function visit(shops: readonly Shop[], group: MemoryGroup): Promise<number> {
+/** Opens all streams at once, and orders at every site. Returns the sites that refused a request. */
+async function visit(when: string, shops: readonly Shop[], group: MemoryGroup): Promise<Shop[]> {
   const endsAt = performance.now() + 1000 * Number(values.seconds)
   let peakBytes = 0
   await Promise.all(
     shops.map(async shop => {
+      shop.refusals.length = 0
       do {
         if (!shop.hasStream) await shop.openStream()
         await Promise.all([shop.order(), delay(orderIntervalMs)])
@@ -49,24 +50,30 @@ async function visit(shops: readonly Shop[], group: MemoryGroup): Promise<number
       } while (performance.now() < endsAt)
     }),
   )
-  return peakBytes
+  await Promise.all(shops.map(shop => shop.closeStream()))
+  const refused = shops.filter(({ refusals }) => refusals.length > 0)
+  console.log(
+    `  ${when}: ${shops.length - refused.length} sites without a refusal, ` +
+      `${shops.flatMap(({ confirmed }) => confirmed).length} orders so far, ` +
+      `at most ${Math.round(peakBytes / mib)} MB without the page cache`,
+  )
+  assert.ok(refused.length < shops.length, `no site was served throughout: ${refused[0]?.refusals[0]}`)
+  return refused
 }
 
-async function expectClearRefusals(server: Server, shops: readonly Shop[]): Promise<void> {
-  const refused = shops.find(({ refusals }) => refusals.length > 0)
-  assert.ok(refused, 'the server was not overloaded: use more sites or less memory')
-  assert.ok(
-    shops.some(({ refusals }) => refusals.length === 0),
-    'no site was served throughout',
-  )
+async function checkRefusals(server: Server, shops: readonly Shop[], fits: boolean): Promise<void> {
   for (const { name, refusals } of shops) {
-    const unclear = refusals.find(refusal => !/^503 .*memory/.test(refusal))
-    if (unclear) assert.fail(`${unclear}\n${await server.asMember(`logs ${name}`)}`)
+    const wrong = refusals.find(refusal => fits || !/^503 .*memory/.test(refusal))
+    if (wrong) assert.fail(`${wrong}\n${await server.asMember(`logs ${name}`)}`)
   }
+}
+
+async function expectReports(server: Server, refused: Shop | undefined): Promise<void> {
+  assert.ok(refused, 'the server was not overloaded: use more sites or less memory')
   assert.match(await server.asMember(`logs ${refused.name}`), /memory/)
   await until('doctor names the refusals', 90_000, async () => {
     const { stdout } = await server.run('operator', 'doctor')
-    assert.match(stdout, /memory[^\n]*refus|refus[^\n]*memory/i)
+    assert.match(stdout, /memory of the server[^\n]*refused/)
     return true
   })
 }
@@ -76,31 +83,20 @@ async function check(server: Server, group: MemoryGroup, fits: boolean): Promise
   await server.addMember()
   const shops = Array.from({ length: Number(values.sites) }, (_, i) => new Shop(`shop${i + 1}`))
   for (const { name } of shops) await server.asMember(`publish shop ${name} --yes`)
-  const peakBytes = await visit(shops, group)
-  const refused = shops.filter(({ refusals }) => refusals.length > 0)
-  console.log(
-    `  sites without a refusal: ${shops.length - refused.length} of ${shops.length}\n` +
-      `  confirmed orders: ${shops.flatMap(({ confirmed }) => confirmed).length}\n` +
-      `  peak memory without the page cache: ${Math.round(peakBytes / mib)} MB`,
-  )
-  await Promise.all(shops.map(shop => shop.closeStream()))
-  if (!fits) await expectClearRefusals(server, shops)
-  else if (refused[0])
-    assert.fail(`${refused[0].refusals[0]}\n${await server.asMember(`logs ${refused[0].name}`)}`)
+  await visit('after publishing', shops, group)
   await Promise.all(shops.slice(0, fits ? undefined : 1).map(shop => shop.order('later')))
   await shops[0]!.beginEndlessWork()
+  await checkRefusals(server, shops, fits)
   await server.stop()
   await server.start(group)
   assert.match(await server.asMember('logs shop1'), /1 waitUntil\(\) task was cut off .*GET \/endless/)
+  const refused = await visit('after a restart', shops, group)
+  await checkRefusals(server, shops, fits)
   for (const shop of shops) assert.deepEqual(await shop.lostOrders(), [])
-  await server.stop()
-  if (fits)
-    assert.deepEqual(
-      shops.flatMap(({ refusals }) => refusals),
-      [],
-    )
   assert.equal(group.outOfMemoryKills, 0)
-  console.log('  ✔ no stream was cut, the kernel killed nothing, and all orders are there after a restart')
+  if (!fits) await expectReports(server, refused[0])
+  await server.stop()
+  console.log('  ✔ no stream was cut, the kernel killed nothing, and no confirmed order is missing')
 }
 
 if (!isBuildCurrent(commitOf(root)))

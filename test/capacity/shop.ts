@@ -61,6 +61,7 @@ export class Shop {
     assert.ok(!this.#stream.destroyed, `the stream of ${this.name} was cut`)
     await once(this.#stream, 'data', { signal: AbortSignal.timeout(60_000) })
     this.#stream.destroy()
+    this.#stream = undefined
   }
 
   /** With `later`, the site stores the order after its response. */

@@ -214,10 +214,10 @@ export class FunctionRunner implements SiteFunctions {
     const call = this.#calls.find(label, request.fields)
     const own = this.#fieldsOf(request, route)
     const fields = call === undefined ? own : withCallFields(own, call)
-    const { storeRefusals } = memory
+    const { storeDelays } = memory
     try {
       const answer = await this.#send(site, withChanges(request, { fields }))
-      return withoutError(answer, label, showsErrors, memory.storeRefusals > storeRefusals)
+      return withoutError(answer, label, showsErrors, memory.storeDelays > storeDelays)
     } catch (error) {
       // Another edge would take the call of a preview for a visit of the live version.
       const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
