@@ -28,6 +28,8 @@ export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
   /** Whether this edge won the last election. */
   leads(site: string): boolean
   readonly logs: StoreLogs
+  readonly path: string
+  readonly damage: DamagedFiles
   /** Changes apply to the next engine that starts. */
   readonly settings: Settings
   readonly folder: string
@@ -39,6 +41,8 @@ export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
 export interface TestStoreOptions
   extends Partial<Pick<RedisServerOptions, 'authenticate' | 'certificateFor' | 'onCommands'>> {
   readonly edges?: number
+  /** Keeps the logs in files. */
+  readonly isOnDisk?: boolean
   /** A further edge has no channel, like one of release 0.2.0. */
   readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
@@ -75,15 +79,19 @@ export async function openTestStores(
       const folder = join(tmpdir(), `inxt-stores-${randomUUID()}`)
       own.defer(() => rm(folder, { recursive: true, force: true }))
       const tasks: (() => Promise<void>)[] = []
+      const damage = new DamagedFiles(folder, silentLog, () => 'irreplaceable')
       const host = {
+        damage,
         folder,
-        damage: DamagedFiles.ofCaches(silentLog),
         limits: options.limits ?? noLimitReports,
         isPrivateNetwork: options.isPrivateNetwork ?? false,
         memory:
           options.memory ?? new ProcessMemory(realClock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
         settings: { ...settingsFrom([]), ...options.settings },
-        log: Object.assign(Object.create(silentLog), { error: onBug }),
+        log: Object.assign(Object.create(silentLog), {
+          // The recovery of a store is logged as an error too.
+          error: (event: object) => (options.isOnDisk && !('err' in event) ? undefined : onBug(event)),
+        }),
         clock: realClock,
         date,
         stack: own,
@@ -101,7 +109,8 @@ export async function openTestStores(
           onChange() {},
         },
       } as unknown as Host
-      const logs = await openSqliteLogs(file)
+      const path = options.isOnDisk ? join(folder, 'stores.sqlite') : file.path
+      const logs = await openSqliteLogs(options.isOnDisk ? { ...file, path, damage } : file)
       const leads = (site: string): boolean => logs.of(site).state?.vote.candidate === peer
       const { attach, keysOf, internalKeysOf } = await openStores(host, logs, earlier)
       const defaults = { authenticate: () => () => true, onCommands() {}, spaceOf: (site: string) => site }
@@ -117,6 +126,8 @@ export async function openTestStores(
         earlier,
         logs,
         leads,
+        path,
+        damage,
         settings: host.settings,
         folder,
         runTasks: () => Promise.all(tasks.map(task => task())),
