@@ -7,8 +7,15 @@ import { isBuildCurrent } from '../cli/current-build.mjs'
 
 const root = join(import.meta.dirname, '..')
 
+function runIfOutdated([program, ...words]: readonly string[]): void {
+  if (!isBuildCurrent(commitOf(root))) execFileSync(program!, words, { stdio: ['ignore', 2, 2] })
+}
+
 export function useBuild(): void {
-  if (!isBuildCurrent(commitOf(root)))
-    execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: ['ignore', 2, 2] })
+  // Builds at the same time delete each other's files, so runs take turns, and each checks again in its turn.
+  const lock = process.platform === 'linux' ? ['flock', join(root, 'deploy')] : []
+  runIfOutdated([...lock, process.execPath, import.meta.filename])
   process.env['INXT_BUILT'] = 'on'
 }
+
+if (import.meta.main) runIfOutdated([process.execPath, join(root, 'deploy', 'build.ts')])
