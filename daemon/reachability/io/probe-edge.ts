@@ -86,6 +86,8 @@ export class EdgeProber implements Prober {
   }
 
   async speed(): Promise<Outcome> {
+    // For a juror, this may be the first probe of the edge.
+    await this.#checkRelease()
     if (!this.#hasRoute) return 'unclear'
     let [tickAt, lateMs] = [realClock.now(), 0]
     const tick = (): void => {
