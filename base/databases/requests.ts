@@ -21,8 +21,6 @@ export type SqlRequest = Infer<typeof sqlRequestSchema>
 export const sqlResultSchema = v.object({
   answer: v.optional(bytes),
   error: v.optional(v.string()),
-  /** The edge lacks the memory for SQLite's process. */
-  isLimited: v.optional(v.boolean()),
   version: v.optional(wholeNumber),
 })
 export type SqlResult = Infer<typeof sqlResultSchema>

@@ -95,7 +95,7 @@ export class Databases {
       cancel?.()
       if (!isRefused)
         await this.#run(request).then(resolve, error =>
-          isFault(error) ? resolve(failure(error)) : reject(error),
+          isFault(error) ? resolve({ error: error.message }) : reject(error),
         )
       // After a failed checkpoint, the copy is brought up to date from the store.
       await this.#checkpoint().catch(() => this.#sqlite?.end())
@@ -258,11 +258,6 @@ export class Databases {
     return history
   }
 }
-
-const failure = ({ message, code }: Fault): SqlResult => ({
-  error: message,
-  ...(code === 'function/limited' && { isLimited: true }),
-})
 
 const closed = (): Fault => new Fault('function/failed', 'the database was closed')
 
