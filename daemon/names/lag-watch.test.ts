@@ -74,7 +74,7 @@ function setUp() {
 }
 
 for (const fault of [{ fails: true }, { isFrozen: true }, { lagS: 60 }, { isFrozen: true, readEveryS: 240 }])
-  test(`a change reaches an edge in 20 s, and it returns when its endpoint does: ${JSON.stringify(fault)}`, async () => {
+  test(`a change reaches an edge in 20 s, which returns with its endpoint: ${JSON.stringify(fault)}`, async () => {
     const { world, own, pass } = setUp()
     Object.assign(own, fault)
     Object.assign(world, { changedAt: world.second + 1, silent: 2 })

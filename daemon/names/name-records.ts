@@ -36,7 +36,7 @@ export async function readProof(value: Uint8Array, target: ProofTarget): Promise
   return verifyProof(proof, target, readHeader(proof.header).hash)
 }
 
-/** Looks a key up in the P-Grid through another edge. Two replicas answer a look-up, so there are at most two values. */
+/** Looks a key up in the P-Grid through another edge. Two replicas answer, so there are at most two values. */
 export async function proofsAt(edge: EdgeEndpoint, key: string): Promise<Uint8Array[]> {
   const { records } = await callEdge(edge, edgeApi.records, { query: { key }, timeoutMs })
   return records.slice(0, 2).map(({ value }) => Buffer.from(value, 'base64url'))

@@ -1,8 +1,8 @@
 // What name records and witnesses cost an edge: `npm run bench -- name-records [--names 1000]`, as root.
 //
-// Counts all bytes on the loopback interface of a network namespace with a devnet of five edges, above the idle rate.
+// Counts all bytes on the loopback interface of a network namespace with a devnet of five edges.
 // Publishing every name once is the work of a day, because records are renewed daily. The count also includes the
-// traffic with the endpoint.
+// endpoint and all other traffic of that time, so the results are upper bounds.
 
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -18,7 +18,7 @@ import { registerNames } from '../register-names.ts'
 enterPrivateNetwork()
 if (!isNetworkPrivate()) throw new Error('This benchmark needs root, for a network namespace.')
 const { values } = parseArgs({ options: { names: { type: 'string', default: '1000' } } })
-const [count, chainPort, questions, idleMs] = [Number(values.names), 8594, 100, 20_000]
+const [count, chainPort, questions, warmUpMs] = [Number(values.names), 8594, 200, 60_000]
 const bytesSent = (): number => Number(/lo:\s*(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))![1])
 const perMonth = (bytesPerDay: number): string => `${((30 * bytesPerDay) / 1e9).toFixed(2)} GB a month`
 
@@ -26,13 +26,13 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
   const statuses = () => Promise.all(edges.map(edge => callEdge(edge, edgeApi.status)))
   const total = async (name: string) =>
     (await statuses()).reduce((sum, { counts }) => sum + (counts[name] ?? 0), 0)
-  let idlePerMs = 0
   const bytesOf = async (work: () => Promise<unknown>): Promise<number> => {
-    const [bytes, at] = [bytesSent(), performance.now()]
+    const bytes = bytesSent()
     await work()
-    return bytesSent() - bytes - idlePerMs * (performance.now() - at)
+    return bytesSent() - bytes
   }
-  await delay(idleMs)
+  // Edges first send each other large blocks, to warm and measure their connections.
+  await delay(warmUpMs)
   const asking = await bytesOf(async () => {
     for (let i = 0; i < questions; i++)
       await callEdge(edges[0]!, witnessApi.view, { query: { nonce: 'x'.repeat(16) } })
@@ -40,7 +40,6 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
   console.log(
     `questions to witnesses: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`,
   )
-  idlePerMs = (await bytesOf(() => delay(idleMs))) / idleMs
   const before = await statuses()
   const root = before.flatMap(({ content }) => content.holds)[0]!
   const publishing = await bytesOf(async () => {

@@ -117,7 +117,7 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
       )
   })
 
-  test('after a restart without an endpoint, it keeps that name, takes a new version, and stores no upload', async t => {
+  test('restarted without an endpoint, it keeps that name, takes a new version, and stores no upload', async t => {
     await endpoint.setState('over quota')
     await restart()
     await assertUnknown('nobody', /SERVFAIL/, 503)
@@ -156,7 +156,7 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.match(await visit('fresh'), /^NOERROR .* attested/)
   })
 
-  test('with chain.attestedHeaders=off, the edge serves no new name, and leaves DNS until its endpoint works', async () => {
+  test('with chain.attestedHeaders=off, it serves no new name, and leaves DNS until its endpoint works', async () => {
     await restart('chain.attestedHeaders=off')
     const { root } = await publishPage('later', 'third')
     await soon('DNS no longer names the edge', async () => !(await isNamed()))
