@@ -17,7 +17,7 @@ import { until } from '../e2e/devnet.ts'
 import { root } from '../groups.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { MemoryGroup } from './memory-group.ts'
-import { Server } from './server.ts'
+import { roots, Server } from './server.ts'
 import { Shop, shopFiles } from './shop.ts'
 
 const { values } = parseArgs({
@@ -72,7 +72,7 @@ async function expectReports(server: Server, refused: Shop | undefined): Promise
   assert.ok(refused, 'the server was not overloaded: use more sites or less memory')
   assert.match(await server.asMember(`logs ${refused.name}`), /memory/)
   await until('doctor names the refusals', 90_000, async () => {
-    const { stdout } = await server.run('operator', 'doctor')
+    const { stdout } = await server.run('operator', `doctor --data edge --roots ${roots}`)
     assert.match(stdout, /memory of the server[^\n]*refused/)
     return true
   })

@@ -11,7 +11,7 @@ import type { MemoryGroup } from './memory-group.ts'
 export const address = '203.0.113.1'
 export const domain = 'cdn.example.org'
 /** Stands in for the root name servers, which the test's network cannot reach. */
-const roots = '203.0.113.9'
+export const roots = '203.0.113.9'
 
 export class Server {
   readonly #folder: string
