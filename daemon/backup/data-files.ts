@@ -100,7 +100,6 @@ const leftOut = [
   'scrubbed',
   'cut-off-work.json',
   'databases',
-  'cut-off-work.json',
   'records',
   'registry.bin.part',
   'chain/state.sqlite',
