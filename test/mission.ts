@@ -2,6 +2,7 @@
 // holder, with fallback on gossip-detected failure. Each test leaves only one mechanism that can produce its result.
 
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import { closePorts, throttle } from './bed/link-faults.ts'
 import {
@@ -14,7 +15,7 @@ import {
 import { until } from './e2e/devnet.ts'
 import { fetchSite } from './e2e/reader.ts'
 import { enterPrivateNetwork } from './private-network.ts'
-import { addPublisher, contentOf, type Publisher, type Site } from './soak/open/publisher.ts'
+import { addPublisher, type Publisher, type Site } from './soak/open/publisher.ts'
 import { visitAt } from './soak/open/visit.ts'
 import { Browser, lookUp } from './soak/requests.ts'
 import { searchPath } from './tools.ts'
@@ -84,9 +85,9 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
 
   /** Publishes a version. Returns for each edge with near and far holders whether it fetched from a near one. */
   async function fetchNewVersion(): Promise<boolean[]> {
-    // A file in a folder would arrive with that folder, and count as a hit.
-    const path = 'app.js'
-    assert.equal(await publisher.publish(site), undefined)
+    // A file of one block would arrive with its path, and count as a hit.
+    const [path, bytes] = ['photo.jpg', randomBytes(300_000)]
+    assert.equal(await publisher.publish(site, [{ path, bytes }]), undefined)
     const edges = await Promise.all(
       network.operators.map(async edge => ({ ...edge, ...(await edge.status()) })),
     )
@@ -96,7 +97,7 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     )
     const fetching = choosing.map(async edge => {
       const { headers, body } = await fetchSite({ address: edge.address, httpPort: 80 }, host, `/${path}`)
-      assert.ok(body.equals(contentOf(site.name, site.confirmed, path)))
+      assert.ok(body.equals(bytes))
       const source = edges.find(other => other !== edge && `${headers['cache-status']}`.includes(other.peer))
       return source === undefined ? [] : [areNear(source, edge)]
     })

@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import { type NewName, registerNamesAt } from '../../loadtests/register-names.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { knownChain } from '../../registry-contract/deployment/known-chains.ts'
+import { knownChain, undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
@@ -64,7 +64,8 @@ export async function openPublicChain(
     },
     addNames: (names, owner) => registerNamesAt(url, addresses, names, owner),
     async startBlocks() {
-      await rpc.call('anvil_mine', ['0x41', '0x0'])
+      // Edges read the logs of all blocks that they can undo again at each turn.
+      await rpc.call('anvil_mine', [undoBlocksOn(chainId, 0) + 1, 0])
       await rpc.call('evm_setIntervalMining', [knownChain(chainId).blockMs / 1000])
     },
   }

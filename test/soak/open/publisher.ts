@@ -6,7 +6,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OpenNetwork } from '../../bed/open-network.ts'
 import { passphrase } from '../../bed/public-chain.ts'
-import { writeSite } from '../../chaos/sites.ts'
+import { type SiteFile, writeSite } from '../../chaos/sites.ts'
 import { startCommandProcess } from '../../e2e/command-process.ts'
 import { commandsIn } from '../../manual/commands-in.ts'
 
@@ -40,7 +40,7 @@ export interface Publisher {
   /** Runs a command with the wallet, and returns its output. */
   run(words: readonly string[]): Promise<string>
   /** Publishes the next version, and returns the output of the command if it fails. */
-  publish(site: Site): Promise<string | undefined>
+  publish(site: Site, more?: readonly SiteFile[]): Promise<string | undefined>
 }
 
 export async function addPublisher(
@@ -74,11 +74,11 @@ export async function addPublisher(
       assert.equal(code, 0, stdout + stderr)
       return stdout
     },
-    async publish(site) {
+    async publish(site, more = []) {
       const { name } = site
       const version = ++site.attempted
       const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
-      const folder = await writeSite({ name, files }, home)
+      const folder = await writeSite({ name, files: [...files, ...more] }, home)
       const words = ['publish', folder, name, '--wallet', wallet, '--yes']
       const { code, stdout, stderr } = await commands.run(words, env)
       if (code !== 0) return stdout + stderr
