@@ -206,6 +206,7 @@ export const overlaySettings = {
     max: 172_800_000,
     description:
       'Lifetime of the records with which this edge announces its content. It renews them after half of this time.',
-    advice: 'An edge that stops renewing its records is no longer listed as a provider after this time.',
+    advice:
+      'A lost copy is listed for this long. Beyond 20 stored sites, records live 12 times as long, up to a day.',
   },
 } as const satisfies Record<string, SettingDefinition>

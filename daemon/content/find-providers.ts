@@ -22,6 +22,10 @@ import type { Reputation } from '../reputation/reputation.ts'
 const fetchingLifeMs = 60_000
 /** A fetch that is complete within this time is not announced as incomplete. */
 const settleMs = 500
+/** Records of further roots live longer, because their renewals would be most of an idle edge's traffic. */
+const shortLivedMax = 20
+const longLifeFactor = 12
+const dayMs = 86_400_000
 
 /** Implements the interface of `content/` with records and gossip. */
 export function createProviders(
@@ -77,6 +81,7 @@ function predictedMs(own: Coordinate | undefined, coordinate: Uint8Array): numbe
 /** Says in the records what this edge holds, and what it is fetching. */
 export function createAnnouncer({ settings, log, stack }: EdgeContext, { overlay }: Network) {
   const settling = new Map<string, () => void>()
+  const shortLived = new Set<string>()
   const complain = (error: unknown): void => {
     if (!isFault(error)) throw error
     log.warn({ code: error.code, what: error.message }, 'storing a provider record failed')
@@ -89,9 +94,10 @@ export function createAnnouncer({ settings, log, stack }: EdgeContext, { overlay
     const own = overlay.coordinateOf(overlay.peer)
     const coordinate = own === undefined ? new Uint8Array() : encodeCoordinate(own)
     const value = encodeProvider({ provider: overlay.peer, isComplete, coordinate })
-    const lifeMs = isComplete
-      ? settings['records.ttlMs']
-      : Math.min(fetchingLifeMs, settings['records.ttlMs'])
+    const ttlMs = settings['records.ttlMs']
+    if (isComplete && shortLived.size < shortLivedMax) shortLived.add(root)
+    const completeMs = shortLived.has(root) ? ttlMs : Math.max(ttlMs, Math.min(longLifeFactor * ttlMs, dayMs))
+    const lifeMs = isComplete ? completeMs : Math.min(fetchingLifeMs, ttlMs)
     overlay.records.publish(providerKey(root), value, lifeMs).catch(complain)
   }
   stack.defer(async () => {
@@ -109,6 +115,7 @@ export function createAnnouncer({ settings, log, stack }: EdgeContext, { overlay
     },
     retract(root: string): void {
       settle(root)
+      shortLived.delete(root)
       overlay.records.withdraw(providerKey(root)).catch(complain)
     },
   }
