@@ -142,6 +142,8 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
       async () => !(await isAliveAt(observer, silent)) || undefined,
     )
     await untilShare(silent, 'leaves the answers', share => share === 0)
+    // An edge without a coordinate is absent from most answers too, but remains a candidate.
+    assert.ok(!(await observer.status()).serving.includes(silent.plan.address))
     // Its pages still load, so no probe can have removed it.
     await requireServed(silent)
     for (const edge of new Set(await namedBy(observer))) await requireServed(edge)
