@@ -246,6 +246,7 @@ export async function setStates(soak: Soak, site: Site): Promise<void> {
 /** One member publishes sites that each have functions, a value and a database. Call it while nothing is wrong. */
 export async function publishApps(soak: Soak, count: number): Promise<void> {
   const author = soak.team.administrators[0]!
+  soak.resources.addedSites += count
   for (let i = 0; i < count; i++) {
     const [site, input] = [soak.team.addSite('app'), soak.unique('value')]
     await publish(soak, site, author)

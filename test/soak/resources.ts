@@ -9,6 +9,8 @@ import { Violation } from './model.ts'
 const mebibyte = 1024 ** 2
 const memoryBytesMax = 400 * mebibyte
 const descriptorsMax = 300
+/** Pipes and sockets to the processes of one site's functions, values and database. */
+const siteDescriptorsMax = 12
 /** An empty edge has the chain with its contracts, and its databases. */
 const emptyDiskBytesMax = 30 * mebibyte
 /** A change adds a block of the chain or a row. */
@@ -23,6 +25,8 @@ export interface Use {
 }
 
 export class Resources {
+  /** Number of the sites of `--sites`. */
+  addedSites = 0
   /** These are the highest values of any edge. */
   peak: Use = { memoryBytes: 0, descriptors: 0, diskBytes: 0 }
   /** The CPU time of one publication in each batch, in ms for each edge. */
@@ -47,7 +51,11 @@ export class Resources {
     const diskBytesMax = emptyDiskBytesMax + changes * changeBytesMax + contentBytes
     for (const edge of edges) {
       const use = await useOf(edge)
-      const limits = { memoryBytes: memoryBytesMax, descriptors: descriptorsMax, diskBytes: diskBytesMax }
+      const limits = {
+        memoryBytes: memoryBytesMax,
+        descriptors: descriptorsMax + this.addedSites * siteDescriptorsMax,
+        diskBytes: diskBytesMax,
+      }
       for (const [name, limit] of Object.entries(limits) as [keyof Use, number][]) {
         if (use[name] > limit) throw new Violation(4, `${name} of ${edge} is ${use[name]}, above ${limit}`)
         this.peak = { ...this.peak, [name]: Math.max(this.peak[name], use[name]) }
