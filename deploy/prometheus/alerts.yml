@@ -25,14 +25,14 @@ groups:
           summary: "Other edges cannot reach {{ $value }} ports of {{ $labels.instance }}"
           description: DNS does not name this edge. Open the ports in its firewall; `inxt doctor` names them.
       - alert: EdgeSick
-        expr: inxt_problem{kind=~"clock|disk|twin|changes|split|probes"} == 1
+        expr: inxt_problem{kind=~"clock|disk|twin|changes|split|probes|damage"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
-          description: Other edges have taken over its work. `inxt doctor` names the cause and the solution.
+          description: Readers or changes are affected. `inxt doctor` names the cause and the solution.
       - alert: EdgeNeedsAttention
-        expr: inxt_warning{kind=~"space|limit|backup|endpoint|sandbox|webhook|pages|slow"} == 1 or inxt_problem{kind=~"stale"} == 1
+        expr: inxt_warning{kind=~"space|limit|backup|endpoint|sandbox|webhook|pages|slow|repaired"} == 1 or inxt_problem{kind=~"stale"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:

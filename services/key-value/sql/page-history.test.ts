@@ -123,7 +123,7 @@ test('a change that fails after some entries does not become part of the next on
   assert.deepEqual([...(await pages())], [['page a 1', 2]])
 })
 
-test('a snapshot without earlier pages, as release 0.4.0 writes it, ends the points and the running reads', async () => {
+test('a snapshot without earlier pages, as release 0.4.0 writes it, ends the points and running reads', async () => {
   const { log, write, snapshot } = await openLog()
   const [catalog, record] = [new Catalog(log), { kind: 'point', point: pointAt(1, 'a') } as const]
   await write([record])
