@@ -13,6 +13,9 @@ export const tlsIdLength = 12
 const socketsModule = 'inxt-sockets.js'
 const builtInSockets = 'cloudflare:sockets'
 const signsOfTls = [builtInSockets, 'tls"', "tls'"]
+/** An import up to its opening quote, with its list of names. Bundlers keep comments such as `@vite-ignore`. */
+const importStart = /(?:(\{[^{}]*\}\s*)?\bfrom\s*|\bimport ?\(\s*(?:\/\*[^*]*\*\/\s*)*)["'`]$/
+const importBytesMax = 200
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
@@ -33,28 +36,25 @@ export function linkModules({ options, modules }: Program, entry: string, tlsMar
 export function withOwnModules(path: string, code: Uint8Array): Uint8Array {
   if (!/\.m?[jt]s$/.test(path)) return code
   const top = '../'.repeat(path.split('/').length - 1) || './'
-  const withSockets = replaceImports(code, builtInSockets, top + socketsModule)
-  return replaceImports(withSockets, 'cloudflare:workers', top + workersModuleName)
+  const withSockets = replaceImports(code, builtInSockets, 'connect', top + socketsModule)
+  return replaceImports(withSockets, 'cloudflare:workers', 'waitUntil', top + workersModuleName)
 }
 
-function replaceImports(code: Uint8Array, builtIn: string, own: string): Uint8Array {
-  if (!asBuffer(code).includes(builtIn)) return code
-  // The quotes stay, because the text may be part of a string, such as an error message with an example.
-  const imports = new RegExp(
-    String.raw`(?<=\b(?:from|import ?\()\s{0,20}["'\x60])${builtIn}(?=["'\x60])`,
-    'g',
-  )
+/** Leaves imports whose list lacks `name`, because the text may be a code example that the site shows. */
+function replaceImports(code: Uint8Array, builtIn: string, name: string, own: string): Uint8Array {
   const parts: Uint8Array[] = []
   const bytes = asBuffer(code)
-  let copied = 0
+  let [copied, end] = [0, 0]
   // Only the surroundings are decoded, because a module has up to 10 MB.
-  for (let at = bytes.indexOf(builtIn); at >= 0; at = bytes.indexOf(builtIn, copied)) {
-    const [from, to] = [Math.max(copied, at - 32), at + builtIn.length + 1]
-    const changed = bytes.toString('latin1', from, to).replace(imports, own)
-    parts.push(bytes.subarray(copied, from), Buffer.from(changed, 'latin1'))
-    copied = to
+  for (let at = bytes.indexOf(builtIn); at >= 0; at = bytes.indexOf(builtIn, end)) {
+    const before = bytes.toString('latin1', Math.max(end, at - importBytesMax), at)
+    end = at + builtIn.length
+    const match = importStart.exec(before)
+    if (match === null || bytes[end] !== bytes[at - 1] || match[1]?.includes(name) === false) continue
+    parts.push(bytes.subarray(copied, at), Buffer.from(own))
+    copied = end
   }
-  return Buffer.concat([...parts, bytes.subarray(copied)])
+  return copied === 0 ? code : Buffer.concat([...parts, bytes.subarray(copied)])
 }
 
 function outerModule(entry: string, usesTls: boolean, hasServices: boolean): string {
