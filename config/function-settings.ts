@@ -146,8 +146,7 @@ export const functionSettings = {
     unit: 'label',
     pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
     expected: 'a maxmemory-policy of Redis',
-    description:
-      'Which expiring keys of Redis clients a full store evicts. `allkeys-*` acts like `volatile-*`.',
+    description: 'Which keys of Redis clients a full store evicts. No policy evicts the values of functions.',
     advice: 'Use noeviction if sites keep locks or queues in stores that may become full.',
   },
   'redis.serversFile': {

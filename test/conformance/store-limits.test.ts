@@ -141,9 +141,26 @@ describe('eviction', { skip: noRedis }, () => {
     })
     const client = clientOf(stack, edge!)
     await cache(client, 100)
+    for (let i = 0; i < 100; i++) await client.set(`lasting ${i}`, value)
     assert.equal(await fill(edge!.keysOf('shop'), 'a', 20), 20)
     await cache(client, 200)
     assert.equal(await countKept(edge!.keysOf('shop')), 20)
+  })
+
+  test('allkeys evicts lasting keys of Redis clients, but no value that any leader stored', async () => {
+    await using stack = new AsyncDisposableStack()
+    const lasting = { ...expiring, expiresAt: undefined }
+    const edges = await openTestStores(stack, { edges: 3, settings })
+    await cache(clientOf(stack, edges[0]!), 5)
+    await edges[0]!.keysOf('shop').put('kept before', value, lasting)
+    for (const edge of edges) Object.assign(edge.settings, { 'redis.evictionPolicy': 'allkeys-lru' })
+    const survivor = await failOver(edges, 2 * mib)
+    const client = clientOf(stack, survivor)
+    for (let i = 0; i < 80; i++) {
+      await client.set(`lasting ${i}`, value)
+      if (i % 20 === 0) await survivor.keysOf('shop').put(`kept ${i}`, value, lasting)
+    }
+    assert.equal(await countKept(survivor.keysOf('shop')), 5)
   })
 
   test('a site that fills the edge evicts no key of another', async () => {

@@ -1,7 +1,7 @@
 // Keeps a Valkey or Redis within the limits of its store, without losing a value of a KV namespace (decision 63).
 //
-// The engine's own eviction takes any key with an expiry. So it is on only while all such keys belong to Redis clients,
-// and the limit in force is the site's own. In a store with both kinds, the edge evicts those of Redis clients.
+// The engine's own eviction takes any key that its policy covers. So it is on only while all those belong to Redis
+// clients, and the limit in force is the site's own. In a store with both kinds, the edge evicts the clients' keys.
 
 import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
@@ -24,6 +24,7 @@ export class EngineLimit {
   readonly #client: EngineClient
   readonly #account: StoreAccount
   readonly #policy: string
+  readonly #evictsAll: boolean
   readonly #kept: KeptKeys
   #usedBytes = 0
   /** Memory of the empty engine. */
@@ -31,9 +32,9 @@ export class EngineLimit {
   #changedBytes = 0
   /** Size of the values that functions are writing now. */
   #pendingBytes = 0
-  /** Databases that had expiring keys at the last measurement. */
-  #expiring: string[] = []
-  #hasWrittenExpiry = false
+  /** Databases that had keys which the policy covers, at the last measurement. */
+  #evictable: string[] = []
+  #hasWrittenEvictable = false
   #oomErrors = 0
   #configuration = ''
   #checkAt = 0
@@ -45,8 +46,9 @@ export class EngineLimit {
   constructor(client: EngineClient, account: StoreAccount, policy: string) {
     this.#client = client
     this.#account = account
-    this.#policy = policy.replace('allkeys', 'volatile')
-    this.#kept = new KeptKeys(client)
+    this.#policy = policy
+    this.#evictsAll = policy.startsWith('allkeys')
+    this.#kept = new KeptKeys(client, this.#evictsAll)
   }
 
   async start(): Promise<void> {
@@ -58,7 +60,7 @@ export class EngineLimit {
   /** After a failure, nothing is evicted until the next start. */
   onRedisClient(): void {
     this.#kept
-      .begin(this.#hasWrittenExpiry || this.#expiring.includes('0'))
+      .begin(this.#hasWrittenEvictable || this.#evictable.includes('0'))
       .then(() => this.#configure())
       .catch(withoutFault)
   }
@@ -77,7 +79,7 @@ export class EngineLimit {
     this.#checkAt = performance.now() + checkMs
     await this.#measure()
     // A client may have replaced the list by a key of another type. That must not end the engine.
-    if (this.#expiring.includes('0')) await this.#kept.tidy().catch(withoutFault)
+    if (this.#evictable.includes('0')) await this.#kept.tidy().catch(withoutFault)
     if (!this.#evictsItself) await this.#evictFor(0)
     await this.#configure()
   }
@@ -103,7 +105,7 @@ export class EngineLimit {
       if (growth > 0 && this.#usedBytes + this.#pendingBytes + growth > this.#account.allowedBytes())
         throw this.#account.refuse()
     }
-    this.#hasWrittenExpiry ||= expiresAt !== undefined
+    this.#hasWrittenEvictable ||= this.#evictsAll || expiresAt !== undefined
     this.#pendingBytes += bytes
     try {
       const listing = this.#kept.commandsFor(key, expiresAt)
@@ -134,7 +136,7 @@ export class EngineLimit {
     if (excess <= 0 || growth > bytesMax || !this.#mayEvict || performance.now() < this.#evictAt) return
     // The script needs the idle times of keys, which an LFU policy does not keep.
     if (this.#evictsItself) await this.#configure('noeviction')
-    const evicting = this.#kept.evictOthers(this.#expiring, Math.ceil(excess + evictedShare * bytesMax))
+    const evicting = this.#kept.evictOthers(this.#evictable, Math.ceil(excess + evictedShare * bytesMax))
     if (await evicting.catch(withoutFault)) await this.#measure()
     else this.#evictAt = performance.now() + fruitlessMs
   }
@@ -169,7 +171,8 @@ export class EngineLimit {
     this.#baseBytes = field('used_memory_startup')
     this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferBytes)
     this.#changedBytes = 0
-    this.#expiring = [...info.matchAll(/^db(\d+):keys=\d+,expires=[1-9]/gm)].map(([, database]) => database!)
+    const lines = this.#evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm
+    this.#evictable = [...info.matchAll(lines)].map(([, database]) => database!)
     this.#account.setUsed(this.#usedBytes)
     if (field('errorstat_OOM') > this.#oomErrors) this.#account.refuse()
     this.#oomErrors = field('errorstat_OOM')
