@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import { LagWatch, type Standing } from './lag-watch.ts'
+import { freshBlockMs, LagWatch, type Standing } from './lag-watch.ts'
 
 const current = { isCurrent: true, isBehind: false, isIncomplete: false }
 const behind = { isCurrent: false, isBehind: true, isIncomplete: false }
@@ -16,6 +16,8 @@ function setUp() {
     silent: 0,
     hasRecords: true,
     isQuiet: false,
+    slotS: 1,
+    spreadS: 0,
   }
   const own = {
     height: 1000,
@@ -27,7 +29,8 @@ function setUp() {
     proved: '',
   }
   const seen = { asks: 0, wakes: 0, standing: undefined as Standing | undefined }
-  const top = (): number => (world.isQuiet ? 1000 : world.second)
+  const top = (): number =>
+    world.isQuiet ? 1000 : Math.floor((world.second - world.spreadS) / world.slotS) * world.slotS
   const namesAt = (height: number): string => (height >= world.changedAt ? 'new' : 'old')
   const read = (): void => {
     if (own.fails) return
@@ -115,6 +118,22 @@ test('all witnesses together do not overrule a live endpoint', async () => {
     own.readEveryS = readEveryS
     for (let i = 0; i < 300; i++) assert.equal((await pass(1))!.isBehind, false)
   }
+})
+
+test('nor do they if blocks are as rare and as late as on Ethereum', async () => {
+  for (const readEveryS of [2, 240])
+    for (const spreadS of [2, 5]) {
+      const { world, own, pass } = setUp()
+      Object.assign(world, { liars: 6, slotS: 12, spreadS })
+      own.readEveryS = readEveryS
+      for (let i = 0; i < 600; i++) {
+        const { isBehind, isIncomplete } = (await pass(1))!
+        assert.ok(
+          !isIncomplete && (!isBehind || world.second - own.height >= freshBlockMs / 1000),
+          `after ${i} s`,
+        )
+      }
+    }
 })
 
 test('a minority of witnesses changes nothing on a quiet chain', async () => {

@@ -41,6 +41,8 @@ const graceMs = 4000
 /** The same while a read is still running. */
 const slowReadMs = 10_000
 const wakeMs = 20_000
+/** Age of the newest block at which the next is due. Rare reads would then make a live endpoint look frozen. */
+const dueBlock = { ageMsMin: 12_000, ageMsMax: 30_000, wakeMs: 2000 }
 /** Time to find missing records before the edge leaves DNS. */
 const incompleteMs = 10_000
 const triesMax = 3
@@ -53,6 +55,8 @@ export class LagWatch {
   #lag: { readonly height: number; readonly since: number } | undefined
   #reports: readonly Report[] = []
   #isBehind = false
+  /** Newest block of this edge when it fell behind. */
+  #stalledHeight = 0
   #differsSince: number | undefined
   #workedAt = Number.NEGATIVE_INFINITY
   #askedAt = Number.NEGATIVE_INFINITY
@@ -77,15 +81,18 @@ export class LagWatch {
     else if (hasReached || this.#differsSince !== undefined || (await this.#isAnyAhead()))
       await this.#survey()
     if (this.#lag !== undefined) {
-      if (now() >= this.#wokenAt + wakeMs) {
+      const isDue = this.#blockAgeMs() >= dueBlock.ageMsMin && this.#blockAgeMs() < dueBlock.ageMsMax
+      if (now() >= this.#wokenAt + (isDue ? dueBlock.wakeMs : wakeMs)) {
         this.#wokenAt = now()
         wake()
       }
       const isLive = this.#blockAgeMs() < freshBlockMs
       const lagMs = now() - this.#lag.since
       const isReading = status().fault === undefined && status().behindMs > lagMs
+      if (isLive && status().height > this.#stalledHeight) this.#isBehind = false
       if (!this.#isBehind && !isLive && lagMs >= (isReading ? slowReadMs : graceMs)) {
         this.#isBehind = true
+        this.#stalledHeight = status().height
         this.#differsSince &&= now()
       }
     }
