@@ -86,10 +86,15 @@ export function awaitEdges(
   })
 }
 
-export async function hasReadBlock(edge: NetworkEdge, blockNumber: number): Promise<boolean> {
+export async function hasReadChange(
+  edge: NetworkEdge,
+  site: string,
+  { blockNumber, sequence }: { readonly blockNumber: number; readonly sequence: number },
+): Promise<boolean> {
   const { chain } = await callEdge(edge, edgeApi.status, { timeoutMs })
+  if (chain.namesFrom === undefined) return chain.height >= blockNumber
   // An edge whose endpoints lag reads no blocks. It takes the name from the P-Grid, or leaves DNS.
-  return chain.height >= blockNumber || chain.namesFrom !== undefined
+  return (await callEdge(edge, edgeApi.probe, { query: { site }, timeoutMs })).sequence >= sequence
 }
 
 /** The host itself always names its content, while `_dnslink` may be absent. */

@@ -16,7 +16,7 @@ import { PinningKey, permitText, pinSource } from '../../registry-contract/signe
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
-import { awaitEdges, hasReadBlock } from './confirm-by-dns.ts'
+import { awaitEdges, hasReadChange } from './confirm-by-dns.ts'
 import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { signGrant, whenRegistered } from './upload-missing-blocks.ts'
@@ -132,12 +132,12 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
     if (results.every(({ status }) => status === 'rejected')) await Promise.all(preparing)
     return awaitVersion(session, name.label, source)
   })
-  const { transaction, blockNumber } = await steps.step(`${name.label} follows its source`, () =>
+  const { transaction, ...pointed } = await steps.step(`${name.label} follows its source`, () =>
     pointName(account, name, sourceContenthash(source)),
   )
   const isPrivate = account.chain.addresses.builtIn !== undefined
   await awaitEdges(session, { name: name.label, what: source, isPrivate }, edge =>
-    hasReadBlock(edge, blockNumber),
+    hasReadChange(edge, name.label, pointed),
   )
   return { source, root: edges.find(({ isCurrent }) => isCurrent)!.root, transaction, edges }
 }

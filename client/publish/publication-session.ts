@@ -11,7 +11,7 @@ import { addressesOf, type Network, type NetworkEdge } from '../network-profile.
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
 import { type ChainOptions, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
-import { answersWithRoot, awaitEdges, hasReadBlock, type Resolution } from './confirm-by-dns.ts'
+import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
 import { edgesIgnoringRules } from './earlier-edges.ts'
 import {
   type Account,
@@ -153,7 +153,7 @@ export class Session implements Delivery, AsyncDisposable {
     const change = { name: label, what: root, isPrivate: account.chain.addresses.builtIn !== undefined }
     // With a zone of the owner's, DNS answers come from that zone, so wait until the edges have read the block instead.
     const resolutions = hasZone
-      ? await awaitEdges(this, change, edge => hasReadBlock(edge, blockNumber))
+      ? await awaitEdges(this, change, edge => hasReadChange(edge, label, { ...pointed, blockNumber }))
       : await awaitEdges(this, change, edge => answersWithRoot(edge, host, root), onWait)
     const live = monitor.live()
     const ownHost = versionHost(root, label, network.suffix)
