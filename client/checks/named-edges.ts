@@ -22,7 +22,7 @@ const earlierReasons = [
   'not alive',
 ]
 
-/** Asks the first of `edges` about a site. The result is empty if none knows it. */
+/** Asks the first of `edges` about a site. The result is empty if fewer than half of them answer. */
 export async function askForShares(edges: readonly EdgeEndpoint[], name: string): Promise<Shares> {
   const asked = edges.slice(0, askedMax)
   const answers: (readonly Candidate[])[] = []
@@ -37,14 +37,15 @@ export async function askForShares(edges: readonly EdgeEndpoint[], name: string)
       decided.resolve()
   }
   await Promise.race([decided.promise, Promise.all(asked.map(ask))])
-  return agreedShares(answers)
+  // Honest edges limit the rate of these questions, which must not leave the decision to the others.
+  return agreedShares(2 * answers.length < asked.length ? [] : answers)
 }
 
 function sharesIn(candidates: readonly Candidate[]): Shares {
   return new Map(
     candidates.map(({ address, share, reason }) => [
       address,
-      share ?? (earlierReasons.includes(reason) ? 0 : 1),
+      Math.min(1, share ?? (earlierReasons.includes(reason) ? 0 : 1)),
     ]),
   )
 }

@@ -185,7 +185,7 @@ export async function openNetworkNames(
     opened = await zones
     await opened.load(label)
   }
-  const siteEdges = siteEdgesAmong(network.edges, () => near().map(({ edge }) => edge))
+  const siteEdges = siteEdgesAmong(edges, () => near().map(({ edge }) => edge))
   const { answer } = createRegistryAnswers({
     services: loadedWhenAsked(site => readRegistrations(near(), site)),
     zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
