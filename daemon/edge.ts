@@ -384,9 +384,16 @@ function reportStatus(
   naming: Naming,
   checkSuffix: CheckSuffix | undefined,
 ) {
-  const reachability = probeOtherEdges(context, { network, reputation, content, problems: health.problems })
+  const isPrivate = chain.builtIn !== undefined
+  const reachability = probeOtherEdges(context, {
+    network,
+    reputation,
+    content,
+    problems: health.problems,
+    isPrivate,
+  })
   const watch = new Watch(context, {
-    isPrivate: chain.builtIn !== undefined,
+    isPrivate,
     network,
     problems: health.problems,
     certificates: naming.certificates,

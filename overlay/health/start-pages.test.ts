@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StartPages } from './start-pages.ts'
+import { StartPages, worksAt } from './start-pages.ts'
 
 test("an edge leaves a site for an error that is its own, and not for the site's", async () => {
   const rows = [
@@ -27,5 +27,19 @@ test("an edge leaves a site for an error that is its own, and not for the site's
     row.here = true
     await pages.turn()
     assert.deepEqual(pages.failing(), [])
+  }
+})
+
+test('among strangers, a majority must say that a start page works', async () => {
+  const rows: [answers: string, inTeam: boolean, amongStrangers: boolean][] = [
+    ['', false, false],
+    ['+', true, true],
+    ['-+', true, false],
+    ['+++---', true, false],
+    ['-+-+++', true, true],
+  ]
+  for (const [answers, ...expected] of rows) {
+    const found = [true, false].map(isPrivate => worksAt([...answers], isPrivate, async one => one === '+'))
+    assert.deepEqual(await Promise.all(found), expected, answers)
   }
 })

@@ -1,4 +1,4 @@
-// Finds the sites whose function or origin fails at this edge and works at another one.
+// Finds the sites whose function or origin fails at this edge and works at others.
 //
 // Probes run no code of a site, so the errors that real readers get raise the suspicion. These prove nothing: a reader
 // can choose a path that fails everywhere. The edge therefore compares its start page with that of other edges.
@@ -27,6 +27,25 @@ const recurMs = { min: 5000, max: 300_000 }
 const pauseMs = { newFailure: 10_000, other: 60_000 }
 const newFailureMs = 120_000
 const comparedPerTurn = 4
+const askedMax = { private: 2, open: 7 }
+
+/**
+ * Asks edges in turn until it is clear whether a start page works there. The word of one edge is enough only in a team:
+ * a stranger could otherwise make all others give up a site whose start page fails everywhere.
+ */
+export async function worksAt<Edge>(
+  edges: readonly Edge[],
+  isPrivate: boolean,
+  ask: (edge: Edge) => Promise<boolean>,
+): Promise<boolean> {
+  const asked = edges.slice(0, isPrivate ? askedMax.private : askedMax.open)
+  let missing = isPrivate ? 1 : Math.floor(asked.length / 2) + 1
+  while (missing > 0 && missing <= asked.length) {
+    const answers = await Promise.all(asked.splice(0, missing).map(ask))
+    missing -= answers.filter(Boolean).length
+  }
+  return missing === 0
+}
 
 export class StartPages {
   readonly #options: StartPagesOptions

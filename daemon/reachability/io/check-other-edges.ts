@@ -41,6 +41,7 @@ interface Parts {
   readonly reputation: Reputation
   readonly content: Pick<ContentPart, 'versions'>
   readonly problems: Problems
+  readonly isPrivate: boolean
 }
 
 export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachability {
@@ -97,7 +98,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     recorded = reports.own
   }
   stack.defer(startInterval(turnMs, turn, onError))
-  return { own: () => own.closed, connect: ingress => (pages = compareStartPages(context, network, ingress)) }
+  return { own: () => own.closed, connect: ingress => (pages = compareStartPages(context, parts, ingress)) }
 }
 
 /** Where most edges use the standard ports, browsers use them at all edges, whatever one has registered. */

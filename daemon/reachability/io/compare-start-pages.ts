@@ -7,21 +7,20 @@ import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
-import { sample } from '../../../base/random.ts'
+import { shuffle } from '../../../base/random.ts'
 import { discard, noBody } from '../../../edge/semantics/body.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import { StartPages } from '../../../overlay/health/start-pages.ts'
+import { StartPages, worksAt } from '../../../overlay/health/start-pages.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { Network } from '../../live-network.ts'
 
 const turnMs = 1000
 const timeoutMs = 8000
-const askedMax = 2
 
 export function compareStartPages(
   { settings, log, stack }: EdgeContext,
-  network: Network,
+  { network, isPrivate }: { readonly network: Network; readonly isPrivate: boolean },
   ingress: Handler,
 ): StartPages {
   const { channel, peer: self } = network.overlay
@@ -44,11 +43,12 @@ export function compareStartPages(
   })
   const pages = new StartPages({
     worksHere: async label => othersFor(label).length === 0 || works(label),
-    async worksElsewhere(label) {
-      for (const { peer } of sample(realRandom, othersFor(label), askedMax))
-        if ((await ask(peer, { label }).catch(withoutFault))?.works) return true
-      return false
-    },
+    worksElsewhere: label =>
+      worksAt(
+        shuffle(realRandom, othersFor(label)),
+        isPrivate,
+        async ({ peer }) => (await ask(peer, { label }).catch(withoutFault))?.works === true,
+      ),
     now: realClock.now,
   })
   stack.defer(
