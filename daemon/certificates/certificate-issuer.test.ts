@@ -47,9 +47,11 @@ test('edges that DNS names order first, and the refusal of a stranger does not c
         return utf8(JSON.stringify(certificate))
       },
     } as never)
-    issuer.account.adoptPause = async () => {}
+    let pauses = 0
+    issuer.account.adoptPause = async () => void pauses++
     const obtaining = issuer.obtain(host, undefined, assert.fail)
     if (isPrivate) await assert.rejects(obtaining, { code: 'certificate/refused' })
     else assert.deepEqual([(await obtaining)?.host, asked.sort()], [host, ['c', 'f']])
+    assert.equal(pauses, Number(isPrivate))
   }
 })

@@ -99,8 +99,8 @@ export class CertificateIssuer {
         return old === undefined || certificate.notAfter > old.notAfter ? certificate : undefined
       } catch (error) {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
-        if (isOfOther) await this.account.adoptPause(host, error.message)
-        // A rejection is valid for all edges of a team. That of a stranger may be due to its own server.
+        // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
+        if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
         if (!isFault(error, 'net/unreachable') && (isPrivate || !isOfOther)) throw error
         failure = error
       }
