@@ -25,10 +25,11 @@ export interface LimitReports {
 }
 
 export interface LimitFinding {
-  /** The limit's name, followed by the site in parentheses. */
+  /** The limit's name, followed by the site and the word `refusals`, each in parentheses if it applies. */
   readonly subject: string
   readonly cause: string
   readonly hint: string
+  readonly isUrgent: boolean
 }
 
 /** For processes that have no operator to tell, such as `inxt dev`. */
@@ -75,7 +76,9 @@ export class LimitMonitor implements LimitReports {
       if (site !== undefined && !withSites) return []
       const facts = [use && useText(use), refusal && refusalText(refusal.count)].filter(Boolean)
       return {
-        subject,
+        // Only a new subject causes another notification, and refusals usually follow a warning.
+        subject: refusal ? `${subject} (refusals)` : subject,
+        isUrgent: refusal !== undefined,
         cause: `${name}${site === undefined ? '' : ` for ${site}`} ${facts.join(' and ')}`,
         hint: hint ?? `Raise ${name} on this server. docs/reference/limits.md explains each limit.`,
       }

@@ -174,7 +174,7 @@ export class Problems {
 
   /** Makes one problem of all findings. Those that make readers fail come first, and the first gives the hint. */
   setAll(kind: ProblemKind, findings: readonly Finding[]): void {
-    const rank = ({ isFailing }: Finding): number => (isFailing ? 0 : 1)
+    const rank = ({ isFailing, isUrgent }: Finding): number => (isFailing ? 0 : isUrgent ? 1 : 2)
     const sorted = findings.toSorted((a, b) => rank(a) - rank(b) || (a.subject < b.subject ? -1 : 1))
     const [first] = sorted
     if (first === undefined) {

@@ -8,6 +8,8 @@ export interface Finding {
   readonly cause: string
   readonly hint?: string | undefined
   readonly isFailing?: boolean
+  /** Whether it comes before other warnings. */
+  readonly isUrgent?: boolean
 }
 
 export interface End {

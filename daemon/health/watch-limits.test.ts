@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { silentLog } from '../../base/io/log.ts'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
+import { Problems } from './problems.ts'
 import { watchLimits } from './watch-limits.ts'
 
 function watched(isPrivateNetwork: boolean) {
@@ -36,4 +38,18 @@ test('counted refusals are reported once, and those of single clients only to a 
       'certificates.ordersPerHour has refused a request',
     ])
   }
+})
+
+test('a refusal is news after a warning, and other warnings do not hide it', () => {
+  const [limits, problems] = [new LimitMonitor(() => 0), new Problems(silentLog)]
+  limits.watch(() => [...'abcd'].map(site => ({ name: 'a.max', site, used: 9, max: 10 })))
+  const look = () => {
+    problems.setAll('limit', limits.findings({ withSites: true }))
+    return problems.list()[0]!
+  }
+  const before = look()
+  limits.refused({ name: 'a.max', site: 'd' })
+  const { what, subjects } = look()
+  assert.match(what, /^a.max for d [^,]* has refused a request/)
+  assert.ok(!before.subjects!.includes(subjects![0]!))
 })
