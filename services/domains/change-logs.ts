@@ -9,6 +9,7 @@ import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { errorCodeOf } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -304,11 +305,17 @@ export class ChangeLogs {
   }
 
   async #restore(file: string): Promise<void> {
+    const { damage, network } = this.#options
     try {
-      this.#keep(await this.#open(file).read(this.#options.network))
+      const log = await this.#open(file).read(network)
+      this.#keep(log)
+      if (log.changes.length > 0) damage.resolve(file)
     } catch (error) {
       if (!isFault(error)) throw error
-      await this.#options.damage.setAside(file, `records of a domain: ${error.message}`)
+      const what = `records of a domain: ${error.message}`
+      // A file with a wrong owner or mode is intact, and the next start tries it again.
+      if (error.code === 'config/unreadable' && errorCodeOf(error) !== 'EIO') damage.mark(file, what)
+      else await damage.setAside(file, what)
     }
   }
 }
