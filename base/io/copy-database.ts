@@ -5,11 +5,18 @@
 // the copier then asks it to pause its checkpoints.
 
 import { constants } from 'node:fs'
-import { copyFile, open, rm } from 'node:fs/promises'
+import { copyFile, open, rm, writeFile } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../fault.ts'
 import { delay } from './clock.ts'
-import { checkStructure, isFull, pauseCheckMs, pauseFileOf, requireHeaders } from './database.ts'
+import {
+  checkStructure,
+  isFull,
+  pauseCheckMs,
+  pauseFileOf,
+  requireHeaders,
+  suspicionFileOf,
+} from './database.ts'
 import { unlessMissing, unwritten } from './file.ts'
 import { startInterval } from './interval.ts'
 
@@ -30,6 +37,11 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
       cause,
     })
   }
+}
+
+/** Tells the edge that a copy of its database is damaged. Its own check may be a day away. */
+export function reportSuspicion(path: string): Promise<void> {
+  return writeFile(suspicionFileOf(path), '', { flag: 'wx' }).catch(() => {})
 }
 
 async function copyPaused(from: string, to: string): Promise<void> {

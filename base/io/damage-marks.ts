@@ -17,6 +17,9 @@ export interface Damage {
   readonly hadPeers: boolean
 }
 
+/** The mark with this part lasts while the file is being replaced. */
+export const salvagePart = '(salvage)'
+
 const content = v.object({ part: v.string(), what: v.string(), hadPeers: v.boolean() })
 const markName = /^([\w-][\w.-]*(?:\+[\w-][\w.-]*)*)\.[0-9a-f]{16}\.mark$/
 
@@ -32,7 +35,7 @@ export function readMarks(folder: string): Map<string, Damage> {
     for (const entry of readdirSync(marksIn(folder), { withFileTypes: true })) {
       const file = markName.exec(entry.name)?.[1]?.replaceAll('+', '/')
       if (file !== undefined && entry.isFile())
-        marks.set(entry.name, { ...contentOf(join(marksIn(folder), entry.name)), file })
+        marks.set(entry.name, { ...contentOf(folder, entry.name, file), file })
     }
   } catch (error) {
     if (isSystemError(error) && error.code !== 'ENOENT') throw unreadable(marksIn(folder), error)
@@ -41,11 +44,13 @@ export function readMarks(folder: string): Map<string, Damage> {
   return marks
 }
 
-function contentOf(path: string): v.InferOutput<typeof content> {
+function contentOf(folder: string, name: string, file: string): v.InferOutput<typeof content> {
   try {
-    return v.parse(content, JSON.parse(readFileSync(path, 'utf8')))
+    return v.parse(content, JSON.parse(readFileSync(join(marksIn(folder), name), 'utf8')))
   } catch {
-    return { part: '', what: 'the details were not saved', hadPeers: false }
+    // A full disk leaves a mark empty. That of a salvage must not stand for the loss of the whole file.
+    const part = name === markNameOf({ file, part: salvagePart }) ? salvagePart : ''
+    return { part, what: 'the details were not saved', hadPeers: false }
   }
 }
 

@@ -119,7 +119,7 @@ export class DamagedFiles {
   mark(path: string, what: string, part = ''): void {
     const damage = { file: this.#nameOf(path), part, what, hadPeers: this.hasPeers() }
     const name = markNameOf(damage)
-    if (this.#marks.has(name)) return
+    if (this.#marks.get(name)?.part === part) return
     this.log.warn({ file: damage.file, part, what }, 'irreplaceable data is damaged')
     this.#marks.set(name, damage)
     this.#unsaved.set(name, damage)
@@ -140,7 +140,8 @@ export class DamagedFiles {
     if (isLost) {
       for (const [part, text] of lost) this.mark(path, text, part)
       // Without a mark on the disk, the next start would take the missing file for a new one.
-      if (![...readMarks(this.#folder).values()].some(({ file }) => file === this.#nameOf(path)))
+      const saved = [...readMarks(this.#folder).values()].filter(({ file }) => file === this.#nameOf(path))
+      if (![...lost.keys()].every(wanted => saved.some(({ part }) => part === '' || part === wanted)))
         throw new Fault(
           'state/unwritten',
           `${path} is damaged (${what}), and the disk refuses to record that`,

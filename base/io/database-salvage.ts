@@ -4,6 +4,7 @@
 import { rm, stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { realClock } from './clock.ts'
+import { salvagePart } from './damage-marks.ts'
 import { type DamagedFiles, DamageFault } from './damaged-files.ts'
 import { clearDraft, isDamage, placeDraft, requireHeaders, suspicionFileOf } from './database.ts'
 
@@ -15,8 +16,6 @@ export interface SalvageSteps {
   reopen(): Promise<void>
 }
 
-/** The mark with this part lasts while the file is being replaced. */
-export const salvagePart = '(salvage)'
 const smallBytes = 4 * 1024 * 1024
 const retryMs = 60_000
 
@@ -66,7 +65,7 @@ export class DatabaseSalvage {
       async () => (lost = await steps.copyTo(await clearDraft(path))),
       () => damage.setAside(path, cause, lost, { isReplacedAtOnce: true }),
       () => placeDraft(path),
-      () => steps.reopen(),
+      () => rm(suspicionFileOf(path), { force: true }).then(() => steps.reopen()),
     ]
     this.#attempt = this.#run()
   }

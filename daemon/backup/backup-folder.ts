@@ -3,6 +3,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { readMarks } from '../../base/io/damage-marks.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { readArchive } from './archive.ts'
 import { readOriginal } from './restore-mark.ts'
@@ -61,7 +62,7 @@ export async function addBackup(
       return { ...backup, deleted }
     } catch (error) {
       if (!isFault(error, 'store/full') || keep === undefined) throw error
-      const oldest = (spare ??= await spareOf(earlier)).shift()
+      const oldest = (spare ??= await spareOf(earlier, source.data)).shift()
       if (oldest !== undefined) await remove(oldest)
       else if (deleted.length === 0) throw error
       else {
@@ -79,10 +80,10 @@ function outdated(files: readonly string[], keep: number): string[] {
   return isIncomplete(files.at(-1)!) ? old : [...old, ...complete.slice(0, -keep)]
 }
 
-/** After an incomplete backup, the next one may be incomplete too, so the complete ones stay. */
-async function spareOf(files: readonly string[]): Promise<string[]> {
+/** After damage or an incomplete backup, the next one may be incomplete, so the complete ones stay. */
+async function spareOf(files: readonly string[], data: string): Promise<string[]> {
   const incomplete = files.filter(isIncomplete)
-  if (isIncomplete(files.at(-1) ?? '')) return exceptLastGood(incomplete)
+  if (isIncomplete(files.at(-1) ?? '') || readMarks(data).size > 0) return exceptLastGood(incomplete)
   return [...incomplete, ...(await exceptLastGood(files.filter(file => !isIncomplete(file))))]
 }
 

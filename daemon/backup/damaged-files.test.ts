@@ -11,7 +11,9 @@ import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import * as v from 'valibot'
 import { isFault } from '../../base/fault.ts'
+import { markNameOf, marksIn, salvagePart } from '../../base/io/damage-marks.ts'
 import { DamageFault } from '../../base/io/damaged-files.ts'
+import { suspicionFileOf } from '../../base/io/database.ts'
 import { silentLog as log } from '../../base/io/log.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
@@ -37,6 +39,7 @@ import { DamagedBlocks } from '../content/damaged-blocks.ts'
 import type { StorageContext } from '../edge-context.ts'
 import { openDamagedFiles, watchIdentity } from '../health/watch-damage.ts'
 import { tableFiles } from '../open-statements.ts'
+import { readArchive } from './archive.ts'
 import { addBackup } from './backup-folder.ts'
 import { findDamage } from './find-damage.ts'
 import { acceptLoss, repairFromBackup } from './repair-damage.ts'
@@ -313,14 +316,17 @@ for (const [name, open] of [
     assert.deepEqual([a, c, e], ['intact', 'refused', 'intact'])
   })
 
-  test(`${name} of release 0.4.0, without checksums, opens whole`, async t => {
-    const { run, pathOf } = await newEdge(t)
+  test(`${name} of release 0.4.0, without checksums, is backed up unchanged and opens whole`, async t => {
+    const { folder, run, pathOf, backUp } = await newEdge(t)
     await run(opened, fill)
     {
       using database = new DatabaseSync(pathOf(name))
       for (const table of name === 'values.sqlite' ? ['value1'] : ['store1', 'entry1'])
         database.exec(`ALTER TABLE ${table} DROP COLUMN crc32`)
     }
+    await readArchive((await backUp()).file, `${folder}-saved`)
+    const saved = await fs.readFile(join(`${folder}-saved`, 'data', name))
+    assert(saved.equals(await fs.readFile(pathOf(name))))
     assert.deepEqual(new Set(await run(opened, outcomes)), new Set(['intact']))
   })
 }
@@ -372,4 +378,57 @@ test('a running edge writes its damaged identity again', async t => {
       await damage.scrub()
       assert.deepEqual(await fs.readFile(pathOf('identity.pem')), key, kind)
     })
+})
+
+test('a salvage whose mark a full disk has left empty goes on after a restart, and loses nothing', async t => {
+  const { folder, run } = await newEdge(t)
+  await run(openValues, file => file.write())
+  await fs.writeFile(join(marksIn(folder), markNameOf({ file: 'values.sqlite', part: salvagePart })), '')
+  assert.equal(await run(openValues, outcomeOf), 'intact')
+  assert.deepEqual(await findDamage(folder), [])
+})
+
+test('a damaged file stays in place until the disk has a mark for each lost part', async t => {
+  const { folder, run, pathOf } = await newEdge(t)
+  await run(openLogs, file => file.write())
+  await damageFile(pathOf('stores.sqlite'), 'a flipped bit', text)
+  const obstacle = join(marksIn(folder), markNameOf({ file: 'stores.sqlite', part: 'shop' }))
+  await fs.mkdir(obstacle)
+  assert.equal(await run(openLogs, outcomeOf), 'refused')
+  await fs.rmdir(obstacle)
+  assert.equal(await run(openLogs, outcomeOf), 'refused')
+})
+
+test('an empty mark gets its part when the damage is found again', async t => {
+  const { folder, run, pathOf } = await newEdge(t)
+  await run(openLogs, file => file.write())
+  await damageFile(pathOf('stores.sqlite'), 'a flipped bit', text)
+  await fs.writeFile(join(marksIn(folder), markNameOf({ file: 'stores.sqlite', part: 'shop' })), '')
+  assert.equal(await run(openLogs, file => file.read('blog')), '')
+  assert.equal(await run(openLogs, outcomeOf), 'refused')
+})
+
+test('a backup that finds a wrong checksum tells the edge', async t => {
+  const { run, pathOf, backUp } = await newEdge(t)
+  await run(openLogs, file => file.write())
+  await damageFile(pathOf('stores.sqlite'), 'a flipped bit', text)
+  await backUp()
+  assert(pathOf(suspicionFileOf('stores.sqlite')))
+  await run(openLogs, outcomeOf)
+  await backUp()
+  assert.equal(pathOf(suspicionFileOf('stores.sqlite')), undefined, 'known damage is not salvaged again')
+})
+
+test('records that cannot be opened stay in place, and return when they can', async t => {
+  const { folder, run, pathOf } = await newEdge(t)
+  await run(openRecords, file => file.write())
+  const [path, moved] = [pathOf('domains/*.json'), `${folder}-records`]
+  await fs.rename(path, moved)
+  // Permissions would not stop root.
+  await fs.symlink(path, path)
+  assert.equal(await run(openRecords, outcomeOf), 'refused')
+  assert.equal(pathOf('**/*.damaged'), undefined)
+  await fs.rename(moved, path)
+  assert.equal(await run(openRecords, outcomeOf), 'intact')
+  assert.deepEqual(await findDamage(folder), [])
 })

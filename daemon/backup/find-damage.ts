@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { isFault } from '../../base/fault.ts'
 import { type Damage, readMarks } from '../../base/io/damage-marks.ts'
 import { isDamage } from '../../base/io/database.ts'
@@ -34,6 +35,7 @@ const databaseChecks: readonly Check[] = [
   [
     /^stores\.sqlite$/,
     async path => {
+      if (lacksChecksums(path, 'entry1', 'bytes')) return
       using database = await openLogTables({ path, ...unlimited })
       await verifyLogTables(database)
     },
@@ -41,11 +43,19 @@ const databaseChecks: readonly Check[] = [
   [
     /^values\.sqlite$/,
     async path => {
+      if (lacksChecksums(path, 'value1', 'version')) return
       using database = await openValueTable({ path, ...unlimited })
       await verifyValueTable(database, false)
     },
   ],
 ]
+
+/** Opening the tables of release 0.4.0 would migrate them, and that release could not restore the backup. */
+function lacksChecksums(path: string, table: string, formerLastColumn: string): boolean {
+  using database = new DatabaseSync(path)
+  database.exec('PRAGMA locking_mode = EXCLUSIVE')
+  return database.prepare(`PRAGMA table_info(${table})`).all().at(-1)?.['name'] === formerLastColumn
+}
 
 async function checkJson(path: string): Promise<unknown> {
   const found = await checkState(path, json => json)

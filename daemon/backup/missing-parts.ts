@@ -4,6 +4,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { reportSuspicion } from '../../base/io/copy-database.ts'
+import { readMarks } from '../../base/io/damage-marks.ts'
 import { fileLimits, readBytes, readJson, readWholeFile } from '../../base/io/file.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
@@ -67,6 +69,11 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
       (hasAllSites || pinned.has(root) ? ownSites : otherSites).push(label)
   const objects = await readObjectLists(join(copies, 'objects'))
   const damage = await findDamage(copies, { isCopy: true })
+  const known = [copies, contents.data].flatMap(folder =>
+    [...readMarks(folder).values()].map(({ file }) => file),
+  )
+  for (const { file } of damage)
+    if (file.endsWith('.sqlite') && !known.includes(file)) await reportSuspicion(join(contents.data, file))
   const otherStores = damage.some(({ file }) => file === 'stores.sqlite') ? [] : storesOfOthers(copies)
   const hasObjects = objects.size > 0 || otherStores.some(space => isSpaceOf('objects', space))
   const lackedObjects = hasContent ? await withIncompleteParts(contents, objects) : []

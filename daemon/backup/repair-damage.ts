@@ -5,10 +5,9 @@ import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { readMarks, removeMark } from '../../base/io/damage-marks.ts'
+import { readMarks, removeMark, salvagePart } from '../../base/io/damage-marks.ts'
 import { keepAside } from '../../base/io/damaged-files.ts'
 import { isEnvironmental } from '../../base/io/database.ts'
-import { salvagePart } from '../../base/io/database-salvage.ts'
 import { isSystemError, unlessMissing, unwritten, writeWhole } from '../../base/io/file.ts'
 import { lockFolder, lockOwner } from '../../base/io/folder-lock.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
@@ -159,7 +158,7 @@ async function take(from: string, to: string, { file, part }: FoundDamage): Prom
     return (await copyValues(saved, own, space => isLastingSpace(space) && isInPart(part, space))).size === 0
   }
   const bytes = await fs.readFile(from)
-  keepAside(to, true)
+  keepAside(to, true, true)
   await writeWhole(to, bytes, { file: 0o600 })
   return true
 }

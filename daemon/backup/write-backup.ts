@@ -7,8 +7,7 @@ import { existsSync, type Stats } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
-import { copyDatabase } from '../../base/io/copy-database.ts'
-import { suspicionFileOf } from '../../base/io/database.ts'
+import { copyDatabase, reportSuspicion } from '../../base/io/copy-database.ts'
 import {
   isAlive,
   isDiskFull,
@@ -269,7 +268,7 @@ async function copyData(data: string, target: string, folder: string, room: Requ
           for (const end of ['', '-wal']) await fs.rm(to + end, { force: true })
           continue
         }
-        await fs.writeFile(suspicionFileOf(from), '', { flag: 'wx' }).catch(() => {})
+        await reportSuspicion(from)
       }
       // The running edge has deleted the file meanwhile.
       unlessMissing(error)

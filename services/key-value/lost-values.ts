@@ -1,8 +1,8 @@
 // The spaces that damage to values.sqlite has cost this edge. The part of a mark is one space, or a range of them.
 
 import { withoutFault } from '../../base/fault.ts'
+import { salvagePart } from '../../base/io/damage-marks.ts'
 import { type DamagedFiles, DamageFault } from '../../base/io/damaged-files.ts'
-import { salvagePart } from '../../base/io/database-salvage.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import type { Host } from '../host.ts'
 import type { ReplicatedValues } from './replicated-values.ts'

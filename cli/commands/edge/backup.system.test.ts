@@ -10,6 +10,7 @@ import { basename, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { marksIn, writeMark } from '../../../base/io/damage-marks.ts'
 import { openDatabase } from '../../../base/io/database.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
@@ -428,6 +429,10 @@ test('old backups make room on a full disk, except the last good one', { skip },
   const made = []
   for (let i = 0; i < 4; i++) made.push(await backUp('all', 7))
   assert.deepEqual(made[3]!.deleted, [made[0]!.file])
+  writeMark(at('old'), { file: 'stores.sqlite', part: '', what: 'it is empty', hadPeers: false })
+  await assert.rejects(backUp('all', 7), /no space left/)
+  for (const { file } of made.slice(1)) await fs.access(file)
+  await fs.rm(marksIn(at('old')), { recursive: true })
   await fs.truncate(made[3]!.file, 1000)
   for (const name of ['b', 'c']) await addBlock(name)
   await assert.rejects(backUp('all', 7), /no space left, even after 2 of the older backups were deleted/)

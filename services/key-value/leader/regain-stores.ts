@@ -2,8 +2,8 @@
 // copy. This wakes them, and ends each mark of damage when its store is safe.
 
 import { withoutFault } from '../../../base/fault.ts'
+import { salvagePart } from '../../../base/io/damage-marks.ts'
 import type { DamagedFiles } from '../../../base/io/damaged-files.ts'
-import { salvagePart } from '../../../base/io/database-salvage.ts'
 import { inSlice } from '../../../base/io/yield.ts'
 import { describeSpace } from '../value-spaces.ts'
 import type { SiteStores } from './site-stores.ts'
