@@ -19,6 +19,7 @@ import type { BaseHost, Host, HostedSites, Peers, RegisteredSites } from '../ser
 import { measureMemory } from '../services/io/free-memory.ts'
 import { ProcessMemory } from '../services/process-memory.ts'
 import { SiteLogs } from '../services/site-logs.ts'
+import type { RestoredCopy } from './backup/restored-copy.ts'
 import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
@@ -37,6 +38,7 @@ import type { EdgeSelector } from './selection/select-edges.ts'
 
 export interface BaseParts {
   readonly chain: ChainPart
+  readonly copy: RestoredCopy
   readonly network: Network
   readonly access: SiteAccess
   readonly content: ContentPart
@@ -74,6 +76,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),
+    mayBeTrial: () => parts.copy.isUnconfirmed,
     random: realRandom,
     every(intervalMs, what, task) {
       stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))

@@ -73,6 +73,8 @@ export interface BaseHost {
   date(): number
   /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
   isClockRight(): boolean
+  /** Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). */
+  mayBeTrial(): boolean
   readonly random: Random
   /** The edge unwinds this stack when it stops. */
   readonly stack: AsyncDisposableStack

@@ -130,6 +130,7 @@ export class TestNetwork {
       clock,
       date: clock.now,
       isClockRight: () => true,
+      mayBeTrial: () => false,
       random: seededRandom(number),
       registry: only<Host['registry']>({
         claims: () => this.claims,

@@ -49,7 +49,7 @@ export async function openFunctions(
   const files = siteFiles(sites.getBlock)
   const secrets = createSiteSecrets(values, createSecretCheck(sites, host.networkId), date, host.tenures)
   const tenureOf = (label: string): string => host.tenures.keyOf(label)
-  const schedules = scheduleStore(values, store, tenureOf, date)
+  const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTrial)
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
   sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
   const sent = new LRUCache<string, number>({ max: sitesMax })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DamageFault } from '../../base/io/damaged-files.ts'
 import { TestStores } from '../key-value/testing-edges.ts'
 import { ann, bob } from '../testing-host.ts'
 import { runSchedules } from './cron-schedule.ts'
@@ -39,4 +40,26 @@ test('a schedule runs once a minute while its edges fail, and ends with its owne
   network.owners.set('shop', bob)
   await network.pass(120_000, 1000)
   assert.equal(runs.length, 5)
+})
+
+test('no schedule is due at a trial copy, or while the file of values is salvaged', async t => {
+  const network = new TestStores()
+  network.owners.set('shop', ann)
+  const { host, values, store } = await network.open(1)
+  const open = (mayBeTrial: boolean) =>
+    scheduleStore(
+      values,
+      store,
+      label => host.tenures.keyOf(label),
+      host.date,
+      () => mayBeTrial,
+    )
+  await network.pass(2000)
+  await open(false).register('shop')
+  assert.deepEqual(open(false).sites(), [{ label: 'shop', rank: 0 }])
+  assert.deepEqual(open(true).sites(), [])
+  t.mock.method(store, 'sites', () => {
+    throw new DamageFault('values.sqlite is damaged')
+  })
+  assert.deepEqual(open(false).sites(), [])
 })

@@ -1,6 +1,7 @@
 // Where edges find the schedules of sites and claim their runs: among the values of a site, but apart from its keys.
 
 import { utf8 } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
@@ -24,9 +25,18 @@ export function scheduleStore(
   store: ValueStore,
   tenureOf: (label: string) => string,
   now: () => number,
+  mayBeTrial = (): boolean => false,
 ): ScheduleStore {
   const spaceFor = (label: string): string => spaceOf(tenureOf(label), 'schedules')
   const expiring = { metadata: undefined }
+  const spaces = (): readonly string[] => {
+    try {
+      return mayBeTrial() ? [] : store.sites()
+    } catch (error) {
+      // A damaged file refuses during its salvage, and the caller is a timer.
+      return withoutFault(error) ?? []
+    }
+  }
   return {
     register: label =>
       values.put(spaceFor(label), 'registered', utf8(''), {
@@ -35,7 +45,7 @@ export function scheduleStore(
       }),
     keeps: label => values.rankOf(spaceFor(label)) >= 0,
     sites: () =>
-      store.sites().flatMap(site => {
+      spaces().flatMap(site => {
         const rank = isSpaceOf('schedules', site) ? values.rankOf(site) : -1
         return rank < 0 ? [] : [{ label: labelOfSpace(site), rank }]
       }),

@@ -1,6 +1,7 @@
 // Decides when an edge copies its values to their new homes: some seconds after a change, because edges that restart
 // come back. Nothing is copied while nothing changes.
 
+import { withoutFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
 export const copyDelayMs = 5000
@@ -43,7 +44,7 @@ export class CopySchedule {
   async #run(): Promise<void> {
     this.#cancel = undefined
     try {
-      if (await this.#copy()) return
+      if (await this.#copy().catch(withoutFault)) return
       this.#delayMs = Math.min(2 * this.#delayMs, copyDelayMsMax)
       this.#wait()
     } catch (error) {

@@ -18,7 +18,8 @@ async function checkCopy(data: string): Promise<CheckResult[]> {
   if (original === undefined) return []
   const [refusal, , hint = ''] = refusedCopy(data, original).lines()
   if (original.wasRunning) return [warning('restore', refusal, hint)]
-  const what = `this restored server has not replaced ${original.address} yet, so it sends no heartbeat or notification`
+  const effect = 'it sends no heartbeat or notification, and runs no scheduled function'
+  const what = `this restored server has not replaced ${original.address} yet, so ${effect}`
   return [warning('restore', what, confirmationHint(data))]
 }
 

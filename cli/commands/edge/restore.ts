@@ -124,7 +124,8 @@ export async function edgeRestore(
     'edge.address' in changes &&
     (await readOriginal(data))
   ) {
-    line('  It sends no heartbeat or notification until other edges or the parent zone name its new address.')
+    line('  Scheduled functions, heartbeats and notifications wait until other edges or the parent zone')
+    line('  name its new address.')
     line(`  ${confirmationHint(data)}`)
   }
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)

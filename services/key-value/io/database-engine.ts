@@ -2,6 +2,7 @@
 // Its answers wait for the log and the lease like all others (leader/running-engine.ts).
 
 import { type Duplex, PassThrough } from 'node:stream'
+import { withoutFault } from '../../../base/fault.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import type { Engine } from '../leader/engine.ts'
 import { jsonBytes } from '../leader/store-log.ts'
@@ -32,7 +33,12 @@ export class DatabaseEngine implements Engine {
   }
 
   get hasShrunk(): boolean {
-    return this.#options.copies.catalog.hasShrunk(this.#options.date())
+    try {
+      return this.#options.copies.catalog.hasShrunk(this.#options.date())
+    } catch (error) {
+      // A damaged log refuses, and this engine is about to end.
+      return withoutFault(error) ?? false
+    }
   }
 
   /** No Redis client may reach the pages. */
