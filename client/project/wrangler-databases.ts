@@ -101,7 +101,7 @@ function deploymentOf(root: string): string[][] {
   const reached = new Set(['predeploy', 'deploy', 'postdeploy'])
   for (const name of reached)
     for (const word of scripts.get(name)?.split(/[\s&|;]+/) ?? []) if (scripts.has(word)) reached.add(word)
-  // `npm run migrate -- --remote` appends its arguments to the last command of that script.
+  // A package manager appends arguments such as --remote to the last command of the script that it runs.
   const lastCommandOf = (word: string): string =>
     scripts
       .get(word)

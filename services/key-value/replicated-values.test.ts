@@ -222,7 +222,7 @@ test('a site has a limit, which names itself, and replaced values do not count',
     await values.put('site', 'same', new Uint8Array(400), plain)
   }
   await assert.rejects(values.put('site', 'more', new Uint8Array(700), plain), error => {
-    return isFault(error, 'store/full') && error.message.includes('1000 bytes')
+    return isFault(error, 'store/full') && error.message.includes('1000 B (functions.storeBytesMax)')
   })
   await values.put('other', 'more', new Uint8Array(700), plain)
 })
