@@ -1,8 +1,8 @@
-// `npm run bench -- idle-traffic [--sites 1,1000] [--edges 7] [--minutes 10]`: the traffic of idle edges, on an
-// open network with default settings. It needs root.
+// `npm run bench -- idle-traffic [--sites 1,1000] [--edges 7] [--settle 10] [--minutes 60]`: the traffic of idle edges,
+// on an open network with default settings. It needs root.
 //
 // The kernel counts every IP packet at each edge's link, with its headers, also those to the Ethereum endpoint (without
-// TLS). Ten minutes are the lifetime of provider records. Name records are renewed once a day; the row "start" is an
+// TLS). All provider records are renewed within an hour. Name records are renewed once a day; the row "start" is an
 // upper bound for that: all that an edge sent from its start until these records existed, counted once a day.
 
 import assert from 'node:assert/strict'
@@ -122,6 +122,8 @@ async function measure(sites: number, edges: number, spanMs: number): Promise<vo
   await addSites(network, sites)
   await network.start()
   await awaitRecords(network, sites)
+  // Edges go on checking and replacing name records for some minutes after their start.
+  await delay(60_000 * Number(values.settle))
   const counters = operators.map(({ plan }) => countBytes(network, plan.number))
   await delay(spanMs)
   const perEdge = counters.map(read => read())
@@ -139,7 +141,8 @@ const { values } = parseArgs({
   options: {
     sites: { type: 'string', default: '1,1000' },
     edges: { type: 'string', default: '7' },
-    minutes: { type: 'string', default: '10' },
+    settle: { type: 'string', default: '10' },
+    minutes: { type: 'string', default: '60' },
   },
 })
 process.env['PATH'] = searchPath
