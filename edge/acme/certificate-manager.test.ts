@@ -219,6 +219,22 @@ describe('the certificate manager', () => {
     assert.deepEqual([orders, certificates.counts().certificates, certificates.problems(9)], [11, 1, []])
   })
 
+  test('an edge that loses the race for a first certificate looks for the winner within a second', async () => {
+    let isIssued = false
+    const { certificates, pass, certificateFor } = world({
+      async obtain(host, _old, begin) {
+        if (isIssued) return certificateFor(host)
+        begin()
+        throw new Fault('certificate/refused', 'no')
+      },
+      isCauseGone: async () => isIssued,
+    })
+    assert.equal(await certificates.find('a.example'), undefined)
+    isIssued = true
+    pass(500)
+    assert.ok(await certificates.find('a.example'))
+  })
+
   test('attempts without an order are logged once, and do not lengthen the wait after an order', async () => {
     let [mayOrder, orders] = [false, 0]
     const logged: string[] = []

@@ -90,6 +90,8 @@ interface ManagedHost {
   retryAt: number
   /** `isCauseGone` is asked from this time on. It is infinite unless the last attempt was a failed order. */
   causeCheckAt: number
+  /** End of the first order that failed in this run. */
+  firstFailedAt?: number
   /** A handshake may repeat the attempt at this time. It is undefined unless the host waits for DNS. */
   dnsCheckAt?: number | undefined
   /** A client or another edge last asked for a missing certificate at this time. */
@@ -101,7 +103,8 @@ const runningMax = 8
 const waitersMax = 256
 const hostsMax = 100_000
 const hourMs = 3_600_000
-const causeCheckMs = 15_000
+/** The first checks are quick, because another edge that has just learnt a new name may get its certificate. */
+const causeCheckMs = { min: 500, max: 15_000 }
 const dnsCheckMs = 1000
 /** A first certificate that failed is tried again without a further handshake for this long. */
 const wantedMs = 24 * hourMs
@@ -366,7 +369,7 @@ export class CertificateManager implements Certificates {
     }
     try {
       if (managed.retryAt > now()) {
-        managed.causeCheckAt = now() + causeCheckMs
+        managed.causeCheckAt = nextCauseCheckAt(managed, now())
         if (!(await isCauseGone(host, managed.certificate))) return
         managed.retryAt = managed.failedOrders = 0
       }
@@ -388,7 +391,8 @@ export class CertificateManager implements Certificates {
       managed.failureReason = error.message
       managed.retryAt =
         now() + backoffMs(hasBegun ? ++managed.failedOrders : managed.failures, hasBegun, random)
-      if (hasBegun) managed.causeCheckAt = now() + causeCheckMs
+      if (hasBegun) managed.firstFailedAt ??= now()
+      if (hasBegun) managed.causeCheckAt = nextCauseCheckAt(managed, now())
       else if (waitsForDns?.(error.message)) managed.dnsCheckAt = now() + dnsCheckMs
       meter.count(isFault(error) ? 'certificates.failed' : 'certificates.bug')
       if (!isRepeated) onFailed(host, error)
@@ -426,6 +430,10 @@ export class CertificateManager implements Certificates {
 
 function nextAttemptAt({ retryAt, causeCheckAt }: ManagedHost): number {
   return Math.min(retryAt, causeCheckAt)
+}
+
+function nextCauseCheckAt({ firstFailedAt = -Infinity }: ManagedHost, now: number): number {
+  return now + Math.min(causeCheckMs.max, Math.max(causeCheckMs.min, (now - firstFailedAt) / 2))
 }
 
 /** Delay before the other edges are queried again for a newer certificate: a hundredth of its validity. */
