@@ -156,7 +156,7 @@ const pages: SampleProject = {
       'await env.STORE.put("p", "1"); return Response.json([...(await env.STORE.get(["p", "q"]))])',
     ),
     'functions/large.js': handler(
-      'return new Response(await env.STORE.put("l", "x".repeat(2e6)).then(() => "stored", e => "refused: " + e))',
+      'return new Response(await env.STORE.put("l", "x".repeat(3e7)).then(() => "stored", e => "refused: " + e))',
     ),
     'functions/later.js': handler(
       'context.waitUntil(env.STORE.put("later", "done")); return new Response("ok")',
