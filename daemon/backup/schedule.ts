@@ -43,7 +43,8 @@ export function resultOf(lost: readonly string[], at: number, before?: BackupRes
   return { succeededAt: before?.succeededAt, lost: short, failure: undefined }
 }
 
-export const lostHint = 'Publish these sites again or remove them, or wait until the edge has fetched them.'
+export const lostHint =
+  'For damaged data, run `sudo inxt edge repair`. If a site lacks files, publish it again, or wait until the edge has fetched them.'
 
 const fileIn = (data: string): string => join(data, 'backup-schedule.json')
 
