@@ -108,7 +108,8 @@ export class NamePublisher {
       for (const task of batch.values())
         task.dueAt = now() + Math.min(retryMs * 2 ** task.failures++, sweepMs)
       if (!isFault(error)) throw error
-      const level = [...batch.values()].some(({ failures }) => failures > 2) ? 'warn' : 'debug'
+      // A replica looks for new blocks once in a slot of 12 s, which can outlast the first three attempts.
+      const level = [...batch.values()].some(({ failures }) => failures > 3) ? 'warn' : 'debug'
       log[level]({ labels: [...batch.keys()], what: error.message }, 'publishing the proofs of names failed')
     }
   }
