@@ -55,9 +55,13 @@ export async function tryFunctions(
       ['start', durationText(startMs), ''],
       ['CPU time of the start', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
       ['code', sizeText(codeBytes), sizeText(codeLimits.bytesMax)],
-      ['CPU time of a request', '', durationText(blockingFactor * limit('functions.processorMs'))],
+      [
+        'CPU time of a request',
+        '',
+        `${durationText(blockingFactor * limit('functions.processorMs'))} or more`,
+      ],
       ['time until a response begins', '', durationText(limit('functions.answerMs'))],
-      ['memory', '', `${limit('functions.memoryBytesMax') / mib} MB`],
+      ['memory', '', `${limit('functions.memoryBytesMax') / mib} MB or more`],
     ],
   )
   terminal.line()

@@ -2,7 +2,8 @@
 
 import { buffer } from 'node:stream/consumers'
 import { valueBytesMax } from '../../base/api/values.ts'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { fromUtf8, sizeText } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { deleteValue, getValue, type KeyRange, listValues, putValue } from '../../client/site-data.ts'
 import { atMost } from '../../edge/semantics/body.ts'
@@ -45,7 +46,12 @@ export async function kvGet(key: string, typed: string | undefined, options: Val
 
 export async function kvPut(key: string, typed: string | undefined, options: ValueOptions): Promise<void> {
   const name = await siteLabel(typed)
-  const value = await buffer(atMost(process.stdin, valueBytesMax))
+  const value = await buffer(atMost(process.stdin, valueBytesMax)).catch(error => {
+    if (!isFault(error, 'bytes/too-large')) throw error
+    throw new Fault('bytes/too-large', `the value is larger than ${sizeText(valueBytesMax)}`, {
+      hint: 'Store it as an object instead: see `inxt bucket put --help`.',
+    })
+  })
   await putValue({ ...(await requestFor(options)), site: name, key, value })
   if (options.json) printJson({ name, key })
   else createTerminal().line(`${key} is stored.`)
