@@ -94,7 +94,7 @@ describe('the library', () => {
     const migrations = { table: 'applied', files: [{ name: '1.sql', sql: 'CREATE NOTHING' }] }
     await writeWhole(
       at('worker/_functions.json'),
-      JSON.stringify({ databases: { DB: { name: 'orders', migrations } } }),
+      JSON.stringify({ databases: { DB: { name: 'fresh', migrations } } }),
     )
     await writeWhole(at('worker/_worker.js'), 'export default { fetch: () => new Response("third") }')
     await assert.rejects(inxt.publish(at('worker'), site, { network }), /syntax error/)
