@@ -20,7 +20,7 @@ import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import type { Access, BaseHost } from '../host.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
-import { LogFile, logFilesIn, removeLogFile } from './io/log-file.ts'
+import { domainOfLogFile, LogFile, logFilesIn, removeLogFile } from './io/log-file.ts'
 
 export type { Claimant }
 
@@ -312,7 +312,7 @@ export class ChangeLogs {
       if (log.changes.length > 0) damage.resolve(file)
     } catch (error) {
       if (!isFault(error)) throw error
-      const what = `records of a domain: ${error.message}`
+      const what = `records of ${(await domainOfLogFile(file)) ?? 'a domain'}: ${error.message}`
       // A file with a wrong owner or mode is intact, and the next start tries it again.
       if (error.code === 'config/unreadable' && errorCodeOf(error) !== 'EIO') damage.mark(file, what)
       else await damage.setAside(file, what)

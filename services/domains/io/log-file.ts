@@ -58,6 +58,12 @@ function checkSeal(bytes: Buffer): boolean {
 export const checkLogFile = (path: string): Promise<boolean> =>
   readWholeFile(path, fileLimits.large).then(checkSeal)
 
+/** Returns the domain that the start of a damaged file names, if that part is readable. */
+export async function domainOfLogFile(path: string): Promise<string | undefined> {
+  const bytes = await readWholeFile(path, fileLimits.large).catch(withoutFault)
+  return /"domain":"([\w.-]+)"/.exec(bytes?.toString('latin1', 0, 512) ?? '')?.[1]
+}
+
 /** Fault config/unreadable. */
 export async function logFilesIn(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {

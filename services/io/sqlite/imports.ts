@@ -123,7 +123,8 @@ export class Import {
   }
 }
 
-const incomplete = (why: string): SqlError => new SqlError(`the SQL is incomplete: ${why}`)
+const incomplete = (why: string): SqlError =>
+  new SqlError(`the SQL is incomplete: ${why}; export or copy it again`)
 
 const isAboutParents = (error: unknown): boolean =>
   /^(no such table: main\.|foreign key mismatch|FOREIGN KEY)/.test(errorText(error))
