@@ -111,6 +111,10 @@ export class ChangeLogs {
     return this.#unstored.size > 0 && this.#unstored.has(this.#fileOf(logKey(claimant)))
   }
 
+  get hasDamage(): boolean {
+    return this.#options.damage.list().some(({ file }) => file.startsWith('domains/'))
+  }
+
   isDamaged(claimant: Claimant): boolean {
     const { damage } = this.#options
     return damage.list().length > 0 && damage.has(this.#fileOf(logKey(claimant)))
@@ -127,6 +131,11 @@ export class ChangeLogs {
     if (log.changes.length > 0) this.#options.damage.resolve(this.#fileOf(logKey(claimant)))
     for (const subscriber of this.#subscribers) subscriber(claimant)
     return log
+  }
+
+  /** Resolves damage to the log of an ended claim or key, which another edge can supply if it is needed again. */
+  dismissDamage(claimant: Claimant): void {
+    if (this.isDamaged(claimant)) this.#options.damage.resolve(this.#fileOf(logKey(claimant)))
   }
 
   onChange(subscriber: (claimant: Claimant) => void): void {

@@ -159,7 +159,8 @@ export class LogExchange {
 
   async round(): Promise<void> {
     // A network without claims has no logs, and the changes of a later claim are sent to this edge.
-    if (this.#host.registry.claims().length === 0 && !this.#logs.rights.expectsKeyLogs()) {
+    const expectsLogs = this.#host.registry.claims().length > 0 || this.#logs.rights.expectsKeyLogs()
+    if (!expectsLogs && !this.#logs.hasDamage) {
       this.#hasCaughtUp = true
       for (const peer of this.#others()) this.#heard.add(peer)
       return
@@ -189,7 +190,10 @@ export class LogExchange {
       let isWhole = true
       for (const { domain, owner, digest } of logs) {
         const own = this.#logs.isDamaged({ domain, owner }) ? undefined : this.#logs.find({ domain, owner })
-        if (!this.#logs.isClaimed({ domain, owner })) continue
+        if (!this.#logs.isClaimed({ domain, owner })) {
+          this.#logs.dismissDamage({ domain, owner })
+          continue
+        }
         if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
         const changes = await this.#fetch(peer, { domain, owner })
         const taking = this.#logs.isDamaged({ domain, owner })

@@ -1,7 +1,7 @@
 // Edges on a virtual clock. Their logs are real files, and the parent zone always names them.
 
 import assert from 'node:assert/strict'
-import { mkdtempDisposable } from 'node:fs/promises'
+import { glob, mkdtempDisposable, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -62,6 +62,7 @@ async function createNetwork(t: TestContext) {
         const question = { name: parseName(`${label}.example.com`), type: types.A, class: classes.IN }
         return createZoneLookup(domains.zones(zones.zones()))(question).kind
       },
+      host,
       hasCaughtUp: () => zones.exchange.hasCaughtUp,
     }
   }
@@ -104,4 +105,35 @@ test('an edge that reaches no other one relies on its own files after 15 seconds
   await alone.add('old A 192.0.2.10')
   const returned = await start(1)
   await passUntil('the other edge has the change', () => returned.answer('old') === 'answer')
+})
+
+async function createDamagedNetwork(t: TestContext) {
+  const { network, start, passUntil } = await createNetwork(t)
+  const [one, two] = [await start(1), await start(2)]
+  await passUntil('both have compared their logs', () => one.hasCaughtUp() && two.hasCaughtUp())
+  await one.add('old A 192.0.2.10')
+  await network.stop(1)
+  for await (const file of glob(join(one.host.folder, 'domains', '*.json'))) await truncate(file, 200)
+  return { network, start, passUntil, two }
+}
+
+test('the damaged log of an ended claim needs no operator, and returns with the claim', async t => {
+  const { network, start, passUntil } = await createDamagedNetwork(t)
+  const { claims } = network
+  network.claims = []
+  const restarted = await start(1)
+  assert.equal(restarted.host.damage.list().length, 1)
+  await passUntil('the damage is resolved', () => restarted.host.damage.list().length === 0)
+  network.claims = claims
+  network.changed()
+  await passUntil('the records are back', () => restarted.answer('old') === 'answer')
+})
+
+test('another edge returns a damaged log', async t => {
+  const { start, passUntil, two } = await createDamagedNetwork(t)
+  const restarted = await start(1)
+  assert.match(restarted.host.damage.list()[0]!.what, /^records of example\.com: /)
+  await two.add('new A 192.0.2.11')
+  await passUntil('the damage is resolved', () => restarted.host.damage.list().length === 0)
+  assert.deepEqual([restarted.answer('old'), restarted.answer('new')], ['answer', 'answer'])
 })
