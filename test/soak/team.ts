@@ -31,7 +31,8 @@ const program = `export default {
     const [kind, name] = [...new URL(request.url).searchParams][0]
     if (kind === 'row') {
       const row = env.DB.prepare('SELECT value FROM notes WHERE name = ?').bind(name).first('value')
-      const found = await row.catch(error => (/no such table/.test(error.message) ? null : error.message))
+      const found = await row.catch(error => (/no such table/.test(error.message) ? null : error))
+      if (found instanceof Error) return new Response(found.message, { status: 500 })
       return new Response(found ?? '${absent}')
     }
     return new Response((kind === 'secret' ? env[name] : await env.KV.get(name)) ?? '${absent}')
