@@ -44,7 +44,8 @@ export function resultOf(lost: readonly string[], at: number, before?: BackupRes
 }
 
 export const lostHint =
-  'For damaged data, run `sudo inxt edge repair`. If a site lacks files, publish it again, or wait until the edge has fetched them.'
+  'For damaged data, run `sudo inxt edge repair`. ' +
+  'If a site lacks files, publish it again, or wait until the edge has fetched them.'
 
 const fileIn = (data: string): string => join(data, 'backup-schedule.json')
 
