@@ -1,0 +1,18 @@
+// What every part of a reader thread receives.
+
+import type { Link } from '../../base/io/threads/link.ts'
+import type { EdgeContext } from '../edge-context.ts'
+
+/** The log and the meter report to the main thread. The stack unwinds after the last response. */
+export interface ReaderContext extends EdgeContext {
+  /** Link to the main thread. */
+  readonly link: Link
+  readonly threadCount: number
+  /** From 0 to `threadCount - 1`. A replacement has the index of the thread that ended. */
+  readonly threadIndex: number
+  /**
+   * Registers a function that sends what its part has counted. It runs each second under traffic, before the edge's
+   * API answers, and at the end.
+   */
+  readonly onReport: (report: () => void) => void
+}
