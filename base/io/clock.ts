@@ -6,6 +6,8 @@
 // follows corrections forward but never back, because one minute of a wrong system clock would then last as long as the
 // process.
 
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+
 export interface Clock {
   /** Returns milliseconds since the Unix epoch. The value never steps back within the process. */
   now(): number
@@ -13,7 +15,9 @@ export interface Clock {
   after(delayMs: number, action: () => void): () => void
 }
 
-const startedAt = Date.now() - performance.now()
+/** Threads inherit the value, because they compare times in shared memory. */
+const startedAt = Number(getEnvironmentData('inxt.startedAt') ?? Date.now() - performance.now())
+setEnvironmentData('inxt.startedAt', startedAt)
 
 export const realClock: Clock = {
   now: () => startedAt + performance.now(),
