@@ -6,6 +6,7 @@
 // where possible.
 
 import type { CID } from 'multiformats/cid'
+import { BytesInUse } from '../../base/bytes-in-use.ts'
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { isFault } from '../../base/fault.ts'
@@ -20,7 +21,6 @@ import { type Delivery, headBytes, type PrefetchStart } from '../fetch/car-strea
 import { warmupBlock } from '../fetch/connection-warmup.ts'
 import { createPrefetcher, type PathPosition } from '../fetch/prefetch.ts'
 import type { BlockStore } from './block-store.ts'
-import { BlocksInUse } from './blocks-in-use.ts'
 
 export type BlocksOptions = FetchOptions & {
   readonly store: BlockStore
@@ -232,7 +232,7 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
     bytesOf: bytes => bytes.length,
     onEvicted: () => (isFull = true),
   })
-  const inUse = new BlocksInUse()
+  const inUse = new BytesInUse()
   const remember = (key: string, bytes: Uint8Array, isBulk = false): void => {
     if (isBulk && bytes.length > bulkKeptBytesMax) return
     memory.set(key, bytes)

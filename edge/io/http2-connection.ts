@@ -5,6 +5,7 @@
 // response, and responses that share a connection take turns.
 
 import type { Socket } from 'node:net'
+import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileRun } from '../../base/file-part.ts'
 import { codes } from '../http2/frames.ts'
 import { Session } from '../http2/session.ts'
@@ -55,6 +56,8 @@ export class Http2Connection implements HttpConnection {
   readonly #session: Session
   readonly #timeouts: ConnectionTimeouts
   readonly #requests = new StreamTable<Request>()
+  /** Bodies whose last frame is in the next write. */
+  readonly #framedBodies: Uint8Array[] = []
   #requestCount = 0
   #bodyBytes = 0
   #unansweredBytes = 0
@@ -214,7 +217,9 @@ export class Http2Connection implements HttpConnection {
     if (this.#session.untakenBytes + size > togetherBytesMax) return false
     const isEmpty = bytes === undefined || bytes.length === 0
     this.#session.respond(stream, response, isEmpty)
-    if (!isEmpty) this.#session.send(stream, bytes, true)
+    if (isEmpty) return true
+    this.#session.send(stream, bytes, true)
+    this.#framedBodies.push(bytes)
     return true
   }
 
@@ -301,6 +306,7 @@ export class Http2Connection implements HttpConnection {
       const part = bytes.subarray(at, at + (this.#requests.size > 1 ? sharedPartBytes : partBytes))
       const sent = this.#session.send(stream, part, isEnd && at + part.length === bytes.length)
       at += sent
+      if (isEnd && at === bytes.length) this.#framedBodies.push(bytes)
       // Responses that end or use up their window in one turn of the event loop share a write.
       if ((at === bytes.length || sent < part.length) && this.#session.untakenBytes <= partBytes)
         this.#flush()
@@ -359,7 +365,9 @@ export class Http2Connection implements HttpConnection {
     const frames = this.#session.takeFrames()
     this.#unansweredBytes = 0
     if (this.#socket.destroyed) return
-    if (frames.length > 0) writeParts(this.#socket, frames)
+    const isCopied = frames.length > 0 && writeParts(this.#socket, frames)
+    for (let body = this.#framedBodies.pop(); body !== undefined; body = this.#framedBodies.pop())
+      if (isCopied) endLoan(body)
     if (this.#session.error !== undefined) {
       this.#context.meter.count('http.malformed')
       this.#socket.destroySoon()

@@ -4,8 +4,8 @@
 // own. So the parts are joined in a buffer that all connections use again. A new buffer for each write would take more
 // time, in page faults and garbage collection, than encrypting its bytes.
 
-import type { Socket } from 'node:net'
-import { pooledBytesMin, releaseBuffer, takeBuffer } from './buffer-pool.ts'
+import { Socket } from 'node:net'
+import { endLoan, releaseBuffer, takeBuffer } from '../../../base/buffer-pool.ts'
 import type { ClientSocket } from './client-socket.ts'
 import { writeDirectly } from './direct-writing.ts'
 
@@ -21,20 +21,27 @@ export const joinedBytesMax = 2 * partBytes + 16 * 1024
 /** A longer body costs more to copy than the stream does. */
 const directBytesMax = 16 * 1024
 
+/** Smaller writes are not worth a pooled buffer and a callback. */
+const pooledBytesMin = 16 * 1024
+
 let shared: Buffer | undefined
 const sharedBuffer = (): Buffer => (shared ??= Buffer.allocUnsafeSlow(joinedBytesMax))
 
-/** The socket may refer to a single part, and to a body after its text, until it has sent them. Others are copied. */
-export function writeParts(socket: Socket, parts: readonly Part[]): void {
+/**
+ * The socket may refer to a single part, and to a body after its text, until it has sent them. Others are copied.
+ * Returns whether the parts may be overwritten.
+ */
+export function writeParts(socket: Socket, parts: readonly Part[]): boolean {
   if (parts.length === 1 && typeof parts[0] !== 'string') {
     socket.write(parts[0]!)
-    return
+    return false
   }
   if (!('encrypted' in socket) && parts.length <= 2 && typeof parts[0] === 'string') {
     socket.cork()
     for (const part of parts) socket.write(part, 'latin1')
     socket.uncork()
-    return
+    // A stream that stands in for a socket passes its chunks on.
+    return socket.writableLength === 0 && Object.getPrototypeOf(socket) === Socket.prototype
   }
   let size = 0
   for (const part of parts) size += part.length
@@ -49,6 +56,7 @@ export function writeParts(socket: Socket, parts: readonly Part[]): void {
       if (!error && !socket.destroyed) releaseBuffer(buffer)
     })
   }
+  return true
 }
 
 function joinInto(buffer: Buffer, parts: readonly Part[]): Buffer {
@@ -90,6 +98,7 @@ export class WriteBuffer {
     this.#bytes = 0
     if (socket.isClosed) return
     if (isDirect) socket.countSent(writeDirectly(socket.stream, joinInto(sharedBuffer(), parts)))
-    else writeParts(socket.stream, parts)
+    else if (!writeParts(socket.stream, parts)) return
+    for (const part of parts) if (typeof part !== 'string') endLoan(part)
   }
 }

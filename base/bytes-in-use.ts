@@ -1,8 +1,7 @@
-// Finds blocks that readers still hold after the cache has evicted them, so that they are not loaded a second time.
+// Finds large values that readers still hold, so that they are not loaded or copied a second time.
 //
-// A thousand slow readers of one file hold its blocks long after the cache has moved on. The references are weak: each
-// block in use costs a map entry, and none stays in memory longer. The reference is to the buffer, because readers
-// hold views of it.
+// A thousand slow readers of one file then share its bytes. The references are weak: each value in use costs a map
+// entry, and none stays in memory longer. The reference is to the buffer, because readers hold views of it.
 
 type Reference = {
   readonly buffer: WeakRef<ArrayBufferLike>
@@ -10,13 +9,13 @@ type Reference = {
   readonly length: number
 }
 
-/** A weak reference costs the garbage collector more than it costs to read a smaller block again. */
-const sizeBytesMin = 64 * 1024
+/** A weak reference costs the garbage collector more than it costs to read a smaller value again. */
+export const inUseBytesMin = 64 * 1024
 
-export class BlocksInUse {
+export class BytesInUse {
   readonly #references = new Map<string, Reference>()
   readonly #collected = new FinalizationRegistry<string>(key => {
-    // The same block may have been loaded again since.
+    // The same value may have been loaded again since.
     if (this.#references.get(key)?.buffer.deref() === undefined) this.#references.delete(key)
   })
 
@@ -27,7 +26,7 @@ export class BlocksInUse {
   }
 
   set(key: string, { buffer, byteOffset, length }: Uint8Array): void {
-    if (length < sizeBytesMin) return
+    if (length < inUseBytesMin) return
     this.#references.set(key, { buffer: new WeakRef(buffer), byteOffset, length })
     this.#collected.register(buffer, key)
   }

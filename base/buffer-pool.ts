@@ -1,0 +1,62 @@
+// Reusable buffers for bodies on their way to a socket, and for writes that have to wait there.
+//
+// V8 collects its whole heap whenever some 64 MB of buffers have been allocated. With a new buffer for each write, that
+// took as much CPU time as all else of a large download.
+
+/** Sizes are powers of two up to this one, and then its multiples, so a slow client holds little more than it is sent. */
+const stepBytes = 16 * 1024
+const smallestBytes = 1024
+/** Total size of unused buffers. */
+const freeBytesMax = 4 * 1024 * 1024
+
+/** Unused buffers, by their size in units of `smallestBytes`. */
+const free: Buffer[][] = []
+let freeBytes = 0
+
+/** Returns a buffer of at least this size, with old content. */
+export function takeBuffer(sizeBytes: number): Buffer {
+  const roundedBytes =
+    sizeBytes > stepBytes
+      ? Math.ceil(sizeBytes / stepBytes) * stepBytes
+      : 1 << (32 - Math.clz32(Math.max(sizeBytes, smallestBytes) - 1))
+  const buffer = free[roundedBytes / smallestBytes]?.pop()
+  if (buffer === undefined) return Buffer.allocUnsafeSlow(roundedBytes)
+  freeBytes -= buffer.length
+  return buffer
+}
+
+/** Nothing may refer to the buffer any more. */
+export function releaseBuffer(buffer: Buffer): void {
+  // Sizes that are no longer needed would otherwise fill the pool for ever.
+  if (freeBytes + buffer.length > freeBytesMax) {
+    free.length = 0
+    freeBytes = 0
+  }
+  ;(free[buffer.length / smallestBytes] ??= []).push(buffer)
+  freeBytes += buffer.length
+}
+
+/** Only the object that was lent ends its loan, and only once. */
+const loans = new WeakMap<ArrayBufferLike, { readonly buffer: Buffer; bytes: Uint8Array | undefined }>()
+
+/**
+ * Returns bytes with old content, for the body of exactly one response. The server reuses them after it has written
+ * them, so nobody else may keep them. Bytes that never reach `endLoan` are ordinary garbage.
+ */
+export function lendBytes(sizeBytes: number): Uint8Array {
+  const buffer = takeBuffer(sizeBytes)
+  const memory = buffer.buffer
+  const bytes = new Uint8Array(memory, 0, sizeBytes)
+  const loan = loans.get(memory)
+  if (loan === undefined) loans.set(memory, { buffer, bytes })
+  else loan.bytes = bytes
+  return bytes
+}
+
+/** Ignores all but a result of `lendBytes`, also views of one. */
+export function endLoan(bytes: Uint8Array): void {
+  const loan = loans.get(bytes.buffer)
+  if (loan?.bytes !== bytes) return
+  loan.bytes = undefined
+  releaseBuffer(loan.buffer)
+}

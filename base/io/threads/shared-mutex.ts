@@ -1,0 +1,68 @@
+// A lock between threads that survives the end of its holder, like a robust mutex of POSIX.
+//
+// A thread that is terminated or runs out of memory executes no `finally`. The thread that allocated the lock sees its
+// workers exit, and marks the lock as abandoned. The next holder then repairs the guarded data.
+
+import { threadId } from 'node:worker_threads'
+
+export type MutexMemory = Int32Array<SharedArrayBuffer>
+
+/** States other than these are the holder's `threadId` plus one. */
+const [free, abandoned] = [0, -1]
+const spinsMax = 200
+/** A thread that waits for ever could not notice that the holder has exited. */
+const waitMsMax = 250
+
+const allocated = new Set<WeakRef<MutexMemory>>()
+
+process.on('worker', worker => {
+  const holder = worker.threadId + 1
+  worker.prependOnceListener('exit', () => {
+    for (const reference of allocated) {
+      const state = reference.deref()
+      if (state === undefined) allocated.delete(reference)
+      else if (Atomics.compareExchange(state, 0, holder, abandoned) === holder) Atomics.notify(state, 0)
+    }
+  })
+})
+
+/** Call this in the thread that starts the others, and keep the result. */
+export function allocateMutex(): MutexMemory {
+  const state = new Int32Array(new SharedArrayBuffer(4))
+  allocated.add(new WeakRef(state))
+  return state
+}
+
+export class SharedMutex {
+  readonly #state: MutexMemory
+  readonly #repair: () => void
+
+  /** `repair` runs with the lock held, after a thread has ended in the middle of a change. */
+  constructor(memory: MutexMemory, repair: () => void) {
+    this.#state = memory
+    this.#repair = repair
+  }
+
+  /** Blocks the thread. Returns false after a timeout. Not reentrant. */
+  lock(): boolean {
+    const state = this.#state
+    let dueAt: number | undefined
+    for (let tries = 0; ; tries++) {
+      const holder = Atomics.compareExchange(state, 0, free, threadId + 1)
+      if (holder === free) return true
+      if (holder === abandoned) {
+        if (Atomics.compareExchange(state, 0, abandoned, threadId + 1) !== abandoned) continue
+        this.#repair()
+        return true
+      }
+      if (tries < spinsMax) continue
+      dueAt ??= performance.now() + waitMsMax
+      if (Atomics.wait(state, 0, holder, dueAt - performance.now()) === 'timed-out') return false
+    }
+  }
+
+  unlock(): void {
+    Atomics.store(this.#state, 0, free)
+    Atomics.notify(this.#state, 0)
+  }
+}
