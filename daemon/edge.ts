@@ -247,7 +247,7 @@ async function joinNetwork(context: ServiceContext) {
   )
   chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
-  const network = createNetwork(events, chain, overlay, followed)
+  const network = createNetwork(events, chain, overlay, followed, context.stack)
   const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))
   chain.turns?.connect(network)
   const draws = followDraws(context, chain)
@@ -261,7 +261,7 @@ async function joinNetwork(context: ServiceContext) {
     joinThroughRegistry(events, chain.follower, overlay),
   )
   const clients = await openEdgeSelector(context, {
-    serving: network.liveEdges,
+    serving: network.readyEdges,
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,

@@ -5,6 +5,7 @@
 import { fromHex } from '../base/bytes.ts'
 import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
+import { memoize } from '../base/memoize.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
 import { followedSource } from '../content/ipfs/content-path.ts'
@@ -23,6 +24,7 @@ import type { EdgeEvents } from './edge-events.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
 import type { Standing } from './names/lag-watch.ts'
 import type { Overlay } from './overlay/overlay.ts'
+import { isListening, StartingEdges } from './starting-edges.ts'
 
 export interface Network {
   readonly follower: Follower
@@ -30,6 +32,8 @@ export interface Network {
   readonly overlay: Overlay
   /** Returns the edges that serve now. The array is the same until something changes. */
   liveEdges(): readonly LiveEdge[]
+  /** Returns the live edges that DNS may name: `liveEdges()` itself, unless some have not opened their ports yet. */
+  readyEdges(): readonly LiveEdge[]
   /**
    * All registered edges that are alive, also those that fail their probes. Returns the same array until
    * something changes.
@@ -78,6 +82,7 @@ export function createNetwork(
   { follower, standing, team }: Pick<Network, 'follower' | 'standing' | 'team'>,
   overlay: Overlay,
   followed: FollowedRoots,
+  stack: AsyncDisposableStack,
 ): Network {
   const { registry } = follower
   const rootOf = (name: NameEntry): string | undefined => {
@@ -88,6 +93,9 @@ export function createNetwork(
   let alive: readonly LiveEdge[] | undefined
   let registered: readonly LiveEdge[] | undefined
   const exclusions = createExclusions()
+  const starting = stack.use(
+    new StartingEdges({ clock: realClock, isListening, onReady: () => network.changed() }),
+  )
   const withdrawals = new Withdrawals()
   const others: (() => Iterable<string>)[] = []
   const named = createNamedRoots({
@@ -109,6 +117,8 @@ export function createNetwork(
     alive = undefined
     registered = undefined
     named.refresh()
+    // Ports are checked before the first query needs the result.
+    network.readyEdges()
   })
   events.on('chain', ({ labels }) => {
     named.namesChanged(labels)
@@ -127,6 +137,10 @@ export function createNetwork(
       )
       return (serving = reachable.length === 0 ? members : reachable)
     },
+    readyEdges: memoize(
+      () => network.liveEdges(),
+      live => starting.readyAmong(live, overlay.routable()),
+    ),
     members() {
       if (alive !== undefined) return alive
       const own = overlay.self()
@@ -181,6 +195,7 @@ export function createNetwork(
       return network.nearest(completeEdges, completeEdges.length)
     },
   }
+  network.readyEdges()
   return network
 }
 

@@ -76,7 +76,7 @@ export function createStatus(
       refused: follower.registry.rejectedEvents(),
       ...overlay.status(),
       frames: rates(),
-      serving: network.liveEdges().map(({ address }) => address),
+      serving: network.readyEdges().map(({ address }) => address),
       content: {
         blocks,
         bytes,

@@ -57,7 +57,7 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
       if (hasIpv6 && isIpv4Only()) return []
       const among = named.forAnswer(site, only, hasIpv6)
       const near =
-        among === network.liveEdges()
+        among === network.readyEdges()
           ? clients.nearestEdges(client, countMax, hasIpv6)
           : clients.nearestOf(among, client, countMax, hasIpv6)
       return near.map(addresses())

@@ -31,7 +31,7 @@ export function selectionRoutes(
     suffix: settings['edge.suffix'],
     respond,
     clients,
-    serving: network.liveEdges,
+    serving: network.readyEdges,
     namedFor: (label: string) => named.of(label),
     reputationOf: reputation.of,
     faultsOf: reputation.faultsOf,

@@ -58,7 +58,13 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
   const admission = policyFilter(countries, prices)
   return {
     admittedTo,
-    named: new NamedEdges({ ...network, standings: reputation.standings, policyOf, admission }),
+    named: new NamedEdges({
+      ...network,
+      liveEdges: network.readyEdges,
+      standings: reputation.standings,
+      policyOf,
+      admission,
+    }),
     async awaitPolicy(label) {
       policyOf(label)
       await poll({ withinMs: 1000, pauseMs: 10 }, async () => !policies.isReading(label))

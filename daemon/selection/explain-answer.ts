@@ -44,6 +44,7 @@ type SelectionReason =
   | 'wrong clock'
   | 'behind the chain'
   | 'smaller share for its reputation'
+  | 'starting'
   | 'not alive'
 
 type Candidate = WhyResponse['candidates'][number]
@@ -116,7 +117,9 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
     const { closed, failing } = options.faultsOf(peer)
     if (closed.length > 0) return 'ports closed'
     if (failing.length > 0) return 'fails its probes'
-    return options.withdrawals.of(peer)?.hasWrongClock ? 'wrong clock' : 'behind the chain'
+    const { hasWrongClock, hasOldChain } = options.withdrawals.of(peer) ?? {}
+    if (hasWrongClock) return 'wrong clock'
+    return hasOldChain ? 'behind the chain' : 'starting'
   }
   return {
     name: host,
