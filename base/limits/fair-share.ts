@@ -12,6 +12,13 @@ export interface Share {
 /** Users who hold nothing stay in the table up to this number: a Map that shrinks and grows allocates each time. */
 const idleUsersMax = 64
 
+export const isScarce = (max: number, total: number): boolean => total > max * 0.75
+
+/** `total` and `held` include the requested amount. */
+export function isFair(max: number, total: number, held: number, users: number): boolean {
+  return total <= max && held <= max / (users + 1)
+}
+
 export class FairShare {
   #max: number
   readonly #byUser = new Map<string, number>()
@@ -32,10 +39,7 @@ export class FairShare {
     if (amount === 0) return true
     const held = this.#byUser.get(user) ?? 0
     const total = this.#total + amount
-    if (total > this.#max * 0.75) {
-      const share = this.#max / (this.#users + 1)
-      if (total > this.#max || held + amount > share) return false
-    }
+    if (isScarce(this.#max, total) && !isFair(this.#max, total, held + amount, this.#users)) return false
     if (held === 0) this.#users++
     this.#byUser.set(user, held + amount)
     this.#total = total

@@ -3,7 +3,8 @@
 // A thread that is terminated or runs out of memory executes no `finally`. The thread that allocated the lock sees its
 // workers exit, and marks the lock as abandoned. The next holder then repairs the guarded data.
 
-import { threadId } from 'node:worker_threads'
+import { existsSync, readlinkSync } from 'node:fs'
+import { isMainThread, threadId } from 'node:worker_threads'
 
 export type MutexMemory = Int32Array<SharedArrayBuffer>
 
@@ -12,6 +13,13 @@ const [free, abandoned] = [0, -1]
 const spinsMax = 200
 /** A thread that waits for ever could not notice that the holder has exited. */
 const waitMsMax = 250
+
+/** Without /proc, a holder counts as ended after this many timeouts in a row. */
+const timeoutsMax = 40
+/** The state is followed by the number of waiters, and by pairs of a holder and the kernel's id of its thread. */
+const [waitersAt, tasksAt, tasksMax] = [1, 2, 128]
+const taskAt = (holder: number): number => tasksAt + 2 * (holder % tasksMax)
+const ownTask = existsSync('/proc/thread-self') ? Number(readlinkSync('/proc/thread-self').split('/')[2]) : 0
 
 const allocated = new Set<WeakRef<MutexMemory>>()
 
@@ -28,7 +36,7 @@ process.on('worker', worker => {
 
 /** Call this in the thread that starts the others, and keep the result. */
 export function allocateMutex(): MutexMemory {
-  const state = new Int32Array(new SharedArrayBuffer(4))
+  const state = new Int32Array(new SharedArrayBuffer(4 * (tasksAt + 2 * tasksMax)))
   allocated.add(new WeakRef(state))
   return state
 }
@@ -41,6 +49,7 @@ export class SharedMutex {
   constructor(memory: MutexMemory, repair: () => void) {
     this.#state = memory
     this.#repair = repair
+    if (ownTask !== 0) memory.set([threadId + 1, ownTask], taskAt(threadId + 1))
   }
 
   /** Blocks the thread. Returns false after a timeout. Not reentrant. */
@@ -57,12 +66,27 @@ export class SharedMutex {
       }
       if (tries < spinsMax) continue
       dueAt ??= performance.now() + waitMsMax
-      if (Atomics.wait(state, 0, holder, dueAt - performance.now()) === 'timed-out') return false
+      Atomics.add(state, waitersAt, 1)
+      const outcome = Atomics.wait(state, 0, holder, dueAt - performance.now())
+      Atomics.sub(state, waitersAt, 1)
+      if (outcome === 'timed-out') return false
+    }
+  }
+
+  /** A blocked main thread gets no `exit` event, so it asks the kernel whether the holder still exists. */
+  lockWithoutTimeout(): void {
+    const state = this.#state
+    for (let timeouts = 1; !this.lock(); timeouts++) {
+      const holder = Atomics.load(state, 0)
+      if (!isMainThread || holder <= free) continue
+      const [known, task] = state.subarray(taskAt(holder))
+      const hasEnded = known === holder ? !existsSync(`/proc/self/task/${task}`) : timeouts >= timeoutsMax
+      if (hasEnded) Atomics.compareExchange(state, 0, holder, abandoned)
     }
   }
 
   unlock(): void {
     Atomics.store(this.#state, 0, free)
-    Atomics.notify(this.#state, 0)
+    if (Atomics.load(this.#state, waitersAt) > 0) Atomics.notify(this.#state, 0)
   }
 }

@@ -1,0 +1,48 @@
+// A FairShare that holds for all threads together: objects with the same name share one limit.
+
+import { isFair, isScarce, type Share } from '../../limits/fair-share.ts'
+import type { SharedCounts } from './shared-counts.ts'
+
+export class SharedFairShare {
+  readonly #counts: SharedCounts
+  readonly #totalKey: number
+  readonly #usersKey: number
+  readonly #max: number
+
+  constructor(counts: SharedCounts, name: string, max: number) {
+    this.#counts = counts
+    this.#totalKey = counts.keyOf(name)
+    this.#usersKey = counts.keyOf('users', this.#totalKey)
+    this.#max = max
+  }
+
+  /** If this returns true, the same thread must release the amount. */
+  acquire(user: string, amount = 1): boolean {
+    if (amount === 0) return true
+    const [counts, max] = [this.#counts, this.#max]
+    const key = counts.keyOf(user, this.#usersKey)
+    return counts.atomically(() => {
+      const total = counts.get(this.#totalKey) + amount
+      if (isScarce(max, total) && !isFair(max, total, counts.get(key) + amount, counts.get(this.#usersKey)))
+        return false
+      if (!counts.add(this.#totalKey, amount)) return false
+      if (counts.add(key, amount, this.#usersKey)) return true
+      counts.add(this.#totalKey, -amount)
+      return false
+    })
+  }
+
+  release(user: string, amount = 1): void {
+    if (amount === 0) return
+    const counts = this.#counts
+    const key = counts.keyOf(user, this.#usersKey)
+    counts.atomically(() => {
+      counts.add(key, -amount)
+      counts.add(this.#totalKey, -amount)
+    })
+  }
+
+  shareOf(user: string): Share {
+    return { acquire: amount => this.acquire(user, amount), release: amount => this.release(user, amount) }
+  }
+}
