@@ -25,9 +25,15 @@ export async function tryFunctions(settings: Settings): Promise<TrialResult> {
 export async function tryStores(settings: Settings): Promise<TrialResult> {
   if (settings['redis.engine'] === 'off') return { works: true, what: 'have no engine, by redis.engine' }
   return tryEngine(settings['redis.engine']).then(
-    path => ({ works: true, what: `use ${path} in a sandbox` }),
+    path => ({ works: true, what: `use ${engineName(path)} in a sandbox` }),
     error => resultOf(error, 'have no transactions or scripts'),
   )
+}
+
+/** Debian installs each server under the name of its file checker. */
+function engineName(path: string): string {
+  if (path.endsWith('/valkey-check-rdb')) return 'Valkey'
+  return path.endsWith('/redis-check-rdb') ? 'Redis' : path
 }
 
 function resultOf(error: Fault, effect: string): TrialResult {

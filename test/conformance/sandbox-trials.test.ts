@@ -25,6 +25,7 @@ describe('the trials of an edge', { skip: toolsMissing('bwrap', 'redis-check-rdb
     const { functions, stores, problems } = await trial()
     assert.deepEqual([functions, problems], [{ works: true, what: 'run in a sandbox' }, []])
     assert.equal(stores.works, true, stores.what)
+    assert.doesNotMatch(stores.what, /check-rdb/)
   })
 
   test('an engine that is installed but ends does not count', async () => {

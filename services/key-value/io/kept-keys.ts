@@ -10,7 +10,7 @@ import type { EngineClient } from './engine-keys.ts'
 const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */
 const marks = { expiring: '+inf', all: '1e18' }
-/** These scripts also run in a full store. */
+/** First line of each script, which lets it run in a full store. */
 const head = '#!lua flags=allow-oom\n'
 
 /**
