@@ -34,6 +34,7 @@ test('a proved name never goes back, and ends when the endpoints overtake it', a
   const empty = await digests.root()
   assert.deepEqual([add(20, 7), add(19, 6), add(21, 8)], [7, 7, 8])
   assert.deepEqual([...registry.names()].map(recordDigest), [recordDigest({ ...record, sequence: 8 })])
+  assert.equal(registry.nameCount(), 1)
   assert.notEqual(await digests.root(), empty)
 
   registry.apply({ number: 21, hash: '0x', parentHash: '0x', logs: [] })

@@ -206,7 +206,13 @@ export class Registry {
     return row < 0 ? undefined : rows.label(row) || undefined
   }
 
-  readonly nameCount = (): number => this.#table.rows.count;
+  readonly nameCount = (): number => {
+    const [{ rows }, proved] = [this.#table, this.#proved]
+    let { count } = rows
+    for (let row = 0; proved !== undefined && row < proved.count; row++)
+      if (rows.ofLabel(proved.label(row)) < 0) count++
+    return count
+  };
 
   /** Yields every name, expired ones too, in the order of their first registration. */
   *names(): Iterable<NameEntry> {
