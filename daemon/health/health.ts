@@ -21,7 +21,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import { endpointProblem } from '../names/standing-text.ts'
+import { endpointProblem, leavesDns } from '../names/standing-text.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Problems } from './problems.ts'
 
@@ -186,7 +186,7 @@ export class Health {
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {
       hasWrongClock: this.problems.has('clock'),
-      hasOldChain: this.#parts.chain.builtIn?.hasOldChain() ?? network.standing.isIncomplete,
+      hasOldChain: this.#parts.chain.builtIn?.hasOldChain() ?? leavesDns(this.#settings, network.standing),
       hasOldRights: network.standing.isBehind,
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,

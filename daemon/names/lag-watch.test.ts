@@ -68,6 +68,7 @@ function setUp() {
   const pass = async (seconds: number, always?: Standing) => {
     for (let i = 0; i < seconds; i++) {
       if (++world.second >= own.readAt + own.readEveryS) read()
+      watch.tick()
       await watch.check()
       if (always) assert.deepEqual(seen.standing, always, `after ${i} s`)
     }
@@ -147,4 +148,18 @@ test('if the endpoints of all edges fail, none withdraws, and none denies a name
   world.silent = 6
   own.fails = true
   await pass(100, { ...current, isCurrent: false })
+})
+
+test('an edge that wakes from a pause denies no name until it has compared its names', async () => {
+  for (const changedAt of [1010, Infinity]) {
+    const { world, own, seen, pass, watch } = setUp()
+    await pass(2, current)
+    Object.assign(world, { second: 1012, changedAt })
+    own.isFrozen = true
+    watch.tick()
+    assert.equal(seen.standing!.isCurrent, false)
+    assert.equal((await pass(1))!.isCurrent, changedAt === Infinity)
+    own.isFrozen = false
+    await pass(2, current)
+  }
 })

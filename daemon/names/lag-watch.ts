@@ -62,6 +62,9 @@ export class LagWatch {
   #askedAt = Number.NEGATIVE_INFINITY
   #wokenAt = Number.NEGATIVE_INFINITY
   #turn = 0
+  #tickedAt: number | undefined
+  /** End of a pause of the process, until the edge has compared its names again. */
+  #resumedAt: number | undefined
 
   constructor(options: LagWatchOptions) {
     this.#options = options
@@ -73,13 +76,31 @@ export class LagWatch {
     this.#report()
   }
 
+  /** Notices a pause of the process or the machine. Call it every second, also while `check` runs. */
+  tick(): void {
+    // The monotonic clock stands still while a machine is suspended.
+    const date = this.#options.date()
+    const pausedMs = date - (this.#tickedAt ?? date)
+    this.#tickedAt = date
+    if (pausedMs < askMs) return
+    this.#resumedAt = date
+    this.#report()
+  }
+
   /** Call it every second. */
   async check(): Promise<void> {
     const { status, now, wake, complete } = this.#options
+    const resumedAt = this.#resumedAt
     const hasReached = this.#lag !== undefined && status().height >= this.#lag.height
     if (this.#blockAgeMs() < askMs || (hasReached && this.#blockAgeMs() < freshBlockMs)) this.#endLag()
-    else if (hasReached || this.#differsSince !== undefined || (await this.#isAnyAhead()))
+    else if (
+      hasReached ||
+      resumedAt !== undefined ||
+      this.#differsSince !== undefined ||
+      (await this.#isAnyAhead())
+    )
       await this.#survey()
+    if (this.#resumedAt === resumedAt) this.#resumedAt = undefined
     if (this.#lag !== undefined) {
       const isDue = this.#blockAgeMs() >= dueBlock.ageMsMin && this.#blockAgeMs() < dueBlock.ageMsMax
       if (now() >= this.#wokenAt + (isDue ? dueBlock.wakeMs : wakeMs)) {
@@ -172,8 +193,9 @@ export class LagWatch {
     const { status, now, onChange } = this.#options
     const { fault, behindMs } = status()
     if (fault === undefined && Number.isFinite(behindMs)) this.#workedAt = now()
+    const isInDoubt = this.#differsSince !== undefined || this.#resumedAt !== undefined
     onChange({
-      isCurrent: now() < this.#workedAt + graceMs && !this.#isBehind && this.#differsSince === undefined,
+      isCurrent: now() < this.#workedAt + graceMs && !this.#isBehind && !isInDoubt,
       isBehind: this.#isBehind,
       isIncomplete: this.#isBehind && now() - (this.#differsSince ?? now()) >= incompleteMs,
     })

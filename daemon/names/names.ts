@@ -95,6 +95,7 @@ export class NameCache {
       date: Date.now,
     })
     const settle = async (): Promise<void> => {
+      watch.tick()
       const { isCurrent } = chain.standing
       proved.prune(isCurrent ? follower.status().minedAt : undefined)
       if (isCurrent) proved.confirmDraw(draws()[0], Date.now())
