@@ -9,6 +9,7 @@ import { payingTeam } from '../team/change-open-team.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type AccountState, overviewOf } from './account-overview.ts'
 import { type AccountPlan, OwnerAccount } from './owner-account.ts'
+import { refusalWarnings } from './refused-sites.ts'
 import type { Review } from './review-edges.ts'
 import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
 
@@ -46,7 +47,8 @@ export async function readAccount(
     request.address === undefined
       ? await signerAddress(request, chain)
       : requireAddress(request.address, 'an address')
-  return await overviewOf(await OwnerAccount.read(chain, payer.toLowerCase()))
+  const state = await overviewOf(await OwnerAccount.read(chain, payer.toLowerCase()))
+  return { ...state, warnings: [...state.warnings, ...(await refusalWarnings(chain, state))] }
 }
 
 /** Adds `amount`, in 1e-18 INXT, to the account. Faults: input/invalid, wallet/*, chain/*. */
