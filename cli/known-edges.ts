@@ -7,10 +7,11 @@ import { cacheFolder } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
 import { addressesOf, isDevnet, type Network, parseProfile, writeProfile } from '../client/network-profile.ts'
 import { withRegisteredEdges } from '../client/registry-from-edges.ts'
+import type { Patience } from '../client/wallet/chain-access.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 
 /** Faults of the chain, if neither the profile nor an earlier command knows an edge. */
-export async function withKnownEdges(network: Network): Promise<Network> {
+export async function withKnownEdges(network: Network, patience?: Patience): Promise<Network> {
   if (isDevnet(network)) return network
   const addresses = await addressesOf(network)
   // Test networks may have equal addresses on different chains.
@@ -21,7 +22,7 @@ export async function withKnownEdges(network: Network): Promise<Network> {
     .catch(error => withoutFault(error) ?? [])
   const others = network.edges.filter(({ address }) => !remembered.some(edge => edge.address === address))
   const known = remembered.concat(others).map((edge, i) => ({ ...edge, number: i + 1 }))
-  const found = await withRegisteredEdges({ ...network, edges: known })
+  const found = await withRegisteredEdges({ ...network, edges: known }, patience)
   if (found.edges !== known && JSON.stringify(found.edges) !== JSON.stringify(remembered))
     await writeProfile(file, { rpc: '', addresses, edges: found.edges }).catch(withoutFault)
   return found

@@ -9,7 +9,7 @@ import { fromEnvironment, keyVariable, networkVariable } from '../base/io/enviro
 import { currentNetwork, openDevnet, openNetwork } from '../client/io/network-list.ts'
 import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
-import type { OpenChain, OpenWallet } from '../client/wallet/chain-access.ts'
+import type { OpenChain, OpenWallet, Patience } from '../client/wallet/chain-access.ts'
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
 import {
   defaultWalletFile,
@@ -33,6 +33,7 @@ export interface NetworkOptions {
   readonly addresses?: string
   /** A network without a profile starts from these edges. The registry has the others. */
   readonly knownEdges?: readonly NetworkEdge[]
+  readonly patience?: Patience
 }
 
 export interface AccountOptions extends NetworkOptions, PrintOptions {
@@ -103,7 +104,7 @@ async function chooseProfile({ network, data }: NetworkOptions, key: KeyToken | 
 export async function findEdges(options: NetworkOptions): Promise<Network> {
   const network = await findNetwork(options)
   const { withKnownEdges } = await import('./known-edges.ts')
-  return withKnownEdges(network)
+  return withKnownEdges(network, options.patience)
 }
 
 /** `openWallet` as in ChainOptions. Faults: config/unreadable, state/broken, chain/mismatch, chain/unreachable. */
@@ -113,6 +114,7 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
   const { openChain } = await import('../client/wallet/chain-access.ts')
   return openChain({
     rpc: network.rpc,
+    patience: options.patience,
     addresses: await addressesOf(network),
     edges: network.edges,
     walletFile: walletFileOf(options, network),

@@ -20,6 +20,9 @@ import { type EdgeOptions, edgeSettings } from './read-edge-settings.ts'
 
 type Options = NetworkOptions & Partial<EdgeOptions> & { readonly roots?: string }
 
+/** A check reports an endpoint at its limit after three tries. Other commands wait longer. */
+export const patience = { rateWaitMsMax: 4000 }
+
 /** Faults of `findEdges`. */
 export async function openForChecks(
   options: Options,
@@ -34,7 +37,7 @@ export async function openForChecks(
       ? viewpointOf(server.settings, options.roots)
       : { roots: options.roots?.split(',') ?? usualRoots }
   const endpoints = endpointsFrom(viewpoint, rpc)
-  const reached = endpoints === rpc ? options : { ...options, rpc: endpoints }
+  const reached = { ...options, patience, ...(endpoints !== rpc && { rpc: endpoints }) }
   // A profile may have no endpoint, and its edges can be checked all the same.
   const chain = tryChain(reached, stack).catch(error => {
     if (isFault(error, 'input/invalid')) return error

@@ -16,7 +16,7 @@ import { readEdgeEntry } from '../registry-contract/payments/io/read-payments.ts
 import { firstAnswer } from '../registry-contract/sync/first-answer.ts'
 import { addressesOf, isDevnet, type Network, type NetworkEdge } from './network-profile.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
-import { type OpenChain, openEndpoints } from './wallet/chain-access.ts'
+import { type OpenChain, openEndpoints, type Patience } from './wallet/chain-access.ts'
 
 /** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a root. */
 const askedMax = 8
@@ -118,9 +118,9 @@ export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]
 }
 
 /** Except for a devnet, the registry decides. If no endpoint answers, the edges of the profile are used. */
-export async function withRegisteredEdges(network: Network): Promise<Network> {
+export async function withRegisteredEdges(network: Network, patience?: Patience): Promise<Network> {
   if (isDevnet(network)) return network
-  const endpoints = openEndpoints(network.rpc)
+  const endpoints = openEndpoints(network.rpc, patience)
   try {
     const addresses = await addressesOf(network)
     const edges = await firstAnswer(endpoints, rpc =>

@@ -8,7 +8,7 @@ import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
-import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
+import { createRpcs, type Rpc, type RpcOptions } from '../../registry-contract/io/json-rpc.ts'
 import { createReader, type Reader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
@@ -19,7 +19,10 @@ import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 
 export type OpenWallet = (rpc: Rpc, chainId: number) => Promise<Wallet>
 
+export type Patience = Pick<RpcOptions, 'rateWaitMsMax'>
+
 export interface ChainOptions {
+  readonly patience?: Patience | undefined
   /** Endpoints are separated by commas. The first one is used, and all of them confirm block headers. */
   readonly rpc: string
   readonly addresses: Addresses
@@ -56,7 +59,7 @@ export interface OpenChain extends AsyncDisposable {
 export async function openChain(options: ChainOptions): Promise<OpenChain> {
   const { addresses, walletFile, passphrase, onEarlier } = options
   const { chainId } = addresses
-  const endpoints = openEndpoints(options.rpc)
+  const endpoints = openEndpoints(options.rpc, options.patience)
   const close = async (): Promise<void> => {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
@@ -104,7 +107,7 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
 }
 
 /** Fault input/invalid for anything but http and https URLs separated by commas. */
-export function openEndpoints(list: string): Rpc[] {
+export function openEndpoints(list: string, patience?: Patience): Rpc[] {
   if (isEdgeUrls(list)) return createRpcs(list)
   const urls = list.split(',').map(url => url.trim())
   if (list === '') {
@@ -120,5 +123,5 @@ export function openEndpoints(list: string): Rpc[] {
       `--rpc: ${urls.length > 1 ? `entry ${wrong + 1}` : 'this'} is not an http or https URL`,
     )
   // An edge asks again with the next block. A command would end at the first lost request.
-  return createRpcs(list, { retryPausesMs: [100, 500, 1000] })
+  return createRpcs(list, { retryPausesMs: [100, 500, 1000], ...patience })
 }

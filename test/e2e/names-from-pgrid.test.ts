@@ -12,6 +12,7 @@ import { silentLog as log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { resolverNetwork } from '../../cli/commands/resolver/network-options.ts'
 import { startEdge } from '../../cli/devnet/edges.ts'
+import { openForChecks } from '../../cli/viewpoint.ts'
 import { type Network, type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
 import { openNetworkNames } from '../../local-resolver/io/network-names.ts'
 import { rcodeText, types } from '../../resolver/wire/codes.ts'
@@ -107,6 +108,7 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     await assertServes('fresh', 'first', root)
     await assertUnknown('nobody', /SERVFAIL/, 503)
     assert.ok(await isNamed())
+    assert.equal((await status()).names, (await callEdge(network.edges[0]!, edgeApi.status)).names)
     await soon('the status has the problem', async () =>
       (await status()).problems!.some(one => one.kind === 'endpoint'),
     )
@@ -154,6 +156,20 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     await own.close()
     assert.match(await visit('fresh', false), /^SERVFAIL/)
     assert.match(await visit('fresh'), /^NOERROR .* attested/)
+  })
+
+  test('the resolver and the checks give up an endpoint at its quota after a few tries', async () => {
+    await using stack = new AsyncDisposableStack()
+    const own = await startFreePlan('127.0.0.1', network.rpc, unlimited)
+    stack.defer(own.close)
+    await own.setState('over quota')
+    const { endpoints } = await resolverNetwork({ ...network, rpc: own.url }, stack, log)
+    const [{ chain }] = await Promise.all([
+      openForChecks({ data, rpc: own.url }, stack),
+      assert.rejects(endpoints[0]!.call('net_version', []), /for another [12] s/),
+    ])
+    // The pause doubles with each try.
+    assert.match(`${chain}`, /for another [1-4] s/)
   })
 
   test('with chain.attestedHeaders=off, it serves no new name, and leaves DNS until its endpoint works', async () => {

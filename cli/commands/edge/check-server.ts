@@ -12,7 +12,7 @@ import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { findEdges } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { endpointsFrom, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { endpointsFrom, patience, tryChain, viewpointOf } from '../../viewpoint.ts'
 import { checkBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
@@ -56,7 +56,11 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
 async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
   const { data, settings } = await edgeSettings(options)
   const viewpoint = viewpointOf(settings, options.roots)
-  const account = { ...edgeAccount(data, settings), rpc: endpointsFrom(viewpoint, settings['chain.rpc']) }
+  const account = {
+    ...edgeAccount(data, settings),
+    patience,
+    rpc: endpointsFrom(viewpoint, settings['chain.rpc']),
+  }
   const address = settings['edge.address']
   const own = {
     number: 1,

@@ -12,6 +12,8 @@ import { createRpcs } from '../../../registry-contract/io/json-rpc.ts'
 import { createQuorumHeaders, type HeaderSource } from '../../../registry-contract/sync/header-sources.ts'
 
 const edgesEveryMs = 10 * 60_000
+/** Allows one more try after status 429. Clients of DNS give up after 5 s, and the edges have proofs too. */
+const rateWaitMsMax = 1200
 
 /** Headers by the signatures of validators, in place of a majority of the endpoints. */
 export interface BeaconOptions {
@@ -35,8 +37,10 @@ export async function resolverNetwork(
   log: Log,
   beacon?: BeaconOptions,
 ): Promise<ResolverNetwork> {
-  const endpoints = createRpcs(network.rpc)
-  for (const endpoint of endpoints) stack.defer(() => endpoint.close())
+  const endpoints = createRpcs(network.rpc, { rateWaitMsMax })
+  // Reading the witnesses takes many requests, and no query waits for its end.
+  const patient = createRpcs(network.rpc)
+  for (const endpoint of [...endpoints, ...patient]) stack.defer(() => endpoint.close())
   let { edges } = network
   const update = async (): Promise<void> => {
     // Loaded after the start, because it needs much code to read the registry.
@@ -48,7 +52,7 @@ export async function resolverNetwork(
   stack.defer(startInterval(edgesEveryMs, update, withoutFault))
   const addresses = await addressesOf(network)
   const reader = async () =>
-    (await import('./read-witnesses.ts')).witnessReader(endpoints, addresses, network.edges)
+    (await import('./read-witnesses.ts')).witnessReader(patient, addresses, network.edges)
   return {
     witnesses: addresses.builtIn
       ? undefined
