@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import { poll } from '../base/io/poll.ts'
 import { checkRunning } from '../client/check-running-edge.ts'
 import { breakFront, closePorts } from './bed/link-faults.ts'
 import {
@@ -153,5 +154,57 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       deadlineMs,
       async () => (await reasonFor(site.name)) === 'not paid by the owner' || undefined,
     )
+    assert.ok((await publisher.run(['account', 'show'])).includes(`${careless.plan.address} refuses mysite`))
+  })
+
+  test('and from all sites while it cannot check payments', async () => {
+    await careless.endpoint.setState('over quota')
+    await until(
+      'it withdraws',
+      deadlineMs,
+      async () => (await reasonFor(site.name)) === 'behind the chain' || undefined,
+    )
+    await careless.endpoint.setState('working')
+  })
+
+  test('a restarting edge is not named before its port is open', async () => {
+    const restarted = careless.start()
+    await until(
+      'it has left',
+      deadlineMs,
+      async () => (await reasonFor(site.name)) === 'not alive' || undefined,
+    )
+    const isNamed = async (): Promise<boolean> =>
+      (await lookUp(network.operators[0]!.plan.address, `${site.name}.${suffix}`, 'A')).includes(
+        careless.plan.address,
+      )
+    assert.ok(await poll({ withinMs: deadlineMs, pauseMs: 20 }, isNamed))
+    assert.equal((await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')).status, 200)
+    await restarted
+  })
+
+  test('`sites` and `history` have addresses although the profile lists no edges', async () => {
+    const { url, addressesFile } = network.chain
+    for (const words of [['sites'], ['history', site.name]])
+      assert.match(
+        await publisher.run([...words, '--rpc', url, '--addresses', addressesFile]),
+        /https:.*mysite/,
+      )
+  })
+
+  test('`publish` does not count an edge whose front is broken, and prints none of its own ports', async () => {
+    using faults = new DisposableStack()
+    await careless.start(['http.port=8080'])
+    faults.defer(breakFront(network.bed, careless.plan.number, 80, network.folder))
+    await until(
+      'it is out',
+      deadlineMs,
+      async () => (await reasonFor(site.name)) === 'fails its probes' || undefined,
+    )
+    const files = [{ path: 'index.html', bytes: Buffer.from('last') }]
+    const folder = await writeSite({ name: site.name, files }, network.folder)
+    const output = await publisher.run(['publish', folder, site.name, '--yes'])
+    assert.match(output, /live on 2 edges/)
+    assert.doesNotMatch(output, /:8080/)
   })
 })

@@ -12,7 +12,12 @@ import { findEdges } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
-import { type PublishingOptions, printAddresses, sessionOptions } from './publication-options.ts'
+import {
+  type PublishingOptions,
+  printAddresses,
+  servingCount,
+  sessionOptions,
+} from './publication-options.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fallbacks'> {
@@ -36,8 +41,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   if (options.folder !== undefined) await writeFiles(options.folder, files)
   warnOfExpiry(name, published)
   if (options.json) return printJson({ ...published, origin })
-  const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
-  terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
+  terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(servingCount(published), 'edge')}`)
   printAddresses(terminal, published.urls, network)
   terminal.line(
     options.folder === undefined

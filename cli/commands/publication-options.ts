@@ -1,7 +1,7 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
 import type { Network } from '../../client/network-profile.ts'
-import type { SessionOptions } from '../../client/publish/publication-session.ts'
+import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
@@ -72,4 +72,9 @@ export function timeText(at: number): string {
   const two = (value: number): string => `${value}`.padStart(2, '0')
   const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}`
+}
+
+/** Counts the edges at which readers get the version. */
+export function servingCount({ edges, refusedBy, unnamedEdges }: LiveVersion): number {
+  return edges.filter(({ address }) => !refusedBy.includes(address) && !unnamedEdges.includes(address)).length
 }

@@ -35,6 +35,7 @@ import {
   browserUrl,
   type PublishingOptions,
   printAddresses,
+  servingCount,
   sessionOptions,
   timeText,
 } from './publication-options.ts'
@@ -239,8 +240,9 @@ class PublishCommand {
       done.edges.map(({ address, resolvedMs }) => [address, durationText(resolvedMs), storedAt(address)]),
     )
     const duration = durationText(performance.now() - startedAt)
-    const serving = done.edges.filter(({ address }) => !done.refusedBy.includes(address))
-    line(`\n  ${sizeOf(done)}, live on ${counted(serving.length, 'edge')} in ${duration}`)
+    line(`\n  ${sizeOf(done)}, live on ${counted(servingCount(done), 'edge')} in ${duration}`)
+    if (done.unnamedEdges.length > 0)
+      line(`  DNS does not name ${listed(done.unnamedEdges)}. For the reason: inxt why ${done.name}`)
     line(`  root  ${done.root}`)
     printReceipts(this.#terminal, done, receiptFile)
     this.#printServerCode(done)

@@ -24,13 +24,7 @@ import { listSites } from '../../client/team/team-requests.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import {
-  type AccountOptions,
-  findEdges,
-  findNetwork,
-  type NetworkOptions,
-  openChainFor,
-} from '../open-chain.ts'
+import { type AccountOptions, findEdges, type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
@@ -164,7 +158,7 @@ export async function history(
   options: NetworkOptions & { json: boolean; limit: number; previews: boolean },
 ): Promise<void> {
   const name = await siteLabel(typed)
-  const network = await findNetwork(options)
+  const network = await findEdges(options)
   const request = { ...requestOn(network, options), site: name, limit: options.limit }
   const { versions, previews, isPrivate } = await operations.listVersions(request)
   if (options.json) return printJson(options.previews ? previews : versions)
@@ -208,7 +202,7 @@ export async function history(
 }
 
 export async function sites(options: AccountOptions & { json: boolean }): Promise<void> {
-  const network = await findNetwork(options)
+  const network = await findEdges(options)
   const own = await listSites(requestOn(network, options))
   const all = own.map(site => ({
     ...site,

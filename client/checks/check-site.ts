@@ -14,6 +14,7 @@ import { collectReceipts } from '../publish/receipts.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
+import { findUnnamed } from './named-edges.ts'
 import { affecting } from './verdict.ts'
 import { reachedAt } from './zone-path.ts'
 
@@ -63,6 +64,12 @@ async function checkName(
   if (willing.length > 0)
     results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
   if (live.length === 0) return results
+  const unnamed = await findUnnamed(live, name)
+  // The owner's `_edges` may be the reason. The check of the edges warns of their faults.
+  if (unnamed.length > 0)
+    results.push(
+      ok('selection', `DNS does not name ${unnamed.slice(0, 8).join(', ')}; see \`inxt why ${name}\``),
+    )
   return [...results, await storageResult(live, root, name, copiesNeeded(edges.length))]
 }
 

@@ -41,6 +41,13 @@ export async function askForShares(edges: readonly EdgeEndpoint[], name: string)
   return agreedShares(2 * answers.length < asked.length ? [] : answers)
 }
 
+/** Returns the addresses of those `edges` to which DNS sends no readers of the site. */
+export async function findUnnamed(edges: readonly EdgeEndpoint[], name: string): Promise<string[]> {
+  if (edges.length < 2) return []
+  const shares = await askForShares(edges, name)
+  return edges.flatMap(({ address }) => (shares.get(address) === 0 ? address : []))
+}
+
 function sharesIn(candidates: readonly Candidate[]): Shares {
   return new Map(
     candidates.map(({ address, share, reason }) => [

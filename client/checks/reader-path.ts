@@ -2,6 +2,7 @@
 // (visit-host.ts).
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
+import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -244,7 +245,13 @@ export class ReaderPath {
     if (!isWanted) return []
     const chosen = [...new Set([...at(named), ...at(willing.map(({ address }) => address))])]
     const visited = (chosen.length > 0 ? chosen : at(serving)).slice(0, edgesMax)
-    return Promise.all(visited.map(edge => visitHost(host, edge, reachedAt(viewpoint, edge.address))))
+    const fronts = atBrowserPorts(edges)
+    const visits = visited.map(edge => {
+      const address = reachedAt(viewpoint, edge.address)
+      // Behind address translation, a server reaches its own edge only where that listens.
+      return visitHost(host, address === edge.address ? fronts[edges.indexOf(edge)]! : edge, address)
+    })
+    return Promise.all(visits)
   }
 
   #edgesAsServers(): NameServerAddress[] {

@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { findUnnamed } from '../checks/named-edges.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
@@ -59,6 +60,8 @@ export interface LiveVersion extends Receipts {
   readonly edges: readonly Resolution[]
   /** The edges at these addresses failed during the publication. */
   readonly failedEdges: readonly string[]
+  /** Addresses of the edges that know the version, but that DNS does not name for the site. */
+  readonly unnamedEdges: readonly string[]
   readonly urls: readonly string[]
   /** These URLs show this version for as long as the site keeps it. */
   readonly versionUrls: readonly string[]
@@ -161,6 +164,7 @@ export class Session implements Delivery, AsyncDisposable {
       ...pointed,
       // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
       ...(await collectReceipts(network.edges, label, root)),
+      unnamedEdges: await findUnnamed(live, label),
       edges: resolutions,
       failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),
       urls: siteUrls(host, live),

@@ -1,5 +1,6 @@
 // Requests pages of a new version as a visitor does.
 
+import { atBrowserPorts } from '../../base/browser-ports.ts'
 import type { Publication, PublishRequest } from './publish.ts'
 import { requestStartPage, type StartPage } from './start-page.ts'
 
@@ -9,12 +10,16 @@ export interface RequestedPages {
   readonly guardedPage?: StartPage & { readonly path: string }
 }
 
-/** The edge that received the upload is asked, so that no other one fetches the site for these requests. */
+type Version = Pick<Publication, 'urls' | 'holders' | 'serverCode'> &
+  Partial<Pick<Publication, 'unnamedEdges'>>
+
+/** An edge that stores the version is asked, so that no other one fetches the site for these requests. */
 export async function requestPages(
   { network }: PublishRequest,
-  { urls: [url], holders, serverCode }: Pick<Publication, 'urls' | 'holders' | 'serverCode'>,
+  { urls: [url], holders, serverCode, unnamedEdges = [] }: Version,
 ): Promise<RequestedPages> {
-  const edge = network.edges.find(({ address }) => address === holders[0])
+  const holder = holders.find(address => !unnamedEdges.includes(address)) ?? holders[0]
+  const edge = atBrowserPorts(network.edges).find(({ address }) => address === holder)
   if (edge === undefined || url === undefined) return {}
   const { hostname, search } = new URL(url)
   const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))

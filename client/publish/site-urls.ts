@@ -1,9 +1,11 @@
 // The URLs at which edges serve a host.
 
+import { atBrowserPorts } from '../../base/browser-ports.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 /** The URLs of a site at these edges, without duplicates and default ports. */
-export function siteUrls(host: string, edges: readonly NetworkEdge[]): string[] {
+export function siteUrls(host: string, registered: readonly NetworkEdge[]): string[] {
+  const edges = atBrowserPorts(registered)
   const urls = [
     ...edges.map(({ httpPort }) => `http://${host}:${httpPort}/`),
     ...edges.filter(({ httpsPort }) => httpsPort > 0).map(({ httpsPort }) => `https://${host}:${httpsPort}/`),
