@@ -1,9 +1,14 @@
-// `npm run test:mission`: edges pick a serving peer by coordinates and reputation, and fetch content from the nearest
-// holder, with fallback on gossip-detected failure. Each test leaves only one mechanism that can produce its result.
+// `npm run test:mission`: edges resolve names from a registry cached in the P-Grid, pick a serving peer by coordinates
+// and reputation, and fetch content from the nearest holder, with fallback on gossip-detected failure.
+//
+// The test of each clause runs twice. It must fail when its mechanism is switched off (mission-switches.ts).
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { after, before, describe, test } from 'node:test'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, type TestContext, test } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { closePorts, throttle } from './bed/link-faults.ts'
 import {
   type OpenNetwork,
@@ -14,6 +19,7 @@ import {
 } from './bed/open-network.ts'
 import { until } from './e2e/devnet.ts'
 import { fetchSite } from './e2e/reader.ts'
+import type { Mechanism } from './mission-switches.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { addPublisher, type Publisher, type Site } from './soak/open/publisher.ts'
 import { visitAt } from './soak/open/visit.ts'
@@ -26,8 +32,8 @@ enterPrivateNetwork()
 
 const deadlineMs = 120_000
 const answerCount = 30
-const fetchCount = 12
-const roundsMax = 8
+const fetchCount = 20
+const roundsMax = 14
 const areNear = (a: Operator, b: Operator): boolean => a.plan.number % 2 === b.plan.number % 2
 
 describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
@@ -42,11 +48,29 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     network = await prepareOpenNetwork(7, stack)
     publisher = await addPublisher(network, network.regions[0]!.machine, stack)
     await network.chain.addNames([{ label: site.name }], publisher.account)
+    process.env['INXT_SWITCHES'] = network.folder
+    process.env['NODE_OPTIONS'] = `--import=${import.meta.resolve('./mission-switches.ts')}`
     await network.start()
     await publisher.addNetwork()
     assert.equal(await publisher.publish(site), undefined)
   })
   after(() => stack.disposeAsync())
+
+  /** `failure` matches the step that needs the mechanism, so that no other error counts. */
+  function clause(
+    mechanism: Mechanism,
+    title: string,
+    failure: RegExp,
+    check: (t: TestContext) => Promise<void>,
+  ): void {
+    test(`${mechanism}: ${title}`, check)
+    test(`${mechanism}, switched off: that test fails`, async t => {
+      const file = join(network.folder, mechanism)
+      await writeFile(file, '')
+      t.after(() => rm(file))
+      await assert.rejects(check(t), failure)
+    })
+  }
 
   /** Returns the edges in many answers of `asked`, with repetitions. */
   async function namedBy(asked: Operator): Promise<Operator[]> {
@@ -75,11 +99,17 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
   const isAliveAt = async (observer: Operator, { plan }: Operator): Promise<boolean> =>
     (await observer.status()).members.some(({ host, isRouted }) => host === plan.address && isRouted)
 
-  test('by coordinates: every edge names only edges of its own region', async () => {
+  clause('coordinates', 'every edge names only edges of its own region', /a far edge is named/, async () => {
+    // Edges reuse a ranking for a second.
+    await delay(1500)
     for (const asked of network.operators)
       await until(`edge ${asked.plan.number} names no far edge`, deadlineMs, async () => {
         const named = await namedBy(asked)
-        return (new Set(named).size > 1 && named.every(edge => areNear(edge, asked))) || undefined
+        assert.ok(
+          named.every(edge => areNear(edge, asked)),
+          'a far edge is named',
+        )
+        return new Set(named).size > 1 || undefined
       })
   })
 
@@ -104,7 +134,7 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     return (await Promise.all(fetching)).flat()
   }
 
-  test('from the nearest holder: an edge fetches within its region', async t => {
+  clause('nearest holder', 'an edge fetches within its region', /far holders/, async t => {
     const areNearest: boolean[] = []
     for (let round = 0; round < roundsMax && areNearest.length < fetchCount; round++)
       areNearest.push(...(await fetchNewVersion()))
@@ -112,10 +142,10 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     t.diagnostic(`${far} of ${areNearest.length} fetches left the region`)
     assert.ok(areNearest.length >= fetchCount)
     // An edge also asks a far holder when the near one hesitates. A blind choice would take one in every second case.
-    assert.ok(far <= 2)
+    assert.ok(far <= 2, 'too many fetches went to far holders')
   })
 
-  test('and reputation: a slow edge that is alive and correct loses readers, and regains them', async t => {
+  clause('reputation', 'a slow edge loses readers, and regains them', /loses half.*share is/, async t => {
     const [observer, , slow] = network.operators as [Operator, Operator, Operator]
     await requireServed(slow)
     const usual = await untilShare(slow, 'is named', share => share > 0.15)
@@ -131,23 +161,47 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     await untilShare(slow, 'regains its share', share => share > 0.15)
   })
 
-  test('fallback on gossip-detected failure: others take over from an edge that only gossip misses', async () => {
-    const [, observer, , silent] = network.operators as [Operator, Operator, Operator, Operator]
-    await requireServed(silent)
-    await untilShare(silent, 'is named', share => share > 0)
-    const reopen = closePorts(network.bed, silent.plan.number, [4001])
-    await until(
-      'gossip gives it up',
-      deadlineMs,
-      async () => !(await isAliveAt(observer, silent)) || undefined,
-    )
-    await untilShare(silent, 'leaves the answers', share => share === 0)
-    // An edge without a coordinate is absent from most answers too, but remains a candidate.
-    assert.ok(!(await observer.status()).serving.includes(silent.plan.address))
-    // Its pages still load, so no probe can have removed it.
-    await requireServed(silent)
-    for (const edge of new Set(await namedBy(observer))) await requireServed(edge)
-    reopen()
-    await untilShare(silent, 'returns', share => share > 0)
+  clause('names', 'an edge without an endpoint serves a new version', /serves the new version/, async t => {
+    const edge = network.operators[6]!
+    const untilFrom = (source: string | undefined) =>
+      until(
+        `its names are from ${source ?? 'the chain'}`,
+        deadlineMs,
+        async () => (await edge.status()).chain.namesFrom === source || undefined,
+      )
+    await edge.endpoint.setState('frozen')
+    t.after(async () => {
+      await edge.endpoint.setState('working')
+      await untilFrom(undefined)
+    })
+    await untilFrom('records')
+    assert.equal(await publisher.publish(site), undefined)
+    await until('it serves the new version', 30_000, () => requireServed(edge).then(() => true))
   })
+
+  clause(
+    'gossip',
+    'others take over from an edge that only gossip misses',
+    /leaves the answers.*share is|still a candidate/,
+    async () => {
+      const [, observer, , silent] = network.operators as [Operator, Operator, Operator, Operator]
+      await requireServed(silent)
+      await untilShare(silent, 'is named', share => share > 0)
+      using faults = new DisposableStack()
+      faults.defer(closePorts(network.bed, silent.plan.number, [4001]))
+      await until(
+        'gossip gives it up',
+        deadlineMs,
+        async () => !(await isAliveAt(observer, silent)) || undefined,
+      )
+      await untilShare(silent, 'leaves the answers', share => share === 0)
+      // An edge without a coordinate is absent from most answers too, but remains a candidate.
+      assert.ok(!(await observer.status()).serving.includes(silent.plan.address), 'it is still a candidate')
+      // Its pages still load, so no probe can have removed it.
+      await requireServed(silent)
+      for (const edge of new Set(await namedBy(observer))) await requireServed(edge)
+      faults.dispose()
+      await untilShare(silent, 'returns', share => share > 0)
+    },
+  )
 })

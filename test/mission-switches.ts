@@ -1,0 +1,42 @@
+// Lets test/mission.ts switch a mechanism off in running edges. Node.js loads this file before the build of an edge.
+//
+// While the folder INXT_SWITCHES has a file with the name of a mechanism, one function of the edge is replaced.
+
+import { registerHooks } from 'node:module'
+import { join } from 'node:path'
+
+/** Source file, function, and its replacement, which may call `real`. */
+const replacements = {
+  names: ['daemon/names/fetch-names.ts', 'fetchNames', 'async () => new Map()'],
+  coordinates: ['resolver/selection/distance-bands.ts', 'bandOf', '() => 0'],
+  'nearest holder': [
+    'daemon/content/find-providers.ts',
+    'providerOf',
+    'edge => real(edge, 100 * Math.random())',
+  ],
+  reputation: ['daemon/reputation/edge-scores.ts', 'shareOf', '() => 1'],
+  gossip: ['daemon/live-edges.ts', 'liveEdges', 'registered => registered.map(withPeer)'],
+} as const
+
+export type Mechanism = keyof typeof replacements
+
+function switchesFor(bundle: string, folder: string): string[] {
+  return Object.entries(replacements).flatMap(([mechanism, [file, name, replacement]]) => {
+    const start = bundle.lastIndexOf(`\n// ${file}\n`)
+    if (start < 0) return []
+    // The bundler numbers functions of the same name.
+    const bundled = new RegExp(`function (${name}\\d*)\\(`).exec(bundle.slice(start))?.[1]
+    if (bundled === undefined) throw new Error(`${file} no longer has the function ${name}`)
+    const isOff = `process.getBuiltinModule('node:fs').existsSync(${JSON.stringify(join(folder, mechanism))})`
+    return `${bundled} = (real => (...input) => (${isOff} ? ${replacement} : real)(...input))(${bundled});`
+  })
+}
+
+registerHooks({
+  load(url, context, next) {
+    const loaded = next(url, context)
+    if (loaded.format !== 'module' || !url.includes('/dist/')) return loaded
+    const bundle = `${loaded.source}`
+    return { ...loaded, source: [bundle, ...switchesFor(bundle, process.env['INXT_SWITCHES']!)].join('\n') }
+  },
+})
