@@ -11,6 +11,8 @@ export const inxtPath = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
 
 export interface Devnet {
   readonly folder: string
+  /** The launcher of the `inxt` that runs it. */
+  readonly program: string
   readonly edges: readonly { readonly address: string; readonly httpPort: number; readonly pid: number }[]
 }
 
@@ -20,15 +22,16 @@ export interface Devnet {
 export async function onDevnet(
   flags: readonly string[],
   measure: (devnet: Devnet) => Promise<void>,
+  program = inxtPath,
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'inxt-bench-'))
-  const words = [inxtPath, 'devnet', '--data', folder, ...flags]
+  const words = [program, 'devnet', '--data', folder, ...flags]
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = once(child, 'exit')
   try {
     await whenUp(child)
     const { edges } = JSON.parse(readFileSync(join(folder, 'network.json'), 'utf8')) as Devnet
-    await measure({ folder, edges })
+    await measure({ folder, program, edges })
   } finally {
     child.kill('SIGINT')
     await ended
@@ -42,15 +45,15 @@ export async function endEdge(pid: number): Promise<void> {
   while (existsSync(`/proc/${pid}`)) await delay(50)
 }
 
-/** Starts the edge of a data folder as an operator does. `node` is the command for Node.js. */
+/** Starts the edge of a data folder as an operator does. The last argument is the command for `inxt`. */
 export async function startInternetEdge(
   data: string,
   settings: readonly string[],
-  [program, ...flags]: readonly string[] = [process.execPath],
+  [program, ...flags]: readonly string[] = [process.execPath, inxtPath],
 ): Promise<ChildProcess> {
   const words = ['edge', '--preset=internet', `--data=${data}`, `--config=${join(data, 'edge.json')}`]
   const log = openSync(join(data, 'edge.log'), 'a')
-  const edge = spawn(program!, [...flags, inxtPath, ...words, ...settings.map(one => `--set=${one}`)], {
+  const edge = spawn(program!, [...flags, ...words, ...settings.map(one => `--set=${one}`)], {
     stdio: ['ignore', log, log, 'ipc'],
   })
   const [message] = await Promise.race([once(edge, 'message'), once(edge, 'exit')])

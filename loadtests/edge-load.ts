@@ -1,19 +1,21 @@
 // `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx and Knot.
 //
 //   npm run load -- edge [--json] [--rounds 5] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
+//                        [--baseline CHECKOUT]
 //
 // The edge and its peer take turns on core 0, and the load comes from core 1. A first round fills the caches and does
 // not count. The figures are medians of the other rounds. `--profile` writes a CPU profile of the edge.
-// `--workers` sets `http.workers`, measures the rows of HTTP, and adds the main thread's share of the CPU time.
+// `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
+// `--baseline` names a built checkout of another release, whose edge takes turns too, with one thread.
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { onDevnet } from './devnet.ts'
+import { type Devnet, onDevnet } from './devnet.ts'
 import { DnsRows } from './edge/dns-rows.ts'
 import { HttpRows } from './edge/http-rows.ts'
 import { devnetFlags, MeasuredNetwork } from './edge/measured-network.ts'
-import { measureRow } from './edge/row.ts'
+import { type Figures, measureRow, type Row } from './edge/row.ts'
 import { hasNginxBrotli } from './http-servers.ts'
 import { isInstalled, residentMb } from './server-process.ts'
 
@@ -23,7 +25,8 @@ const { values: flags } = parseArgs({
     json: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '1' },
-    workers: { type: 'string' },
+    workers: { type: 'string', multiple: true },
+    baseline: { type: 'string' },
     row: { type: 'string', multiple: true },
     profile: { type: 'string' },
   },
@@ -41,36 +44,66 @@ if (process.env['INXT_BUILT'] === undefined) {
   process.env['INXT_BUILT'] = 'on'
 }
 
-await onDevnet(devnetFlags, async devnet => {
+await onDevnet(devnetFlags(95), devnet =>
+  flags.baseline === undefined
+    ? measure(devnet)
+    : onDevnet(devnetFlags(94), other => measure(devnet, other), join(flags.baseline, 'cli', 'inxt.mjs')),
+)
+
+async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
   await using network = new MeasuredNetwork(devnet)
-  const hasWorkers = flags.workers !== undefined
-  const rows = [...new HttpRows(network).rows(), ...(hasWorkers ? [] : new DnsRows(network).rows())]
+  await using baseline = other && new MeasuredNetwork(other)
+  const [rows, baselineRows] = [rowsOf(network), baseline && rowsOf(baseline)]
   const unknown = flags.row?.find(name => !rows.some(row => row.name === name))
   if (unknown !== undefined) {
     console.error(`${unknown} is none of the rows: ${rows.map(row => row.name).join(', ')}`)
     process.exitCode = 1
     return
   }
-  await network.startEdge(
-    flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`],
-    hasWorkers ? [`http.workers=${flags.workers}`] : [],
-  )
-  if (!flags.json)
+  const rounds = { rounds: Number(flags.rounds), seconds: Number(flags.seconds) }
+  const nodeFlags = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
+  for (const workers of flags.workers ?? [undefined]) {
+    await network.startEdge(nodeFlags, workers === undefined ? [] : [`http.workers=${workers}`])
+    await baseline?.startEdge()
+    if (!flags.json) {
+      if (workers !== undefined) console.log(`http.workers=${workers}`)
+      console.log(
+        lineOf('row', ['edge µs', 'peer µs', 'ratio', 'main thread', baseline && 'to baseline'], 'peer'),
+      )
+    }
+    for (const [at, row] of rows.entries())
+      if (flags.row?.includes(row.name) ?? true) print(row, await measureRow(row, rounds, baselineRows?.[at]))
+    const residentMib = Math.round(residentMb(network))
     console.log(
-      `row             edge µs    peer µs   ratio${hasWorkers ? '   main thread' : ''}   peer    traffic`,
+      flags.json ? JSON.stringify({ row: 'memory', residentMib }) : `resident memory: ${residentMib} MiB`,
     )
-  for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) {
-    const found = await measureRow(row, Number(flags.rounds), Number(flags.seconds))
-    const times = [found.edgeUs, found.peerUs].map(us => us.toFixed(us < 1000 ? 1 : 0).padStart(11)).join('')
-    const share = hasWorkers ? `${Math.round(100 * found.mainThreadShare)} %`.padStart(14) : ''
-    const line = `${row.name.padEnd(12)}${times}${found.ratio.toFixed(2).padStart(8)}${share}   ${row.peer.padEnd(8)}`
-    console.log(flags.json ? JSON.stringify({ row: row.name, peer: row.peer, ...found }) : line + row.traffic)
   }
-  const residentMib = Math.round(residentMb(network))
+}
+
+function rowsOf(network: MeasuredNetwork): Row[] {
+  return [
+    ...new HttpRows(network).rows(),
+    ...(flags.workers === undefined ? new DnsRows(network).rows() : []),
+  ]
+}
+
+function print({ name, peer, traffic }: Row, found: Figures): void {
+  const cells = [
+    ...[found.edgeUs, found.peerUs].map(us => us.toFixed(us < 1000 ? 1 : 0)),
+    found.ratio.toFixed(2),
+    `${Math.round(100 * found.mainThreadShare)} %`,
+    found.baselineRatio?.toFixed(2),
+  ]
   console.log(
-    flags.json ? JSON.stringify({ row: 'memory', residentMib }) : `resident memory: ${residentMib} MiB`,
+    flags.json
+      ? JSON.stringify({ row: name, peer, ...found })
+      : lineOf(name, cells, peer.padEnd(8) + traffic),
   )
-})
+}
+
+function lineOf(name: string, cells: readonly (string | undefined)[], rest: string): string {
+  return `${name.padEnd(12)}${cells.map(cell => cell?.padStart(13) ?? '').join('')}   ${rest}`
+}
 
 function missingTools(): string | undefined {
   const missing = ['nginx', 'h2load', 'knotd', 'dnsperf', 'dig', 'curl'].filter(
@@ -84,8 +117,8 @@ function missingTools(): string | undefined {
 }
 
 function invalidNumber(): string | undefined {
-  const name = (['rounds', 'seconds', 'workers'] as const).find(
-    flag => !/^[1-9]\d*$/.test(flags[flag] ?? '1'),
+  const name = (['rounds', 'seconds', 'workers'] as const).find(flag =>
+    [flags[flag] ?? []].flat().some(text => !/^[1-9]\d*$/.test(text)),
   )
   return name && `--${name} needs a whole number above 0.`
 }

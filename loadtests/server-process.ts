@@ -56,8 +56,14 @@ export function cpuTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
   return treeOf(pid!).reduce((sum, id) => sum + cpuTimeIn(`/proc/${id}/stat`), 0)
 }
 
+/** The same without child processes. */
+export function ownTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
+  return cpuTimeIn(`/proc/${pid}/stat`)
+}
+
+/** schedstat has nanoseconds, which a small share of a short round needs. */
 export function mainThreadTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
-  return cpuTimeIn(`/proc/${pid}/task/${pid}/stat`)
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8'), 10) / 1000
 }
 
 /** proc(5): fields 14 and 15, in hundredths of a second. */

@@ -15,7 +15,6 @@ import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 
 const run = promisify(execFile)
-const knot: DnsTarget = { name: 'Knot', address: '127.0.95.102', port: ports.dns }
 /** The questions are repeated after this many, which is more than any table of the edge holds. */
 const queryCount = 200_000
 const subnetCount = 20_000
@@ -27,6 +26,7 @@ type Question = Pick<DnsQuery, 'name' | 'type'> & Partial<DnsQuery>
 export class DnsRows {
   readonly #network: MeasuredNetwork
   readonly #edge: DnsTarget
+  readonly #knot: DnsTarget
   readonly #folder: string
   readonly #random = seededRandom(1)
   #knotPid: Promise<number> | undefined
@@ -34,6 +34,7 @@ export class DnsRows {
   constructor(network: MeasuredNetwork) {
     this.#network = network
     this.#edge = { name: 'The edge', address: network.address, port: ports.dns }
+    this.#knot = { name: 'Knot', address: network.addressOf(102), port: ports.dns }
     this.#folder = join(network.folder, 'dns')
   }
 
@@ -87,13 +88,13 @@ export class DnsRows {
     return {
       name,
       traffic,
-      peer: knot.name,
+      peer: this.#knot.name,
       prepare: async () => {
         const knotPid = await (this.#knotPid ??= this.#start())
         const questions = Array.from({ length: queryCount }, ask)
         return {
           edge: await contender(this.#edge, this.#network.pid, questions),
-          peer: await contender(knot, knotPid, questions),
+          peer: await contender(this.#knot, knotPid, questions),
         }
       },
     }
@@ -127,10 +128,10 @@ export class DnsRows {
       [`owner.${suffix}`]: own + (await this.#siteRecords(`owner.${suffix}`, ['@', 'www'])),
     }
     for (const [apex, text] of Object.entries(zones)) this.#write(`${apex}.zone`, text)
-    const words = ['-c', this.#write('knot.conf', knotSettings(this.#folder, suffix))]
-    const child = startOn(0, { name: knot.name, command: 'knotd', words })
+    const words = ['-c', this.#write('knot.conf', knotSettings(this.#knot, this.#folder, suffix))]
+    const child = startOn(0, { name: this.#knot.name, command: 'knotd', words })
     network.stack.defer(() => stop(child))
-    await whenSigned(knot, `owner.${suffix}`)
+    await whenSigned(this.#knot, `owner.${suffix}`)
     return child.pid!
   }
 
@@ -162,7 +163,7 @@ async function whenSigned(at: DnsTarget, zone: string): Promise<void> {
     if (deadline.aborted) throw new Error(`${at.name} does not serve the signed zone ${zone}`)
 }
 
-function knotSettings(folder: string, suffix: string): string {
+function knotSettings(knot: DnsTarget, folder: string, suffix: string): string {
   return `server:
     listen: ${knot.address}@${knot.port}
     rundir: "${folder}"

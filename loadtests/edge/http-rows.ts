@@ -15,8 +15,6 @@ import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
 
-const nginxAddress = '127.0.95.100'
-const origin = '127.0.95.101:5809'
 /** The names of the row `sites` share this many versions, because a publication takes a second. */
 const versionCount = 10
 
@@ -29,17 +27,19 @@ type Drive = Contender['drive']
 
 export class HttpRows {
   readonly #network: MeasuredNetwork
+  readonly #origin: string
   readonly #random = seededRandom(1)
   readonly #done = new Map<string, Promise<unknown>>()
 
   constructor(network: MeasuredNetwork) {
     this.#network = network
+    this.#origin = `${network.addressOf(101)}:5809`
   }
 
   rows(): Row[] {
     const images = () => this.#site('images', folder => writeImages(folder, 4000, this.#random))
     const texts = () => this.#texts()
-    const numbers = (count: number) => Array.from({ length: count }, (_, i) => i)
+    const items = Array.from({ length: 4000 }, (_, i) => `/api/items/${i}?page=${i % 7}`)
     return [
       this.#row('files', '4,000 files around 10 kB, Zipf 0.8, HTTP/2', async at =>
         this.#h2load(at, 'images', await images()),
@@ -69,16 +69,23 @@ export class HttpRows {
       ),
       this.#row('origin', 'uncacheable responses of 900 bytes through a rule', async at => {
         await this.#application()
-        return this.#h2load(
-          at,
-          'application',
-          numbers(4000).map(i => `/api/items/${i}?page=${i % 7}`),
-        )
+        return this.#h2load(at, 'application', items)
       }),
       this.#row('origin-hits', 'the 4,000 files from the cache of an origin', async at => {
         await this.#application()
         return this.#h2load(at, 'application', await images())
       }),
+      {
+        ...this.#row(
+          'function',
+          'responses of a function, without its runtime; nginx as in `origin`',
+          async at => {
+            await this.#function()
+            return this.#h2load(at, 'function', items)
+          },
+        ),
+        omitsChildren: true,
+      },
       this.#row('visits', 'a new TLS connection and one page', async at => {
         const [page] = await texts()
         return this.#repeated(() => h2load(at, ['-c100', '-n100', this.#url('texts', page!)]))
@@ -136,7 +143,7 @@ export class HttpRows {
 
   /** An edge compresses a file in the background after its first request. Rounds begin when that is done. */
   #texts(): Promise<string[]> {
-    return this.#once('compressed', async () => {
+    return this.#once(`compressed by ${this.#network.pid}`, async () => {
       const copies = this.#folder('texts.br')
       const paths = await this.#site('texts', folder => writeTexts(folder, copies, 200, this.#random))
       const options = ['-skI', '-H', 'Accept-Encoding: br', '--connect-to', `::${this.#network.address}:`]
@@ -172,8 +179,17 @@ export class HttpRows {
   #application(): Promise<void> {
     return this.#site('application', folder => {
       writeFileSync(join(folder, 'index.html'), '<!doctype html>\n<title>Application</title>\n')
-      const rules = ['api', 'media'].map(part => `/${part}/* http://${origin}/${part}/:splat 200\n`)
+      const rules = ['api', 'media'].map(part => `/${part}/* http://${this.#origin}/${part}/:splat 200\n`)
       writeFileSync(join(folder, '_redirects'), rules.join(''))
+    })
+  }
+
+  #function(): Promise<void> {
+    return this.#site('function', folder => {
+      writeFileSync(join(folder, 'index.html'), '<!doctype html>\n<title>Function</title>\n')
+      writeFileSync(join(folder, '_functions.json'), '{}')
+      const code = `export default { fetch: () => new Response('x'.repeat(900)) }\n`
+      writeFileSync(join(this.#folder('function/functions/api/items'), '[id].js'), code)
     })
   }
 
@@ -181,6 +197,7 @@ export class HttpRows {
   #nginx(): Promise<Target> {
     return this.#once('nginx', async () => {
       const { folder, stack } = this.#network
+      const [nginxAddress, origin] = [this.#network.addressOf(100), this.#origin]
       const { chain, key } = createTestCertificate('texts.inxt')
       writeFileSync(join(folder, 'nginx.pem'), chain + key)
       const start = (core: number, name: string, servers: string): number => {
@@ -205,7 +222,8 @@ export class HttpRows {
         server { ${listen}; server_name ~^shop-\\d*(?<version>\\d)\\.; root ${folder}/sites/version-$version; }
         server { ${listen}; server_name ~^(?<site>images|archive|film)\\.; root ${folder}/sites/$site; }
         server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
-        server { ${listen}; server_name application.inxt; location /api/ { proxy_pass http://origin; }
+        server { ${listen}; server_name application.inxt function.inxt;
+          location /api/ { proxy_pass http://origin; }
           location /media/ { proxy_pass http://origin; proxy_cache all; } }`,
       )
       const retries = ['--retry', '30', '--retry-all-errors', '--retry-delay', '1']

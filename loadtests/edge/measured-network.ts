@@ -6,16 +6,19 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
 import { poll } from '../../base/io/poll.ts'
-import { type Devnet, endEdge, inxtPath, startInternetEdge } from '../devnet.ts'
+import { type Devnet, endEdge, startInternetEdge } from '../devnet.ts'
 import { type NewName, registerNames } from '../register-names.ts'
 import { cpuTimeUs, stop } from '../server-process.ts'
 
-export const ports = { dns: 5395, http: 8095, https: 8495, overlay: 4095, chain: 8595 } as const
-export const devnetFlags = [
+export const ports = { dns: 5395, http: 8095, https: 8495, overlay: 4095 } as const
+const chainPortOf = (number: number): number => 8500 + number
+
+/** `number` is the third byte of the network's addresses. */
+export const devnetFlags = (number: number): string[] => [
   '--edges=3',
-  '--network=95',
+  `--network=${number}`,
   '--no-examples',
-  ...Object.entries(ports).map(([name, port]) => `--${name}-port=${port}`),
+  ...Object.entries({ ...ports, chain: chainPortOf(number) }).map(([name, port]) => `--${name}-port=${port}`),
 ]
 
 /** All load comes from one address, and the origin is on this machine. */
@@ -23,6 +26,8 @@ const settings = [
   'http.requestsPerClientPerS=1000000',
   'http.handshakesPerClientPerS=100000',
   'dns.rrl.responsesPerS=0',
+  'functions.requestsMax=1000',
+  'functions.processorMs=30000',
   'origin.ports=1-65535',
   'origin.privateNetworks=127.0.0.0/8',
   'content.siteBytesMax=4294967296',
@@ -47,12 +52,19 @@ export class MeasuredNetwork implements AsyncDisposable {
   /** Closes what rows have started. */
   readonly stack = new AsyncDisposableStack()
   readonly #devnet: Devnet
+  readonly #number: number
   #edge: ChildProcess | undefined
 
   constructor(devnet: Devnet) {
     this.#devnet = devnet
     this.folder = devnet.folder
     this.address = devnet.edges[0]!.address
+    this.#number = Number(this.address.split('.')[2])
+  }
+
+  /** Returns the address for a peer or an origin in this network. */
+  addressOf(host: number): string {
+    return `127.0.${this.#number}.${host}`
   }
 
   get pid(): number {
@@ -67,13 +79,13 @@ export class MeasuredNetwork implements AsyncDisposable {
       for (const { pid } of others) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
       await endEdge(first!.pid)
     }
-    const node = ['taskset', '-c', '0', process.execPath, ...nodeFlags]
+    const node = ['taskset', '-c', '0', process.execPath, ...nodeFlags, this.#devnet.program]
     this.#edge = await startInternetEdge(join(this.folder, 'edge-1'), [...settings, ...moreSettings], node)
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */
   async command(...words: readonly string[]): Promise<string> {
-    return (await run(process.execPath, [inxtPath, ...words, '--data', this.folder])).stdout
+    return (await run(process.execPath, [this.#devnet.program, ...words, '--data', this.folder])).stdout
   }
 
   /** Returns the root of the site. */
@@ -83,7 +95,7 @@ export class MeasuredNetwork implements AsyncDisposable {
 
   /** Registers names for published roots, and resolves when the edge has done its work for them. */
   async addNames(names: readonly NewName[]): Promise<void> {
-    await registerNames(this.folder, ports.chain, names)
+    await registerNames(this.folder, chainPortOf(this.#number), names)
     const url = `http://${names.at(-1)!.label}.${this.suffix}:${ports.http}/`
     const retries = ['--retry', '120', '--retry-all-errors', '--retry-delay', '1']
     await run('curl', ['-sf', ...retries, '--connect-to', `::${this.address}:`, url])

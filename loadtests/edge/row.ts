@@ -1,6 +1,6 @@
 // A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to a peer.
 
-import { cpuTimeUs, mainThreadTimeUs } from '../server-process.ts'
+import { cpuTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-process.ts'
 
 export interface Contender {
   /** The CPU time of this process and its descendants is measured. */
@@ -13,6 +13,8 @@ export interface Row {
   readonly name: string
   readonly traffic: string
   readonly peer: string
+  /** Whether the time of child processes is left out. */
+  readonly omitsChildren?: boolean
   /** Publishes what the row needs, and starts the peer on core 0. */
   prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender }>
 }
@@ -24,38 +26,45 @@ export interface Figures {
   readonly ratio: number
   /** The part of the edge's CPU time that its main thread has used, from 0 to 1. */
   readonly mainThreadShare: number
+  /** The edge's CPU time relative to that of another build. */
+  readonly baselineRatio?: number
 }
 
 /** Caches fill and V8 compiles in a first round, which is not counted. */
 const warmUpS = 4
 
-export async function measureRow(row: Row, rounds: number, seconds: number): Promise<Figures> {
-  const { edge, peer } = await row.prepare()
-  await edge.drive(warmUpS)
-  await peer.drive(warmUpS)
+interface Rounds {
+  readonly rounds: number
+  readonly seconds: number
+}
+
+/** `baseline` is the same row in the network of another build. */
+export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline?: Row): Promise<Figures> {
+  const [{ edge, peer }, other] = await Promise.all([row.prepare(), baseline?.prepare()])
+  for (const contender of [other?.edge, edge, peer]) await contender?.drive(warmUpS)
+  const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
+  const measure = async (contender: Contender) => {
+    const [allBefore, mainBefore] = [timeOf(contender), mainThreadTimeUs(contender)]
+    const answers = await contender.drive(seconds)
+    const mainUs = mainThreadTimeUs(contender) - mainBefore
+    const allUs = timeOf(contender) - allBefore
+    return { us: allUs / answers, mainThreadShare: mainUs / allUs }
+  }
   const found: Figures[] = []
   while (found.length < rounds) {
-    const { us: edgeUs, mainThreadShare } = await measure(edge, seconds)
-    const { us: peerUs } = await measure(peer, seconds)
-    found.push({ edgeUs, peerUs, ratio: edgeUs / peerUs, mainThreadShare })
+    const before = other && (await measure(other.edge))
+    const { us: edgeUs, mainThreadShare } = await measure(edge)
+    const { us: peerUs } = await measure(peer)
+    const figures = { edgeUs, peerUs, ratio: edgeUs / peerUs, mainThreadShare }
+    found.push({ ...figures, ...(before && { baselineRatio: edgeUs / before.us }) })
   }
   const median = (key: keyof Figures): number =>
-    Math.round(100 * found.map(round => round[key]).sort((a, b) => a - b)[rounds >> 1]!) / 100
+    Math.round(100 * found.map(round => round[key]!).sort((a, b) => a - b)[rounds >> 1]!) / 100
   return {
     edgeUs: median('edgeUs'),
     peerUs: median('peerUs'),
     ratio: median('ratio'),
     mainThreadShare: median('mainThreadShare'),
+    ...(other && { baselineRatio: median('baselineRatio') }),
   }
-}
-
-async function measure(
-  contender: Contender,
-  seconds: number,
-): Promise<{ us: number; mainThreadShare: number }> {
-  const [allBefore, mainBefore] = [cpuTimeUs(contender), mainThreadTimeUs(contender)]
-  const answers = await contender.drive(seconds)
-  const mainUs = mainThreadTimeUs(contender) - mainBefore
-  const allUs = cpuTimeUs(contender) - allBefore
-  return { us: allUs / answers, mainThreadShare: mainUs / allUs }
 }
