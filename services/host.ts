@@ -9,6 +9,8 @@ import type { Clock } from '../base/io/clock.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
+import type { Link } from '../base/io/threads/link.ts'
+import type { ThreadGroup } from '../base/io/threads/thread-group.ts'
 import type { LimitReports } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Random } from '../base/random.ts'
@@ -110,9 +112,8 @@ export interface Host extends BaseHost {
 /** What a service adds to an edge. Each route and each other member belongs to one service (combine-services.ts). */
 export interface Service {
   readonly routes?: Routes
-  readonly functions?: SiteFunctions
-  /** Opens the origin that a rule such as `/api/* app:myapp` names. */
-  readonly application?: (rule: ApplicationRule) => Origin & { close(): Promise<void> }
+  readonly functions?: FunctionService
+  readonly application?: OpenApplication & SharedPart
   readonly proxy?: OtherEdges & {
     /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
     connect(pipeline: Handler): void
@@ -138,6 +139,27 @@ export interface Service {
     wrap(respond: Respond): Respond
   }
 }
+
+/** What the part of a service that runs in a reader thread knows of the edge. */
+export interface ReaderHost extends Pick<BaseHost, 'settings' | 'log' | 'meter' | 'stack'> {
+  readonly link: Link
+  readonly threadCount: number
+  /** Registers a function that sends the part's sums to the main thread. */
+  readonly onReport: (report: () => void) => void
+}
+
+interface SharedPart {
+  /** Answers the questions of the part's counterpart in reader threads. */
+  share(group: ThreadGroup): void
+}
+
+export interface FunctionService extends SiteFunctions, SharedPart {
+  /** Ends all processes after their background work, for which they may need the reader threads. */
+  drain(): Promise<void>
+}
+
+/** Opens the origin that a rule such as `/api/* app:myapp` names. */
+export type OpenApplication = (rule: ApplicationRule) => Origin & { close(): Promise<void> }
 
 export interface ApplicationRule {
   /** It follows `app:` in the rule. */

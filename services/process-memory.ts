@@ -48,7 +48,8 @@ export class ProcessMemory {
   /** Stores that wait for memory, the oldest first. */
   readonly #queue = new Set<{ readonly bytes: number }>()
   #movedAt = -Infinity
-  #storeDelays = 0
+  /** `storeDelays` for other threads. */
+  readonly sharedStoreDelays = new Int32Array(new SharedArrayBuffer(4))
 
   constructor(clock: Clock, measure: () => MemoryState, reports = noLimitReports) {
     this.#clock = clock
@@ -71,7 +72,7 @@ export class ProcessMemory {
 
   /** Counter that rises while a store has been waiting long for memory. */
   get storeDelays(): number {
-    return this.#storeDelays
+    return Atomics.load(this.sharedStoreDelays, 0)
   }
 
   /** Whether half of the reserve is gone, so that the kernel may soon kill a process. */
@@ -103,7 +104,7 @@ export class ProcessMemory {
     try {
       while (!this.#hasRoomFor(turn)) {
         const now = this.#clock.now()
-        if (now - queuedAt >= longWaitMs) this.#storeDelays++
+        if (now - queuedAt >= longWaitMs) Atomics.add(this.sharedStoreDelays, 0, 1)
         const isStuck = now - Math.max(queuedAt, this.#movedAt) >= roomWaitMs
         if (isStuck || now - queuedAt >= queueMsMax) throw this.refuse()
         this.endIdle()

@@ -9,7 +9,7 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { localHostField } from '../../services/functions/io/run-functions.ts'
+import { localHostField } from '../../services/functions/io/function-requests.ts'
 
 export interface LocalSites extends AsyncDisposable {
   readonly port: number

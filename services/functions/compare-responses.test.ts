@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestClock } from '../testing-clock.ts'
-import { createResultCheck } from './compare-responses.ts'
+import { createResultCheck, isComparable } from './compare-responses.ts'
 
 test('only a lasting difference of a pure response counts', async () => {
   const clock = new TestClock()
@@ -27,7 +27,6 @@ test('only a lasting difference of a pure response counts', async () => {
   const found: string[] = []
   const check = createResultCheck({
     clock,
-    isSampled: () => true,
     otherEdges: () => ['other', 'witness'],
     runHere: async (_, path, client) => (here[path] ?? (() => 'same'))(client),
     runThere: async (edge, _, path) => (there[path] ?? (() => 'same'))(edge),
@@ -37,16 +36,15 @@ test('only a lasting difference of a pure response counts', async () => {
   })
   const request = { method: 'GET', fields: [] }
   for (const path of ['same', 'random', 'visitor', 'store', 'large', 'late', 'dead', 'process', 'wrong']) {
-    check.begin('mysite', { ...request, path })!()
-    assert.equal(check.begin('mysite', { ...request, path }), undefined, 'one at a time')
+    check({ label: 'mysite', path, sent })
+    check({ label: 'dropped-while-busy', path: 'wrong', sent })
     await clock.pass(70_000, 500)
   }
   assert.deepEqual(found, ['other mysite wrong'])
-  const done = check.begin('mysite', { ...request, path: 'wrong' })!
-  sent++
-  done()
+  check({ label: 'mysite', path: 'wrong', sent: sent++ })
   await clock.pass(70_000, 500)
   assert.equal(found.length, 1, 'the function used its store')
-  assert.equal(check.begin('mysite', { ...request, path: '', method: 'POST' }), undefined)
-  assert.equal(check.begin('mysite', { ...request, path: '', fields: [['Cookie', 'a=b']] }), undefined)
+  assert(isComparable(request))
+  assert(!isComparable({ ...request, method: 'POST' }))
+  assert(!isComparable({ ...request, fields: [['Cookie', 'a=b']] }))
 })

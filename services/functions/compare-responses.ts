@@ -10,8 +10,6 @@ import type { Field } from '../../edge/semantics/message.ts'
 
 export interface ResultCheckOptions<Edge> {
   readonly clock: Clock
-  /** Whether the next request is part of the sample. */
-  readonly isSampled: () => boolean
   /** Returns two other edges of the site, chosen at random. */
   readonly otherEdges: (label: string) => readonly Edge[]
   /** Returns the digest of a response, or undefined if it cannot be compared. */
@@ -30,16 +28,24 @@ const confirmedMs = 60_000
 /** Addresses for documentation (RFC 5737), which belong to nobody. */
 const clients = ['192.0.2.1', '198.51.100.2'] as const
 
-/** Call `begin` before a request, and its result after the response. */
-export interface ResultCheck {
-  begin(
-    label: string,
-    request: { method: string; path: string; fields: readonly Field[] },
-  ): (() => void) | undefined
+/** Each check costs the site three more requests. */
+export const sampledShare = 0.01
+
+/** A request that was answered with status 200. */
+export interface Sample {
+  readonly label: string
+  readonly path: string
+  /** Result of `sentBy` before the request. */
+  readonly sent: number
 }
 
-export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): ResultCheck {
-  const { clock, isSampled, otherEdges, runHere, runThere, sentBy, onDifference, onBug } = options
+/** The request of a visitor who has signed in stays at this edge. */
+export function isComparable({ method, fields }: { method: string; fields: readonly Field[] }): boolean {
+  return method === 'GET' && !fields.some(([name]) => /^(cookie|authorization)$/i.test(name))
+}
+
+export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): (sample: Sample) => void {
+  const { clock, otherEdges, runHere, runThere, sentBy, onDifference, onBug } = options
   /** Only one check runs at a time, so that checks cost little. */
   let isChecking = false
   /** Returns undefined if the responses cannot be compared. */
@@ -51,7 +57,7 @@ export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): Resu
     return !last || first !== last || sentBy(label) !== sent ? undefined : first === theirs
   }
   const pause = (ms: number) => new Promise<void>(resolve => void clock.after(ms, resolve))
-  const check = async (label: string, path: string, sent: number): Promise<void> => {
+  const check = async ({ label, path, sent }: Sample): Promise<void> => {
     await pause(settledMs)
     const [edge, witness] = otherEdges(label)
     if (
@@ -65,21 +71,13 @@ export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): Resu
     const isProved = (await isSame(witness, label, path)) && (await isSame(edge, label, path)) === false
     if (isProved) onDifference(edge, label, path)
   }
-  return {
-    begin(label, { method, path, fields }) {
-      if (isChecking || method !== 'GET' || !isSampled()) return undefined
-      // The request of a visitor who has signed in stays here.
-      if (fields.some(([name]) => /^(cookie|authorization)$/i.test(name))) return undefined
-      const sent = sentBy(label)
-      return () => {
-        if (isChecking) return
-        isChecking = true
-        check(label, path, sent)
-          .catch(onBug)
-          .finally(() => {
-            isChecking = false
-          })
-      }
-    },
+  return sample => {
+    if (isChecking) return
+    isChecking = true
+    check(sample)
+      .catch(onBug)
+      .finally(() => {
+        isChecking = false
+      })
   }
 }

@@ -4,9 +4,7 @@
 import { backgroundModuleName } from './io/background-work.ts'
 import { namesModuleName } from './io/request-names.ts'
 import type { Program } from './load-program.ts'
-
-/** If a function threw an error, this field of the response has its text, percent-encoded. */
-export const errorField = 'inxt-function-error'
+import { errorField } from './runtime-fields.ts'
 
 export function entryModule(program: Program): string {
   const { worker } = program.routes

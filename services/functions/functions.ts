@@ -1,7 +1,6 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
-import { LRUCache } from 'lru-cache'
-import type { Handler } from '../../edge/semantics/message.ts'
+import { revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
@@ -12,14 +11,17 @@ import { tenureOfSpace } from '../key-value/value-spaces.ts'
 import { siteFiles } from '../site-files.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
-import { acceptVisits, wayTo } from './io/forwarded-visits.ts'
+import { acceptVisits, connectForVisits, wayTo } from './io/forwarded-visits.ts'
+import { functionTimeouts } from './io/function-requests.ts'
 import { openObjects } from './io/open-objects.ts'
-import { withResultCheck } from './io/repeat-at-other-edge.ts'
+import { openResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
+import { functionService } from './io/share-functions.ts'
 import { objectRoutes } from './objects/object-routes.ts'
 import { followPublications } from './published-schedules.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { secretRoutes } from './secret-routes.ts'
+import { sentBy } from './sent-requests.ts'
 import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
 import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
@@ -27,7 +29,6 @@ import { trialRoute } from './trial-route.ts'
 
 /** An edge without functions considers this many others for a request. */
 const edgesMax = 8
-const sitesMax = 10_000
 
 export async function openFunctions(
   host: Host,
@@ -37,22 +38,22 @@ export async function openFunctions(
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
     sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
+  const nearest = (label: string) => peers.nearest(othersOf(label), edgesMax)
+  const connect = (peer: string) => connectForVisits(peers.channel, peer, answerMs)
   const others = createOtherEdges({
-    edgesOf: label =>
-      peers.nearest(othersOf(label), edgesMax).map(edge => wayTo(peers.channel, edge, answerMs)),
+    ...functionTimeouts(settings),
+    edgesOf: label => nearest(label).map(edge => wayTo(peers.channel, edge, answerMs)),
     now: date,
-    connectMs: answerMs,
-    headMs: settings['functions.answerMs'],
-    idleMs: settings['origin.idleMs'],
   })
   stack.defer(others.close)
   const files = siteFiles(sites.getBlock)
   const secrets = createSiteSecrets(values, createSecretCheck(sites, host.networkId), date, host.tenures)
+  // Secrets depend on the owner of a name, and are read again when an edge returns.
+  for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))
   const tenureOf = (label: string): string => host.tenures.keyOf(label)
   const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTrial)
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
   sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
-  const sent = new LRUCache<string, number>({ max: sitesMax })
   const databasesOf = createSiteDatabases(internalKeysOf, clock.now)
   const functions = new FunctionRunner({
     ...host,
@@ -61,7 +62,7 @@ export async function openFunctions(
     schedules,
     ownerOf: label => sites.ownerOf(label) ?? label,
     tenureOf,
-    secretsOf: secrets.of,
+    secrets,
     codeKeyOf: (tenure, keyId) => readCodeKey(values, tenure, keyId),
     labelOf: sites.labelOf,
     refusesCall: (caller, called) =>
@@ -74,32 +75,26 @@ export async function openFunctions(
     objectsOf,
     databasesOf,
     elsewhere: others.request,
-    onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
     onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
     use: usage => host.usage.add({ service: 'functions', ...usage }),
     onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),
   })
-  let ingress: Handler | undefined
-  const pipeline = () => ingress
+  const pipeline = () => functions.pipeline.handler
   acceptVisits({
     channel: peers.channel,
     sites,
     pipeline,
     onBug: err => log.error({ err }, 'a forwarded request failed because of a bug'),
   })
-  const checked = withResultCheck(host, functions, {
+  const compare = openResultCheck(host, {
     edgesOf: othersOf,
-    sentBy: label => sent.get(label) ?? 0,
+    sentBy: label => sentBy(functions.sent, label),
     pipeline,
     requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, answerMs), request),
   })
   return {
-    functions: {
-      ...checked,
-      secretsOf: secrets.of,
-      connect: handler => checked.connect((ingress = handler)),
-    },
+    functions: functionService(functions, { nearest, connect, compare }),
     routes: {
       ...secretRoutes(host, secrets),
       ...codeKeyRoutes(host, values),

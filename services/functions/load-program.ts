@@ -5,17 +5,17 @@
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { migrationBytesOf } from '../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import type { FunctionTable } from '../../edge/dependencies.ts'
 import {
-  FunctionRoutes,
+  type FunctionRoutes,
   functionsFolderOf,
   optionsFile,
   workerName,
 } from '../../edge/sites/function-routes.ts'
-import { parseRoutes, routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
+import { routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { type FunctionOptions, optionsBytesMax, parseOptions, type SecretValues } from './options-file.ts'
+import { RouteTable, type Routing, routesOf } from './route-table.ts'
 
 /** Returns the JavaScript of TypeScript modules, by path. Fault config/invalid with the error of their author. */
 export type StripTypes = (sources: ReadonlyMap<string, string>) => Promise<ReadonlyMap<string, string>>
@@ -28,6 +28,8 @@ export interface Program {
    */
   readonly modules: ReadonlyMap<string, Uint8Array>
   readonly routes: FunctionRoutes
+  /** `routes` as plain data. */
+  readonly routing: Routing
 }
 
 /** Loading the code may take this much CPU time. */
@@ -49,15 +51,22 @@ export async function loadProgram(
   if (bytes === undefined) return undefined
   const options = parseOptions(fromUtf8(bytes) ?? '')
   const rules = await files.read(root, routesFile, { bytesMax: routesBytesMax, filesMax: 1 }, signal)
-  const invokes = rules.has(routesFile) ? parseRoutes(fromUtf8(rules.get(routesFile)!) ?? '') : undefined
-  const routesOf = (paths: readonly string[]) => new FunctionRoutes(paths, { ...options, invokes })
-  if (options.private !== undefined)
-    return { options, modules: new Map(), routes: routesOf(options.private.entries) }
+  const programOf = (modules: Program['modules'], paths: readonly string[]): Program => {
+    const routing = {
+      paths,
+      rules: rules.has(routesFile) ? (fromUtf8(rules.get(routesFile)!) ?? '') : undefined,
+      pages: options.pages,
+      answersRest: options.answersRest,
+      isPrivate: options.private !== undefined,
+    }
+    return { options, modules, routing, routes: routesOf(routing) }
+  }
+  if (options.private !== undefined) return programOf(new Map(), options.private.entries)
   const worker = await files.read(root, workerName, codeLimits, signal)
   const sources =
     worker.size > 0 ? worker : await files.read(root, functionsFolderOf(options.pages), codeLimits, signal)
   const modules = await withoutTypes(sources, stripTypes)
-  return { options, modules, routes: routesOf([...modules.keys()]) }
+  return programOf(modules, [...modules.keys()])
 }
 
 async function withoutTypes(
@@ -92,33 +101,20 @@ export function withValues(
   return { ...program, options: { ...options, env } }
 }
 
-/** Routes the requests of a site to its functions. */
-export class ProgramTable implements FunctionTable {
+export class ProgramTable extends RouteTable {
   readonly program: Program | undefined
-  /** If the author has made this error, no function runs. */
-  readonly problem: Fault | undefined
+  readonly routing: Routing
 
   constructor(program: Program | Fault) {
+    const routing = isFault(program) ? { problem: program.message } : program.routing
+    super(routing)
+    this.routing = routing
     this.program = isFault(program) ? undefined : program
-    this.problem = isFault(program) ? program : undefined
   }
 
   get bytes(): number {
     let bytes = migrationBytesOf(this.program?.options.databases)
     for (const module of this.program?.modules.values() ?? []) bytes += module.length
     return bytes
-  }
-
-  match(segments: readonly string[]): ReturnType<FunctionTable['match']> {
-    if (this.program === undefined)
-      return ['functions', workerName, optionsFile, routesFile].includes(segments[0]!) ? 'source' : undefined
-    const match = this.program.routes.match(segments)
-    if (typeof match !== 'object') return match
-    const guardsFiles = match.middleware.length > 0 && this.program.options.private === undefined
-    return { route: JSON.stringify(match), ...(guardsFiles && { guardsFiles }) }
-  }
-
-  get answersRest(): boolean {
-    return this.program?.routes.answersRest ?? true
   }
 }

@@ -2,11 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import { networkOf } from '../../base/ip-address.ts'
 import { noLimitReports } from '../../base/limits/limit-monitor.ts'
 import { ProcessMemory } from '../process-memory.ts'
 import { TestClock } from '../testing-clock.ts'
 import type { FunctionSite } from './function-site.ts'
 import { noSecrets } from './options-file.ts'
+import { Pass } from './process-gate.ts'
 import { type PoolLimits, ProcessPool } from './process-pool.ts'
 
 const usual: PoolLimits = {
@@ -34,7 +37,9 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   const used: number[] = []
   const freeBytes = (): number => totalBytes - usage.memoryBytes * (started.length - ended.length)
   const memory = new ProcessMemory(clock, () => ({ totalBytes, freeBytes: freeBytes() }))
+  const counts = new SharedCounts()
   const processes = new ProcessPool({
+    counts,
     clock,
     memory,
     limits: { ...usual, ...limits },
@@ -71,7 +76,19 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   }
   const isRefused = (site: FunctionSite, why: RegExp) =>
     Promise.all([assert.rejects(acquire(site), why), clock.pass(6000)])
-  const actions = { acquire, stream, visit, compute, isRefused, close: () => processes.close() }
+  /** A reader thread after its first request. */
+  const reader = async (site: FunctionSite) => {
+    const { supervisor, release } = await stream(site)
+    release()
+    const [issued, own] = [supervisor.issuePass(), new SharedCounts(counts.invite())]
+    const pass = new Pass(own, issued.memory, () => queueMicrotask(issued.read))
+    const die = (): void => {
+      counts.releaseAllOf(own.member)
+      issued.cancel()
+    }
+    return { enter: (client = networkOf('192.0.2.1', 32)) => pass.enter(client), die, supervisor }
+  }
+  const actions = { reader, acquire, stream, visit, compute, isRefused, close: () => processes.close() }
   return { clock, memory, started, ended, priorities, logged, usage, code, used, ...actions }
 }
 
@@ -289,3 +306,59 @@ for (const [resource, processesMax, totalBytes] of [
     for (const name of ['x', 'y']) await soon(stream(site(name)))
     await isRefused(site('last'), /8 sites already|memory are in use/)
   })
+
+test('a request of a reader thread keeps its process, even one that was just chosen to give way', async () => {
+  const { clock, ended, reader, isRefused, visit } = pool({ processesMax: 1 })
+  const { enter, die, supervisor } = await reader(site('a'))
+  await clock.pass(2000)
+  assert(supervisor.isIdle)
+  enter()!.answered()
+  supervisor.end()
+  await isRefused(site('b'), /1 sites already/)
+  await clock.pass(70_000)
+  assert.deepEqual(ended, [])
+  die()
+  await clock.pass(1000)
+  await visit(site('b'))
+  assert.deepEqual([ended, enter()], [['a 1'], undefined])
+})
+
+test('all threads share the slots of a site and of a client, and none overtakes a waiting request', async () => {
+  const { reader, acquire } = pool()
+  const [one, two] = [await reader(site('a')), await reader(site('a'))]
+  const running = [one, two, one, two, one, two].map(thread => thread.enter()!)
+  assert.deepEqual([one.enter(), two.enter()], [undefined, undefined])
+  two.enter('another client')!.release()
+  const waiting = acquire(site('a'))
+  running[0]!.answered()
+  assert.equal(one.enter(), undefined)
+  ;(await waiting).release()
+  assert(one.enter())
+})
+
+test('answers in reader threads tell a busy process from a runaway, whose waiting requests get a new one', async () => {
+  const { code, started, ended, reader, compute, acquire } = pool({ requestsMax: 1 })
+  const { enter } = await reader(site('a'))
+  code.yields = false
+  for (let i = 0; i < 30; i++) {
+    const request = enter()!
+    request.answered()
+    request.release()
+    await compute(100)
+  }
+  assert(enter())
+  const waiting = acquire(site('a'))
+  await compute(1200)
+  await waiting
+  assert.deepEqual([started, ended], [['a 1', 'a 1'], ['a 1']])
+})
+
+test('the passes of a replaced or oversized process admit nothing', async () => {
+  const { clock, usage, reader } = pool()
+  const [old, next] = [await reader(site('a')), await reader(site('a', 'a', '2'))]
+  assert.equal(old.enter(), undefined)
+  assert(next.enter())
+  usage.memoryBytes = 150
+  await clock.pass(200)
+  assert.equal(next.enter(), undefined)
+})

@@ -9,10 +9,10 @@ import { networkOf } from '../../base/ip-address.ts'
 import { roomCheckMs, roomWaitMs } from '../process-memory.ts'
 import { type FunctionSite, isSame, slotOf, versionOf } from './function-site.ts'
 import {
-  type Lease,
   type PooledProcess,
   type ProcessLimits,
   ProcessSupervisor,
+  type SupervisedLease,
   type SupervisorOptions,
 } from './process-supervisor.ts'
 
@@ -72,7 +72,7 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   /** Returns at once if the process runs and has a free slot. Faults: function/*. */
-  acquire(site: FunctionSite, client: string): Lease<Process> | Promise<Lease<Process>> {
+  acquire(site: FunctionSite, client: string): SupervisedLease<Process> | Promise<SupervisedLease<Process>> {
     return this.#acquireIn(slotOf(site), site, networkOf(client, 32))
   }
 
@@ -82,7 +82,11 @@ export class ProcessPool<Process extends PooledProcess> {
     await Promise.all([...this.#running].map(one => one.close()))
   }
 
-  #acquireIn(slot: string, site: FunctionSite, network: string): Lease<Process> | Promise<Lease<Process>> {
+  #acquireIn(
+    slot: string,
+    site: FunctionSite,
+    network: string,
+  ): SupervisedLease<Process> | Promise<SupervisedLease<Process>> {
     const known = this.#current.get(slot)
     const supervisor = known?.takesRequests && isSame(known.site, site) ? known : this.#replace(slot, site)
     const acquired = supervisor.acquire(network)

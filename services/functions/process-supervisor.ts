@@ -4,12 +4,13 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
+import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
 import type { LimitReports, LimitUse } from '../../base/limits/limit-monitor.ts'
 import type { ProcessMemory } from '../process-memory.ts'
 import { type CpuLimits, CpuWatch } from './cpu-time-limit.ts'
 import type { FunctionSite } from './function-site.ts'
 import { isHeapError, type MemoryLimits, memoryLoad, outOfMemory, runawayFactor } from './memory-limit.ts'
+import { Gate, openPerSlot, type PassMemory } from './process-gate.ts'
 import { RequestQueue } from './request-queue.ts'
 
 export interface BackgroundWork {
@@ -26,6 +27,8 @@ export interface PooledProcess {
   probe(): Promise<BackgroundWork | undefined>
   /** Resolves when it has ended, to its last error. */
   readonly ended: Promise<string>
+  /** Resolves if it has lost a binding, so that new requests need another process. */
+  readonly impaired?: Promise<void>
   end(): void
 }
 
@@ -43,6 +46,8 @@ export interface SupervisorOptions {
   readonly limits: ProcessLimits
   readonly clock: Clock
   readonly memory: ProcessMemory
+  /** Requests by process and client, for all threads. */
+  readonly counts: SharedCounts
   /** Receives what a site has used since the last call. */
   readonly onUsage: (site: string, usage: { readonly cpuMs: number; readonly byteHours: number }) => void
   readonly reports: LimitReports
@@ -60,10 +65,20 @@ export interface Lease<Process> {
   failure(): Promise<Fault>
 }
 
+export interface SupervisedLease<Process extends PooledProcess> extends Lease<Process> {
+  readonly supervisor: ProcessSupervisor<Process>
+}
+
+export interface IssuedPass {
+  readonly memory: PassMemory
+  /** Handles a notification from its thread. */
+  read(): void
+  /** Call it when its thread has ended. */
+  cancel(): void
+}
+
 /** Time for `waitUntil` work after the last response, as at Cloudflare. */
 export const backgroundMs = 30_000
-/** Open requests for each slot, including streams, WebSockets and waiting requests. */
-const openPerSlot = 32
 const activeSampleMs = 100
 const idleSampleMs = 1000
 /** A process is busy above this share of a core. An endless loop takes all of it. */
@@ -88,7 +103,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
   readonly #started: Promise<Process>
   readonly #cpu: CpuWatch
   readonly #slots: RequestQueue
-  readonly #openShares: FairShare
+  readonly #gate: Gate
   /** Requests that have a slot, and wait for a blocked or oversized process. */
   readonly #held: (() => void)[] = []
   #running: Process | undefined
@@ -109,7 +124,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
   #isBusy = false
   #wokenAt = 0
   #last = { at: 0, cpuMs: 0 }
-  #nextSample = { at: 0, cancel() {} }
+  #nextSample = { at: 0, ms: 0, cancel() {} }
 
   constructor(site: FunctionSite, started: Promise<Process>, options: SupervisorOptions) {
     const { limits, clock } = options
@@ -118,8 +133,8 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     this.#options = options
     this.#started = started
     this.#cpu = new CpuWatch(limits)
-    this.#slots = new RequestQueue(limits.requestsMax, limits.answerMs, clock)
-    this.#openShares = new FairShare(limits.requestsMax * openPerSlot)
+    this.#gate = new Gate(options.counts, limits.requestsMax)
+    this.#slots = new RequestQueue(this.#gate.shares.slots, limits.answerMs, clock)
     this.ended = started.then(
       running => this.#supervise(running),
       () => void (this.#state = 'ended'),
@@ -137,6 +152,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
 
   /** Whether the process can end now without loss, or its background work is overdue. */
   get isIdle(): boolean {
+    this.#readPasses()
     if (this.#running === undefined || this.#state === 'ended' || this.#hasRequests) return false
     return this.#finished === this.#sent || this.#options.clock.now() - this.usedAt > backgroundMs
   }
@@ -152,18 +168,33 @@ export class ProcessSupervisor<Process extends PooledProcess> {
   }
 
   /** Resolves to undefined if the process ended before it got the request. Faults: function/*. */
-  acquire(client: string): Lease<Process> | Promise<Lease<Process> | undefined> {
-    if (!this.#openShares.acquire(client))
+  acquire(client: string): SupervisedLease<Process> | Promise<SupervisedLease<Process> | undefined> {
+    if (!this.#gate.shares.open.acquire(client))
       throw this.#refuse(`may have ${this.#options.limits.requestsMax * openPerSlot} open requests`)
     this.open++
+    const wasEmpty = this.#slots.isEmpty
     const hasSlot = this.#slots.acquire(client)
+    this.#setGate()
+    // A thread may have freed a slot just before the gate closed.
+    if (wasEmpty) this.#slots.admitWaiting()
     if (hasSlot === true && this.#running !== undefined && !this.#holdsRequests) return this.#lease(client)
     return this.#awaitLease(client, hasSlot)
+  }
+
+  /** Lets a reader thread admit requests by itself. */
+  issuePass(): IssuedPass {
+    const memory = this.#gate.issue()
+    const read = (): void => {
+      this.#readPasses()
+      this.#admit()
+    }
+    return { memory, read, cancel: () => this.#gate.cancel(memory) }
   }
 
   /** Lets the process finish its requests and background work, and then end. */
   retire(): void {
     if (this.#state === 'current') this.#state = 'retired'
+    this.#setGate()
   }
 
   /** Like `retire`, but with a deadline, and without waiting for streams. */
@@ -174,10 +205,50 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     return this.ended
   }
 
+  /** Ends an idle process, unless a reader thread has just sent it a request. */
   end(): void {
+    this.#gate.set('closed')
+    if (this.isIdle) this.#kill()
+    this.#setGate()
+  }
+
+  #kill(): void {
     if (this.#state === 'ended') return
     this.#state = 'ended'
+    this.#setGate()
     this.#running?.end()
+  }
+
+  /** While any request has to wait, all of them come here, so that none overtakes it. */
+  #setGate(): void {
+    const mustWait = this.#cpu.isBlocked || this.#lacksMemory || this.#held.length > 0 || !this.#slots.isEmpty
+    const isDozing = this.#finished === this.#sent || this.#nextSample.ms === idleSampleMs
+    if (mustWait || !this.takesRequests) this.#gate.set('closed')
+    else this.#gate.set(isDozing ? 'dozing' : 'open')
+  }
+
+  #readPasses(): void {
+    if (this.#state === 'ended') return
+    const { entered, answered, freed, left, peak } = this.#gate.read()
+    if (entered > 0) this.#wake()
+    if (answered > 0) this.#countAnswers(answered)
+    if (left > 0) this.usedAt = this.#options.clock.now()
+    this.#sent += entered
+    this.open += entered - left
+    this.#unanswered += entered - freed
+    this.#burst = Math.max(this.#burst, this.#unanswered, peak)
+  }
+
+  #countAnswers(count: number): void {
+    this.#firstAnswerAt = Math.min(this.#firstAnswerAt, this.#last.at)
+    this.#answeredInSample += count
+    this.#cpu.requestAnswered()
+  }
+
+  #admit(): void {
+    this.#slots.admitWaiting()
+    this.#admitHeld()
+    this.#setGate()
   }
 
   get #hasRequests(): boolean {
@@ -188,12 +259,16 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     return this.#state !== 'ended' && (this.#cpu.isBlocked || (this.#lacksMemory && this.#unanswered > 0))
   }
 
-  async #awaitLease(client: string, hasSlot: true | Promise<boolean>): Promise<Lease<Process> | undefined> {
+  async #awaitLease(
+    client: string,
+    hasSlot: true | Promise<boolean>,
+  ): Promise<SupervisedLease<Process> | undefined> {
     if (!(await hasSlot)) {
       this.#leave(client)
+      if (this.#state === 'ended') return undefined
       throw this.#refuse(`answers ${this.#options.limits.requestsMax} requests at once`)
     }
-    let lease: Lease<Process> | undefined
+    let lease: SupervisedLease<Process> | undefined
     try {
       await this.#started
       if (this.#holdsRequests) await new Promise<void>(resolve => this.#held.push(resolve))
@@ -207,7 +282,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     }
   }
 
-  #lease(client: string): Lease<Process> {
+  #lease(client: string): SupervisedLease<Process> {
     const running = this.#running!
     this.#wake()
     this.#sent++
@@ -222,10 +297,9 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     }
     return {
       running,
+      supervisor: this,
       answered: () => {
-        this.#firstAnswerAt = Math.min(this.#firstAnswerAt, this.#last.at)
-        this.#answeredInSample++
-        this.#cpu.requestAnswered()
+        this.#countAnswers(1)
         freeSlot()
       },
       release: () => {
@@ -240,7 +314,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
 
   #leave(client: string): void {
     this.open--
-    this.#openShares.release(client)
+    this.#gate.shares.open.release(client)
     this.usedAt = this.#options.clock.now()
   }
 
@@ -263,11 +337,15 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     // What the start took is not charged to the first request.
     this.#last = { at: clock.now(), cpuMs: first?.cpuMs ?? 0 }
     this.#sampleAfter(activeSampleMs)
+    void running.impaired?.then(() => this.retire())
     const text = await running.ended
+    this.#readPasses()
     if (isHeapError(text)) this.#endRunaway('functions.memoryBytesMax', outOfMemory(this.site.label, limits))
     const hasCrashed = this.#state !== 'ended'
     this.#state = 'ended'
+    this.#setGate()
     this.#nextSample.cancel()
+    this.#slots.dismiss()
     for (const admit of this.#held.splice(0)) admit()
     const cause = hasCrashed ? 'the process ended unexpectedly' : this.#fault?.message
     if (cause !== undefined) onLog(this.site, cause)
@@ -289,10 +367,11 @@ export class ProcessSupervisor<Process extends PooledProcess> {
       if (this.#state === 'ended') return
       this.#sampleAfter(this.isIdle ? idleSampleMs : activeSampleMs)
       this.#measure(this.#running!)
-      this.#admitHeld()
+      this.#admit()
       this.#check()
     })
-    this.#nextSample = { at: clock.now() + ms, cancel }
+    this.#nextSample = { at: clock.now() + ms, ms, cancel }
+    this.#setGate()
   }
 
   #measure(running: Process): void {
@@ -336,7 +415,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     if (this.#state === 'ended') return
     this.#fault = fault
     this.#options.reports.refused({ name: limit, site: this.site.label })
-    this.end()
+    this.#kill()
   }
 
   #check(): void {
@@ -348,9 +427,11 @@ export class ProcessSupervisor<Process extends PooledProcess> {
   }
 
   #endIfDue(): void {
+    const { isIdle } = this
     const now = this.#options.clock.now()
     const isUnwanted = !this.takesRequests || now - this.usedAt > this.#options.limits.idleMs
-    if ((isUnwanted && this.isIdle) || now > this.#closeAt) this.end()
+    if (now > this.#closeAt) this.#kill()
+    else if (isUnwanted && isIdle) this.end()
   }
 
   async #probe(running: Process): Promise<void> {
@@ -363,6 +444,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     this.#work = work
     if (work.count === 0) this.#finished = finished
     this.#cpu.probeAnswered()
+    this.#setGate()
     this.#endIfDue()
   }
 }

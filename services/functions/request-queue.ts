@@ -4,19 +4,23 @@
 // The caller bounds the number of waiting requests.
 
 import type { Clock } from '../../base/io/clock.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
+import type { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
 
 export class RequestQueue {
-  readonly #slots: FairShare
+  readonly #slots: SharedFairShare
   readonly #waitMsMax: number
   readonly #clock: Clock
   /** The requests are grouped by client, the oldest first. */
-  readonly #waiting = new Map<string, Set<() => void>>()
+  readonly #waiting = new Map<string, Set<(hasSlot: boolean) => void>>()
 
-  constructor(slotsMax: number, waitMsMax: number, clock: Clock) {
-    this.#slots = new FairShare(slotsMax)
+  constructor(slots: SharedFairShare, waitMsMax: number, clock: Clock) {
+    this.#slots = slots
     this.#waitMsMax = waitMsMax
     this.#clock = clock
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0
   }
 
   /** Returns true if a slot is free, or else resolves to whether one became free in time. Then call `release`. */
@@ -27,26 +31,40 @@ export class RequestQueue {
     return new Promise(resolve => {
       const end = (hasSlot: boolean): void => {
         cancel()
-        own.delete(start)
+        own.delete(end)
         if (own.size === 0 && this.#waiting.get(client) === own) this.#waiting.delete(client)
         resolve(hasSlot)
       }
-      const start = (): void => end(true)
       const cancel = this.#clock.after(this.#waitMsMax, () => end(false))
-      own.add(start)
+      own.add(end)
     })
   }
 
   release(client: string): void {
     this.#slots.release(client)
+    this.#admitNext()
+  }
+
+  /** Hands out the slots that other threads have freed. */
+  admitWaiting(): void {
+    while (this.#admitNext());
+  }
+
+  /** Ends all waits without a slot. */
+  dismiss(): void {
+    for (const waiting of this.#waiting.values()) for (const end of waiting) end(false)
+  }
+
+  #admitNext(): boolean {
     for (const [next, waiting] of this.#waiting) {
       if (!this.#slots.acquire(next)) continue
       // The others have their turn before this client has the next one.
       this.#waiting.delete(next)
       this.#waiting.set(next, waiting)
-      const [start] = waiting
-      start!()
-      return
+      const [end] = waiting
+      end!(true)
+      return true
     }
+    return false
   }
 }

@@ -1,6 +1,6 @@
 // The configuration of workerd for the functions of one site, as Cap'n Proto text (workerd.capnp in its package).
 //
-// Everything outside the process is behind one socket to the edge. A header that workerd sets, and that replaces
+// Everything outside the process is behind a socket to the edge. A header that workerd sets, and that replaces
 // one of the same name from the function, says which binding a request belongs to.
 
 import { utf8 } from '../../base/bytes.ts'
@@ -14,15 +14,12 @@ import {
 import { namesModule, namesModuleName, withNamesFlag } from './io/request-names.ts'
 import { linkModules, withOwnModules } from './link-modules.ts'
 import type { Program } from './load-program.ts'
-
-/** This field names the member of `Bindings` that a request of the process belongs to. */
-export const bindingField = 'inxt-binding'
-/** Tells the entry module which function answers; workerd removes it and offers the value as `request.cf`. */
-export const routeField = 'inxt-route'
+import { bindingField, routeField } from './runtime-fields.ts'
 
 export interface RuntimeOptions {
   /** The addresses have the form of workerd, such as `unix:/run/edge` and `127.0.0.1:0`. */
   readonly edgeAddress: string
+  readonly assetsAddress: string
   readonly siteAddress: string
   /** The name of each binding begins with it, so that other programs cannot use the edge's address. */
   readonly token: string
@@ -84,9 +81,9 @@ function configText({ options: site }: Program, modules: readonly string[], opti
   keys.push(
     ...links.map(({ name, kind }) => `(name = ${quoted(name)}, ${kind} = ${quoted(linkBinding(name))})`),
   )
-  const binding = (name: string, style: string): string => {
+  const binding = (name: string, style: string, address = edgeAddress): string => {
     const header = `injectRequestHeaders = [(name = "${bindingField}", value = "${token}${name}")]`
-    const server = `address = "${edgeAddress}", http = (style = ${style}, ${header})`
+    const server = `address = "${address}", http = (style = ${style}, ${header})`
     return `(name = "${name}", external = (${server}))`
   }
   const databases = Object.keys(site.databases ?? {})
@@ -107,7 +104,7 @@ const config :Workerd.Config = (
     )),
     ${['kv', ...site.kv.map(keysBinding)].map(name => `${binding(name, 'host')},`).join('\n    ')}
     ${links.map(({ name, style }) => `${binding(linkBinding(name), style)},`).join('\n    ')}
-    ${binding('assets', 'host')},
+    ${binding('assets', 'host', options.assetsAddress)},
     ${binding('cache', 'proxy')},
     ${databases.map(name => `${binding(databaseBinding(name), 'host')},`).join('\n    ')}
     ${binding('internet', 'proxy')},

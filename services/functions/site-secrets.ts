@@ -10,6 +10,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { DamageFault } from '../../base/io/damaged-files.ts'
+import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import { keyIdOf } from '../../content/private-files.ts'
 import {
   changedLater,
@@ -169,11 +170,17 @@ export function jsonOf(bytes: Uint8Array): unknown {
 /** Another edge has later secrets, so the last ones must not be used. */
 class OutdatedSecrets extends Fault {}
 
-export interface SiteSecrets {
-  /** Reads the secrets of the live site, however fresh the known ones are. */
-  reread(label: string): Promise<SecretValues>
+export interface CachedSecrets {
   /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
   of(label: string, isPreview?: boolean): SecretValues | Promise<SecretValues>
+  /** Returns how long another thread may use the result of `of`, unless `epoch` changes. */
+  freshForMs(label: string, isPreview?: boolean): number
+  readonly epoch: Epoch
+}
+
+export interface SiteSecrets extends CachedSecrets {
+  /** Reads the secrets of the live site, however fresh the known ones are. */
+  reread(label: string): Promise<SecretValues>
   /** Names, dates and signers. */
   list(label: string): Promise<{ key: string; at: number; by: string | undefined }[]>
   /** Resolves when `copies` edges have it on disk. Faults: secret/refused, net/unreachable, store/full. */
@@ -190,8 +197,7 @@ export function cacheSecrets(
   now: () => number,
   freshMs: number,
   eraOf = (): number => 0,
-): {
-  readonly of: (label: string) => SecretValues | Promise<SecretValues>
+): CachedSecrets & {
   readonly reread: (label: string) => Promise<SecretValues>
   readonly forget: (label: string) => void
 } {
@@ -202,15 +208,26 @@ export function cacheSecrets(
     max: sitesMax,
   })
   const reads = createSingleFlight<SecretValues>()
+  const epoch = createEpoch()
+  const forget = (label: string): void => {
+    known.delete(label)
+    revokeLeases(epoch)
+  }
+  const freshForMs = (label: string): number => {
+    const last = known.get(label)
+    // The clock may have been set back.
+    return last?.era === eraOf() ? freshMs - Math.abs(now() - last.readAt) : 0
+  }
   const refresh = async (label: string): Promise<SecretValues> => {
     const era = eraOf()
     try {
       const secrets = (await read(label)) ?? known.get(label)?.secrets ?? noSecrets
+      if (secrets.version !== (known.get(label)?.secrets ?? secrets).version) revokeLeases(epoch)
       known.set(label, { secrets, readAt: now(), era })
       return secrets
     } catch (cause) {
       if (!isFault(cause)) throw cause
-      if (cause instanceof OutdatedSecrets) known.delete(label)
+      if (cause instanceof OutdatedSecrets && known.has(label)) forget(label)
       const last = known.get(label)
       if (last !== undefined) return last.secrets
       if (cause instanceof DamageFault) throw new Fault('function/unavailable', cause.message, cause)
@@ -220,14 +237,12 @@ export function cacheSecrets(
     }
   }
   return {
-    of(label) {
-      const last = known.get(label)
-      // The clock may have been set back.
-      if (last?.era === eraOf() && Math.abs(now() - last.readAt) < freshMs) return last.secrets
-      return reads.join(label, () => refresh(label))
-    },
+    of: label =>
+      freshForMs(label) > 0 ? known.get(label)!.secrets : reads.join(label, () => refresh(label)),
     reread: label => reads.join(label, () => refresh(label)),
-    forget: label => known.delete(label),
+    forget,
+    freshForMs,
+    epoch,
   }
 }
 
@@ -267,9 +282,16 @@ export function createSiteSecrets(
     const isPreview = id.endsWith(previewMark)
     return valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
   }
-  const { of, reread, forget } = cacheSecrets(readValues, now, freshMs, () => values.returns)
+  const { of, reread, forget, freshForMs, epoch } = cacheSecrets(
+    readValues,
+    now,
+    freshMs,
+    () => values.returns,
+  )
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
+    freshForMs: (label, isPreview) => freshForMs(idOf(label, isPreview)),
+    epoch,
     reread: label => reread(idOf(label)),
     list: async label =>
       (await read(tenures.keyOf(label))).map(one => ({

@@ -61,6 +61,8 @@ export interface Reports {
   /** `at` is in ms since the epoch, and defaults to now. */
   readonly onLine: (service: string, stream: string, text: string, at?: number) => void
   readonly onBug: (error: unknown) => void
+  /** Called when the instance's state no longer offers a service, before its program is stopped. */
+  readonly onStopping?: (() => void) | undefined
 }
 
 export interface Launch extends Reports {

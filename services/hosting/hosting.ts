@@ -6,8 +6,11 @@
 import { resolve } from 'node:path'
 import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import type { Host, Service } from '../host.ts'
+import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
+import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import type { Host, OpenApplication, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
+import { createAppRoutes, type RouteSources } from './app-routes.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes } from './applications-api.ts'
 import { createCallerCheck } from './callers.ts'
@@ -16,11 +19,12 @@ import type { Engine } from './engine.ts'
 import { engineOf } from './engine-choice.ts'
 import { ExitHistory } from './exit-history.ts'
 import { createInstanceStates } from './instance-states.ts'
-import { createAppOrigin } from './io/app-origin.ts'
+import { type AppOriginOptions, createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
 import { connectApplications, type Links } from './io/links.ts'
 import { grantedTerms, outsideOf } from './io/outside.ts'
 import { createOfferPublication, removeOffer, termsOf, withdrawOffer } from './io/publish-offer.ts'
+import { shareApplications } from './io/reader-applications.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
 import { lastWords } from './io/run-tool.ts'
 import { sessionRoutes } from './io/sessions.ts'
@@ -35,7 +39,7 @@ export async function openHosting(
   host: Host,
   acceptCacheClient: Links['acceptCacheClient'],
 ): Promise<Service> {
-  const { settings, log, usage, sites, peers } = host
+  const { settings, log, sites, peers } = host
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
   const files = siteFiles(sites.getBlock)
@@ -62,15 +66,15 @@ export async function openHosting(
     void invite(deployment, states).catch(err =>
       log.error({ err }, 'adding standby machines failed because of a bug'),
     )
+  const leases = createEpoch()
+  const own = { find, folder, states, orders: orders.of, onListed, onStopping: () => revokeLeases(leases) }
   if (settings['hosting.run'] === 'on')
-    runner = await offerMachine(host, { find, folder, states, orders: orders.of, onListed }, links).catch(
-      error => {
-        if (!isFault(error)) throw error
-        log.warn({ what: error.message, hint: error.hint }, runsNone)
-        why = `${runsNone}: ${lastWords(error.message)}`
-        return undefined
-      },
-    )
+    runner = await offerMachine(host, own, links).catch(error => {
+      if (!isFault(error)) throw error
+      log.warn({ what: error.message, hint: error.hint }, runsNone)
+      why = `${runsNone}: ${lastWords(error.message)}`
+      return undefined
+    })
   else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the containers and images of applications could not be deleted'),
@@ -90,27 +94,37 @@ export async function openHosting(
         execute: async (name, service, command) => requireRunner().execute(name, service, command),
       }),
     },
-    application: rule =>
-      createAppOrigin(rule, {
-        settings,
-        checkCaller,
-        peers,
-        find,
-        states,
-        connect: (peer, timeoutMs) => connectToApplication(host, peer, rule.target, timeoutMs),
-        socketOf,
-        onRequest(site, machine) {
-          usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })
-          if (machine === peers.self) runner?.visited(site, machine)
-        },
-      }),
+    application: originsOf(host, { peers, checkCaller, find, states, socketOf }, leases, runner),
   }
+}
+
+function originsOf(
+  host: Host,
+  sources: RouteSources,
+  leases: Epoch,
+  runner?: Runner,
+): Service['application'] & {} {
+  const { settings, usage, sites, peers } = host
+  sites.onChange(() => revokeLeases(leases))
+  peers.onChange(() => revokeLeases(leases))
+  const options: AppOriginOptions = {
+    settings,
+    findRoute: createAppRoutes(sources),
+    connect: (peer, target) => connectToApplication(host, peer, target, settings['origin.connectMs']),
+    onDown: sources.states.failed,
+    onRequests(site, machine, amount) {
+      usage.add({ service: 'hosting', site, unit: 'requests', amount })
+      if (machine === peers.self) runner?.visited(site, machine, amount)
+    },
+  }
+  const open: OpenApplication = rule => createAppOrigin(rule, options)
+  return Object.assign(open, { share: (group: ThreadGroup) => shareApplications(group, leases, options) })
 }
 
 /** Faults of the engine. The offer of an earlier run is withdrawn then. */
 async function offerMachine(
   host: Host,
-  own: Pick<RunnerOptions, 'find' | 'folder' | 'states' | 'orders' | 'onListed'>,
+  own: Pick<RunnerOptions, 'find' | 'folder' | 'states' | 'orders' | 'onListed' | 'onStopping'>,
   links: Links,
 ): Promise<Runner> {
   const { settings, log, peers } = host

@@ -124,9 +124,9 @@ export class Reconciler {
     return [...this.#hosted.keys()]
   }
 
-  /** Counts a request, or a part of one, that an edge sent. */
-  visited(name: string, edge: string): void {
-    this.#visitors.add(name, edge, this.#host.clock.now())
+  /** Counts requests, or parts of them, that an edge sent. */
+  visited(name: string, edge: string, count = 1): void {
+    this.#visitors.add(name, edge, this.#host.clock.now(), count)
   }
 
   free(): Room {

@@ -17,9 +17,9 @@ export class Visitors {
   readonly #apps = new LRUCache<string, Counts>({ max: appsMax })
 
   /** Parts of a request from another edge count as requests. `now` is a steady clock in ms. */
-  add(name: string, edge: string, now: number): void {
+  add(name: string, edge: string, now: number, count = 1): void {
     const { byEdge } = this.#countsOf(name, now)
-    byEdge.set(edge, 1 + (byEdge.get(edge) ?? 0))
+    byEdge.set(edge, count + (byEdge.get(edge) ?? 0))
   }
 
   /** Returns the recent requests by edge. */

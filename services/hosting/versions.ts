@@ -31,6 +31,8 @@ export interface VersionOptions {
   /** Returns the owner's orders for the published version, the newest one last. */
   readonly orders: (name: string) => readonly ServiceOrder[]
   readonly exits: Pick<ExitHistory, 'add' | 'of' | 'delete'>
+  /** Called when an instance must get no further requests, before it is stopped. */
+  readonly onStopping?: () => void
 }
 
 interface Machine {
@@ -160,6 +162,7 @@ export class Versions {
   async end(one: Hosted): Promise<void> {
     const all = [one.running, one.next]
     one.running = one.next = undefined
+    if (all.some(Boolean)) this.#options.onStopping?.()
     await Promise.all(all.map(running => running?.instance.stop()))
   }
 
@@ -216,6 +219,7 @@ export class Versions {
       one.previous = deployment
       this.#host.log.info({ application: one.name, version: deployment.root }, 'an application was started')
     } else if (isWanted) this.#failed(one, failure!)
+    this.#options.onStopping?.()
     await ended?.instance.stop()
     await this.tidy()
   }

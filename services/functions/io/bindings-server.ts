@@ -1,4 +1,4 @@
-// The only way out of a function's sandbox: an HTTP server, one for each process.
+// The only way out of a function's sandbox: an HTTP server that belongs to its process.
 
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
@@ -9,7 +9,7 @@ import { isFault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { fieldsFromRaw, isNamed } from '../../../edge/semantics/message.ts'
 import { type BindingResponse, type Bindings, textResponse } from '../binding-messages.ts'
-import { bindingField } from '../runtime-config.ts'
+import { bindingField } from '../runtime-fields.ts'
 import type { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface BindingsServer {
@@ -18,12 +18,17 @@ export interface BindingsServer {
   close(): void
 }
 
+export interface BindingsListener {
+  readonly socket: string | undefined
+  readonly token: string
+}
+
 const reasonLengthMax = 500
 
 /** Without a socket it listens on loopback. `onBug` receives errors that are no Faults. */
 export async function serveBindings(
-  { socket, token }: { readonly socket: string | undefined; readonly token: string },
-  bindings: Bindings,
+  { socket, token }: BindingsListener,
+  bindings: Partial<Bindings>,
   onBug: (error: unknown) => void,
   tunnels?: Pick<TcpTunnels, 'accept'>,
 ): Promise<BindingsServer> {
@@ -55,7 +60,7 @@ export async function serveBindings(
 async function answer(
   request: IncomingMessage,
   response: ServerResponse,
-  bindings: Bindings,
+  bindings: Partial<Bindings>,
   token: string,
 ): Promise<void> {
   const gone = new AbortController()

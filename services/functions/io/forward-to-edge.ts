@@ -21,7 +21,10 @@ export interface OtherEdge {
 
 export interface OtherEdgesOptions extends Omit<OriginOptions, 'url'> {
   /** Returns the other edges of a site, nearest first. */
-  readonly edgesOf: (site: string, request: OriginRequest) => readonly OtherEdge[]
+  readonly edgesOf: (
+    site: string,
+    request: OriginRequest,
+  ) => readonly OtherEdge[] | Promise<readonly OtherEdge[]>
   readonly now: () => number
 }
 
@@ -62,7 +65,9 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
   return {
     async request(site, request) {
       if (fieldValue(request.fields, passedField) !== undefined) return undefined
-      const usable = edgesOf(site, request).filter(edge => (skippedUntil.get(poolOf(edge)) ?? 0) <= now())
+      const usable = (await edgesOf(site, request)).filter(
+        edge => (skippedUntil.get(poolOf(edge)) ?? 0) <= now(),
+      )
       // A body can be sent once.
       for (const edge of usable.slice(0, request.body === undefined ? triesMax : 1)) {
         const answer = await requestAt(edge, request)

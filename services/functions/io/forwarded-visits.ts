@@ -1,6 +1,7 @@
 // Carries requests for functions between edges, as HTTP/1.1 in the channel between edges.
 
 import { isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { StreamServer } from '../../../edge/io/serve-stream.ts'
 import { emptyResponse, fieldValue, type Handler } from '../../../edge/semantics/message.ts'
@@ -44,10 +45,18 @@ export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources):
   })
 }
 
+export function connectForVisits(
+  channel: Peers['channel'],
+  peer: string,
+  connectMs: number,
+): Promise<Duplex> {
+  return channel.connect(peer, service, '', connectMs)
+}
+
 export function wayTo(
   channel: Peers['channel'],
   { peer, address, httpPort }: Pick<Peer, 'peer' | 'address' | 'httpPort'>,
   connectMs: number,
 ): OtherEdge {
-  return { address, httpPort, connect: () => channel.connect(peer, service, '', connectMs), pool: peer }
+  return { address, httpPort, connect: () => connectForVisits(channel, peer, connectMs), pool: peer }
 }

@@ -16,7 +16,7 @@ import { setRelativePriority } from '../../io/process-priority.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
 import { runtimeInput } from '../runtime-config.ts'
-import { serveBindings } from './bindings-server.ts'
+import { type BindingsListener, type BindingsServer, serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
 import { type NamedRequest, splitName } from './request-names.ts'
@@ -45,6 +45,8 @@ export interface ProcessOptions {
   readonly sandbox: Sandbox | undefined
   readonly program: Program
   readonly bindings: Bindings
+  /** Opens a server that replaces `bindings.assets`, if it can. */
+  readonly serveAssets?: (listener: BindingsListener) => Promise<BindingsServer | undefined>
   readonly tunnels?: TcpTunnels
   readonly heapMb: number
   /** The process may use this much CPU time until it listens. On a busy machine that takes much longer. */
@@ -74,17 +76,8 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
   stack.defer(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }))
   const sockets = join(folder, 'run')
   await mkdir(sockets).catch(unwritten)
-  const token = sandbox === undefined ? randomUUID() : ''
-  const listener = { socket: sandbox && join(sockets, 'edge'), token }
-  const server = await serveBindings(listener, options.bindings, options.onBug, options.tunnels)
-  stack.defer(() => options.tunnels?.close())
-  stack.defer(server.close)
-  const [edgeAddress, siteAddress] =
-    sandbox === undefined ? [`127.0.0.1:${server.port}`, '127.0.0.1:0'] : ['unix:/run/edge', 'unix:/run/site']
   const { config, code } = runtimeInput(program, {
-    edgeAddress,
-    siteAddress,
-    token,
+    ...(await openBindings(options, sockets, stack)),
     tlsMarker: options.tunnels?.tlsMarker ?? '',
     heapMb,
     compatibilityDate,
@@ -124,6 +117,23 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     ended,
     end: () => void child.kill('SIGKILL'),
   }
+}
+
+/** Returns the addresses as the process sees them. */
+async function openBindings(options: ProcessOptions, sockets: string, stack: AsyncDisposableStack) {
+  const { sandbox, bindings, onBug, tunnels } = options
+  const token = sandbox === undefined ? randomUUID() : ''
+  const listenerOf = (name: string): BindingsListener => ({ socket: sandbox && join(sockets, name), token })
+  const addressOf = (name: string, port: number): string =>
+    sandbox ? `unix:/run/${name}` : `127.0.0.1:${port}`
+  const server = await serveBindings(listenerOf('edge'), bindings, onBug, tunnels)
+  stack.defer(() => tunnels?.close())
+  stack.defer(server.close)
+  const assets = await options.serveAssets?.(listenerOf('file'))
+  stack.defer(() => assets?.close())
+  const edgeAddress = addressOf('edge', server.port)
+  const assetsAddress = assets === undefined ? edgeAddress : addressOf('file', assets.port)
+  return { token, edgeAddress, assetsAddress, siteAddress: addressOf('site', 0) }
 }
 
 interface Started {

@@ -8,8 +8,8 @@ import { readOptionalText } from '../../../base/io/file.ts'
 import { noLimitReports } from '../../../base/limits/limit-monitor.ts'
 import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
-import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
+import type { FunctionService } from '../../host.ts'
 import { measureMemory } from '../../io/free-memory.ts'
 import { localFileOf, openLocalDatabases } from '../../key-value/io/local-databases.ts'
 import { openSqliteStore } from '../../key-value/io/sqlite-store.ts'
@@ -23,6 +23,7 @@ import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
 import { openLocalObjects } from './local-objects.ts'
 import { FunctionRunner, type FunctionSources } from './run-functions.ts'
+import { functionService } from './share-functions.ts'
 
 const self = 'this'
 /** After this time, the file with secrets is read again. */
@@ -40,7 +41,7 @@ export async function openLocalFunctions(
     readonly rules: OriginRules
   },
   getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
-): Promise<SiteFunctions> {
+): Promise<FunctionService> {
   const { settings, log, stack } = context
   const siteBytesMax = settings['functions.storeBytesMax']
   const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
@@ -59,7 +60,7 @@ export async function openLocalFunctions(
       context.settings['functions.databaseBytesMax'],
     ),
   )
-  return new FunctionRunner({
+  const runner = new FunctionRunner({
     ...context,
     files: siteFiles(async cid => {
       const block = await getBlock(cid)
@@ -74,7 +75,7 @@ export async function openLocalFunctions(
     objectsOf: openLocalObjects(context, values),
     refusesCall: () => 'this server has one site only; a devnet can have several',
     keysOf: label => keysOf(values, label),
-    secretsOf: cacheSecrets(() => readSecrets(context.folder), realClock.now, secretsMs).of,
+    secrets: cacheSecrets(() => readSecrets(context.folder), realClock.now, secretsMs),
     async codeKeyOf() {
       throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
     },
@@ -95,6 +96,7 @@ export async function openLocalFunctions(
         )
     },
   })
+  return functionService(runner)
 }
 
 /** Reads `.dev.vars`, or else `.env` and `.env.local`, in the folder of the site or else in the current one. */

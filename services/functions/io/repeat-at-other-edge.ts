@@ -8,12 +8,11 @@ import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { integerBelow } from '../../../base/random.ts'
-import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { collect, discard, noBody } from '../../../edge/semantics/body.ts'
 import { fieldValue, type Handler, type IngressResponse } from '../../../edge/semantics/message.ts'
 import type { Host, Peer } from '../../host.ts'
-import { createResultCheck } from '../compare-responses.ts'
+import { createResultCheck, type Sample } from '../compare-responses.ts'
 
 export interface ResultCheckSources {
   /** Returns the other edges of a site. */
@@ -23,21 +22,17 @@ export interface ResultCheckSources {
   readonly requestAt: (edge: Peer, request: OriginRequest) => Promise<OriginAnswer | undefined>
 }
 
-/** One request in this many is checked. Each check costs the site three more requests. */
-const sampleOf = 100
 const bytesMax = 64 * 1024
 const answerMs = 10_000
 
-export function withResultCheck(
+export function openResultCheck(
   { settings, log, meter, sites, tenures, date }: Host,
-  functions: Required<SiteFunctions>,
   { edgesOf, sentBy, pipeline, requestAt }: ResultCheckSources,
-): SiteFunctions {
+): (sample: Sample) => void {
   const hostOf = (label: string): string => `${label}.${settings['edge.suffix']}`
-  const check = createResultCheck<Peer>({
+  return createResultCheck<Peer>({
     clock: realClock,
     sentBy,
-    isSampled: () => integerBelow(realRandom, sampleOf) === 0,
     otherEdges(label) {
       const edges = edgesOf(label)
       const first = integerBelow(realRandom, Math.max(1, edges.length))
@@ -74,20 +69,6 @@ export function withResultCheck(
     },
     onBug: error => log.error({ err: error }, 'checking a function failed because of a bug'),
   })
-  return {
-    find: (site, request) => functions.find(site, request),
-    connect: handler => functions.connect(handler),
-    withGuardedFiles: content => functions.withGuardedFiles(content),
-    request(site, route, request) {
-      const done = site.root === sites.rootOf(site.label) && check.begin(site.label, request)
-      const answer = functions.request(site, route, request)
-      if (!done) return answer
-      return answer.then(known => {
-        if (known.status === 200) done()
-        return known
-      })
-    },
-  }
 }
 
 /** Returns undefined for an error, which may have causes at one edge only, and for a large response. */

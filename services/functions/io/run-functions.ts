@@ -1,21 +1,15 @@
-// Runs the functions of sites for the HTTP pipeline: finds their code, starts their processes, and passes requests on.
+// Runs the functions of sites on the main thread: finds their code, and starts their processes with their bindings.
 
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
-import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
-import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
+import { SharedCounts } from '../../../base/io/threads/shared-counts.ts'
+import type { FunctionVersion } from '../../../edge/dependencies.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
-import type {
-  Origin,
-  OriginAnswer,
-  OriginFailure,
-  OriginRequest,
-} from '../../../edge/proxy/origin-messages.ts'
+import type { Origin, OriginAnswer } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
-import { type Field, fieldValue, type Handler, withChanges } from '../../../edge/semantics/message.ts'
+import type { Field } from '../../../edge/semantics/message.ts'
 import type { Host } from '../../host.ts'
 import type { KeyValues } from '../../key-value/site-keys.ts'
 import type { DatabasesOf } from '../../key-value/sql/site-databases.ts'
@@ -25,27 +19,29 @@ import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
 import { databaseBindings } from '../d1-binding.ts'
-import { errorField } from '../entry-module.ts'
 import type { FunctionSite } from '../function-site.ts'
 import { keysBelow, keyValueBinding } from '../key-value-binding.ts'
 import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
 import { bucketBinding } from '../objects/bucket-binding.ts'
-import type { SecretValues } from '../options-file.ts'
 import { createOutbound } from '../outbound-fetch.ts'
 import { poolLimits } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { ProcessPool } from '../process-pool.ts'
-import type { PooledProcess } from '../process-supervisor.ts'
-import { requestProperties } from '../request-properties.ts'
-import { keysBinding, linkBinding, routeField } from '../runtime-config.ts'
+import type { PooledProcess, SupervisedLease } from '../process-supervisor.ts'
+import { keysBinding, linkBinding } from '../runtime-config.ts'
+import { routeField } from '../runtime-fields.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
+import { countSent, createSentRequests } from '../sent-requests.ts'
 import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
-import { type CallOptions, callField, depthField, SiteCalls, withCallFields } from '../site-calls.ts'
+import { type CallOptions, SiteCalls } from '../site-calls.ts'
+import type { CachedSecrets } from '../site-secrets.ts'
+import { AssetServers } from './asset-servers.ts'
 import { probeProcess } from './background-work.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
-import { type LogLine, removeLeftovers, startProcess } from './function-process.ts'
+import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
+import { FunctionRequests, type FunctionUsage, isDevnet, openProcessClient } from './function-requests.ts'
 import { installRuntime, openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
@@ -56,8 +52,8 @@ export interface FunctionSources
   readonly ownerOf: (label: string) => string
   /** Returns the key of the present owner's data (services/tenures.ts). */
   readonly tenureOf: (label: string) => string
-  /** Returns the values that functions read in `env`, beside those in their files. */
-  readonly secretsOf: (label: string, isPreview?: boolean) => SecretValues | Promise<SecretValues>
+  /** Values that functions read in `env`, beside those in their files. */
+  readonly secrets: CachedSecrets
   /** Returns the key of the private files of a version. Faults: function/*. */
   readonly codeKeyOf: (tenure: string, keyId: string) => Promise<Uint8Array>
   /** Returns the site of a host. Without it, functions reach their own site as any other server. */
@@ -75,8 +71,6 @@ export interface FunctionSources
   readonly use: (usage: FunctionUsage) => void
   /** Passes a request to another edge if this one cannot run functions. */
   readonly elsewhere?: OtherEdges['request']
-  /** Called with each request that the functions of a site send, to their store or to other servers. */
-  readonly onSent?: (label: string) => void
   /** Whether visitors see the errors of functions. It is true on the author's own machine. */
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
@@ -85,38 +79,27 @@ export interface FunctionSources
   readonly onShutdownLog?: (tenure: string, text: string) => void
 }
 
-export interface FunctionUsage {
-  readonly site: string
-  /** base/usage.ts explains the units. */
-  readonly unit: 'requests' | 'cpu-ms' | 'byte-hours' | 'errors'
-  readonly amount: number
-}
-
-type Process = PooledProcess & { readonly client: Origin }
+export type Process = PooledProcess & Pick<FunctionProcess, 'origin'> & { readonly client: Origin }
 
 /** Limits for the loaded programs: their memory, and the number of versions, with or without functions. */
 const programBytesMin = 64 * 1024 * 1024
 const programMemoryShare = 0.1
 const versionsMax = 20_000
 const cachedBytesMax = 32 * 1024 * 1024
-/** A process ends within this time after its connection has broken. */
-const endedMs = 1000
 /** Niceness of a process that fills a core, relative to the edge. */
 const busyNiceness = { team: 3, strangers: 15 }
-/** Programs written for Cloudflare read the visitor's address from this field. */
-const clientField = 'cf-connecting-ip'
-const countryField = 'cf-ipcountry'
-/** A devnet names the host at which the browser has opened a site in this field (cli/devnet/localhost.ts). */
-export const localHostField = 'inxt-local-host'
-const anywhere = { isOnlyHere: false }
 const neverAborted = { signal: new AbortController().signal }
 
-export class FunctionRunner implements SiteFunctions {
-  readonly #sources: FunctionSources
+export class FunctionRunner {
+  readonly counts = new SharedCounts()
+  readonly sent = createSentRequests()
+  readonly privateVersions: PrivateVersions
+  readonly sources: FunctionSources
   readonly #tables: LRUCache<string, ProgramTable | 'none'>
   readonly #responses = createResponseCache(cachedBytesMax)
-  readonly #pipeline: Pipeline = { handler: undefined, now: Date.now }
-  readonly #private: PrivateVersions
+  readonly pipeline: Pipeline = { handler: undefined, now: Date.now }
+  readonly #requests: FunctionRequests
+  readonly assets = new AssetServers()
   readonly #calls: SiteCalls
   readonly #pool: ProcessPool<Process>
   #sandbox: Promise<Sandbox | undefined> | undefined
@@ -124,14 +107,14 @@ export class FunctionRunner implements SiteFunctions {
 
   constructor(sources: FunctionSources) {
     const { settings, stack, schedules, log, use, onLog, tenureOf } = sources
-    this.#sources = sources
+    this.sources = sources
     const teamBytes = sources.isPrivateNetwork
       ? Math.round(programMemoryShare * sources.memory.usableBytes)
       : 0
     this.#tables = new LRUCache({ max: versionsMax, maxSize: Math.max(programBytesMin, teamBytes) })
-    this.#private = new PrivateVersions(sources.files, sources.codeKeyOf)
+    this.privateVersions = new PrivateVersions(sources.files, sources.codeKeyOf)
     this.#calls = new SiteCalls({
-      pipeline: this.#pipeline,
+      pipeline: this.pipeline,
       suffix: settings['edge.suffix'],
       callsMax: settings['functions.requestsMax'],
       onLimit: site => sources.limits.refused({ name: 'functions.requestsMax', site }),
@@ -143,6 +126,7 @@ export class FunctionRunner implements SiteFunctions {
       clock: { ...realClock, now: oncePerTurn(realClock.now) },
       limits: poolLimits(settings, sources.isPrivateNetwork),
       memory: sources.memory,
+      counts: this.counts,
       reports: sources.limits,
       onLog: ({ tenure, isPreview }, line) => {
         const text = isPreview ? `[preview] ${line}` : line
@@ -154,7 +138,14 @@ export class FunctionRunner implements SiteFunctions {
         use({ site, unit: 'byte-hours', amount: byteHours })
       },
     })
-    stack.defer(() => this.#pool.close())
+    this.#requests = new FunctionRequests({
+      ...sources,
+      find: ({ root }, request) => this.#tableOf(root, request),
+      acquire: (site, client) => this.acquire(site, client),
+      storeDelays: () => sources.memory.storeDelays,
+      calls: this.#calls,
+    })
+    stack.defer(() => this.drain())
     stack.defer(
       runSchedules({
         clock: realClock,
@@ -172,86 +163,34 @@ export class FunctionRunner implements SiteFunctions {
     )
   }
 
-  readonly secretsOf: FunctionSources['secretsOf'] = label => this.#sources.secretsOf(label)
-
-  connect(handler: Handler): void {
-    this.#pipeline.handler = handler
+  drain(): Promise<void> {
+    return this.#pool.close()
   }
 
-  withGuardedFiles(content: Content): Content {
-    return this.#private.withGuardedFiles(content)
-  }
-
-  find(site: FunctionVersion, request: { readonly signal: AbortSignal }): ReturnType<SiteFunctions['find']> {
+  find(site: FunctionVersion, request: { readonly signal: AbortSignal }) {
     const found = this.#tableOf(site.root, request)
     if (!(found instanceof Promise)) return found
     return found.then(table => {
       // If the registration fails, the next edge that loads this version repeats it.
-      if (table?.program?.options.crons.length) this.#sources.schedules.register(site.label).catch(() => {})
+      if (table?.program?.options.crons.length) this.sources.schedules.register(site.label).catch(() => {})
       return table
     })
   }
 
   /** Returns the options of a version, including the private ones. Faults: function/*. */
   async optionsOf({ label, root }: FunctionVersion): Promise<Program['options']> {
-    return (await this.#programOf({ label, root, tenure: this.#sources.tenureOf(label) })).program.options
+    return (await this.#programOf({ label, root, tenure: this.sources.tenureOf(label) })).program.options
   }
 
-  /** Another edge would answer with the version that the host names. `isOnlyHere` prevents that. */
-  async request(
-    site: FunctionVersion,
-    route: string,
-    request: OriginRequest,
-    { isOnlyHere } = anywhere,
-  ): Promise<OriginAnswer> {
-    const { meter, memory, use, elsewhere, showsErrors = false } = this.#sources
-    const { label } = site
-    const table = this.#tableOf(site.root, request)
-    const problem = (table instanceof Promise ? await table : table)?.problem
-    if (problem !== undefined) throw new Fault('function/failed', problem.message)
-    meter.count('functions.requests')
-    use({ site: label, unit: 'requests', amount: 1 })
-    const call = this.#calls.find(label, request.fields)
-    const own = this.#fieldsOf(request, route)
-    const fields = call === undefined ? own : withCallFields(own, call)
-    const { storeDelays } = memory
-    try {
-      const answer = await this.#send(site, withChanges(request, { fields }))
-      return withoutError(answer, label, showsErrors, memory.storeDelays > storeDelays)
-    } catch (error) {
-      // Another edge would take the call of a preview for a visit of the live version.
-      const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
-      const other = mayMove && (await elsewhere?.(label, request))
-      if (other) return other
-      if (isFault(error)) {
-        meter.count('functions.failed')
-        use({ site: label, unit: 'errors', amount: 1 })
-      }
-      throw error
-    }
-  }
-
-  #fieldsOf({ fields: sent, client }: OriginRequest, route: string): Field[] {
-    const address = this.#sources.settings['edge.address']
-    const localHost = this.#isDevnet() ? fieldValue(sent, localHostField) : undefined
-    // Visitors must not set the edge's own fields.
-    const own = localHost === undefined ? ownFields : ownAndHostFields
-    const fields = sent.filter(([name]) => !own.has(name.toLowerCase()))
-    if (localHost !== undefined) fields.push(['Host', localHost], ['X-Forwarded-Host', localHost])
-    const country = this.#sources.countryOf?.(client)
-    if (country !== undefined) fields.push([countryField, country])
-    fields.push([clientField, client], [routeField, requestProperties(route, country, address)])
-    return fields
-  }
-
-  /** Only this machine can reach an edge that is registered at a loopback address. */
-  #isDevnet(): boolean {
-    return this.#sources.settings['edge.address'].startsWith('127.')
+  request(...request: Parameters<FunctionRequests['answer']>): Promise<OriginAnswer> {
+    return this.#requests.answer(...request)
   }
 
   #ownHost(label: string, hostname: string): string | undefined {
-    const { settings, labelOf } = this.#sources
-    const host = this.#isDevnet() ? hostname.replace(/\.localhost$/, `.${settings['edge.suffix']}`) : hostname
+    const { settings, labelOf } = this.sources
+    const host = isDevnet(settings)
+      ? hostname.replace(/\.localhost$/, `.${settings['edge.suffix']}`)
+      : hostname
     return labelOf?.(host) === label ? host : undefined
   }
 
@@ -263,7 +202,7 @@ export class FunctionRunner implements SiteFunctions {
   }
 
   async #load(root: string, signal: AbortSignal): Promise<ProgramTable | undefined> {
-    const program = await loadProgram(this.#sources.files, stripTypes, root, signal).catch(error => {
+    const program = await loadProgram(this.sources.files, stripTypes, root, signal).catch(error => {
       if (isFault(error, 'config/invalid') || isFault(error, 'bytes/too-large')) return error
       throw error
     })
@@ -274,10 +213,13 @@ export class FunctionRunner implements SiteFunctions {
     return table
   }
 
-  /** Faults: function/*. */
-  async #send({ label, root, isPreview }: FunctionVersion, request: OriginRequest): Promise<OriginAnswer> {
-    const { settings, ownerOf, tenureOf, secretsOf, rootOf } = this.#sources
-    const secrets = secretsOf(label, isPreview)
+  /** Waits for the process of a version, and for a slot. Faults: function/*. */
+  async acquire(
+    { label, root, isPreview }: FunctionVersion,
+    client: string,
+  ): Promise<SupervisedLease<Process>> {
+    const { ownerOf, tenureOf, rootOf } = this.sources
+    const secrets = this.sources.secrets.of(label, isPreview)
     const site = {
       label,
       root,
@@ -287,29 +229,11 @@ export class FunctionRunner implements SiteFunctions {
       isPreview,
       isBeside: isPreview === true || root !== rootOf(label),
     }
-    const acquired = this.#pool.acquire(site, request.client)
-    const lease = acquired instanceof Promise ? await acquired : acquired
-    let outcome: OriginAnswer | OriginFailure
-    try {
-      outcome = await lease.running.client.request(request)
-    } catch (error) {
-      lease.release()
-      throw error
-    }
-    if (!('failure' in outcome)) {
-      lease.answered()
-      if (outcome.whole === undefined) void outcome.ended.then(lease.release)
-      else lease.release()
-      return outcome
-    }
-    lease.release()
-    if (outcome.failure === 'silent')
-      throw new Fault('function/limited', `no response within ${settings['functions.answerMs']} ms`)
-    throw (await within(realClock, endedMs, lease.failure())) ?? new Fault('function/failed', outcome.what)
+    return this.#pool.acquire(site, client)
   }
 
   async #cronsOf(label: string): Promise<readonly string[]> {
-    const root = this.#sources.rootOf(label)
+    const root = this.sources.rootOf(label)
     const program = root && (await this.#tableOf(root, neverAborted))?.program
     if (!program || program.options.crons.length === 0) return []
     // An edge without a sandbox throws here, and so leaves the run to the next edge.
@@ -322,7 +246,7 @@ export class FunctionRunner implements SiteFunctions {
     label: string,
     schedule: { readonly cron: string; readonly at: number },
   ): Promise<void> {
-    const { settings, meter, use, rootOf } = this.#sources
+    const { settings, meter, use, rootOf } = this.sources
     const root = rootOf(label)
     if (root === undefined) return
     meter.count('functions.scheduled')
@@ -333,7 +257,7 @@ export class FunctionRunner implements SiteFunctions {
     ]
     const { signal } = new AbortController()
     const request = { method: 'GET', path: '/', body: undefined, upgrade: undefined, client: '127.0.0.1' }
-    const { status, body } = await this.#send({ label, root }, { ...request, fields, signal })
+    const { status, body } = await this.#requests.send({ label, root }, { ...request, fields, signal })
     discard(body)
     if (status >= 400)
       throw new Fault('function/failed', `the schedule "${schedule.cron}" ended with status ${status}`)
@@ -341,7 +265,7 @@ export class FunctionRunner implements SiteFunctions {
 
   /** Tests the sandbox once, and logs once why there is none. Fault function/unavailable. */
   async #openSandbox(): Promise<Sandbox | undefined> {
-    const { settings, log } = this.#sources
+    const { settings, log } = this.sources
     if (settings['functions.run'] === 'off')
       throw new Fault('function/unavailable', 'the operator switched functions off')
     // Leftovers that cannot be removed belong to another user, and do no harm.
@@ -373,7 +297,7 @@ export class FunctionRunner implements SiteFunctions {
     if (known === undefined) throw new Fault('function/failed', `${label} has no functions`)
     if (known.options.private === undefined) return { program: known, filesRoot: root }
     const version = { tenure, root, keyId: known.options.private.keyId }
-    const code = this.#private.codeOf(version)
+    const code = this.privateVersions.codeOf(version)
     const opened = await loadProgram(code, stripTypes, root, neverAborted.signal).catch(error => {
       const isOfAuthor = isFault(error, 'config/invalid') || isFault(error, 'bytes/too-large')
       throw isOfAuthor ? new Fault('function/failed', error.message) : error
@@ -384,20 +308,20 @@ export class FunctionRunner implements SiteFunctions {
 
   async #start(site: FunctionSite): Promise<Process> {
     const { label, tenure, root, isPreview } = site
-    const { settings, meter, log, keysOf, rules, onLog, onSent } = this.#sources
+    const { settings, meter, log, keysOf, rules, onLog } = this.sources
     const sandbox = await this.#openSandbox()
     const { program, filesRoot } = await this.#programOf(site)
     const databases = databaseBindings(program.options.databases, {
-      access: this.#sources.databasesOf(tenure, isPreview === true),
-      isPreview: Boolean(isPreview || this.#sources.showsErrors),
+      access: this.sources.databasesOf(tenure, isPreview === true),
+      isPreview: Boolean(isPreview || this.sources.showsErrors),
       onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
     })
-    const onLimit = (): void => this.#sources.limits.refused({ name: 'functions.requestsMax', site: label })
+    const onLimit = (): void => this.sources.limits.refused({ name: 'functions.requestsMax', site: label })
     const internet = createOutbound(settings, rules, onLimit)
     const counted =
       (binding: Binding): Binding =>
       request => {
-        onSent?.(label)
+        countSent(this.sent, label)
         return binding(request)
       }
     const keys = keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined))
@@ -409,15 +333,22 @@ export class FunctionRunner implements SiteFunctions {
       ([name, to]) => [name, callTo(to)] as const,
     )
     for (const [name, bucket] of Object.entries(program.options.buckets ?? {})) {
-      const objects = await this.#sources.objectsOf(
-        spaceOf(tenure, isPreview ? 'preview-objects' : 'objects'),
-      )
+      const objects = await this.sources.objectsOf(spaceOf(tenure, isPreview ? 'preview-objects' : 'objects'))
       links.push([name, bucketBinding(new Bucket(objects, bucket))])
     }
     const onFailure = (text: string): void =>
       onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
+    const filesOf = { label, root, filesRoot, isPreview }
+    const impaired = Promise.withResolvers<void>()
     const process = await startProcess({
-      tunnels: new TcpTunnels({ settings, rules, onOpen: () => onSent?.(label), onFailure, onLimit }),
+      serveAssets: listener => this.assets.open(listener, filesOf, impaired.resolve),
+      tunnels: new TcpTunnels({
+        settings,
+        rules,
+        onOpen: () => countSent(this.sent, label),
+        onFailure,
+        onLimit,
+      }),
       program: withValues(program, site),
       sandbox,
       startCpuMs,
@@ -428,67 +359,27 @@ export class FunctionRunner implements SiteFunctions {
         kv: keysFor(),
         ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
-        assets: counted(
-          assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, {
-            label,
-            root,
-            filesRoot,
-            isPreview,
-          }),
-        ),
+        assets: counted(assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf)),
         internet: counted(
-          withOwnSite(internet, this.#pipeline, hostname => this.#ownHost(label, hostname), isPreview),
+          withOwnSite(internet, this.pipeline, hostname => this.#ownHost(label, hostname), isPreview),
         ),
       },
       onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),
     })
     meter.count('functions.started')
-    const client = createOrigin({
-      ...process.origin,
-      connectMs: 1000,
-      headMs: settings['functions.answerMs'],
-      idleMs: settings['origin.idleMs'],
-    })
+    const client = openProcessClient(process.origin, settings)
     void process.ended.then(async () => {
       internet.close()
       await client.close()
     })
-    const niceness = busyNiceness[this.#sources.isPrivateNetwork ? 'team' : 'strangers']
+    const niceness = busyNiceness[this.sources.isPrivateNetwork ? 'team' : 'strangers']
     return {
       ...process,
       client,
+      impaired: impaired.promise,
       probe: () => probeProcess(client, routeField),
       setBusy: isBusy => process.setNiceness(isBusy ? niceness : 0),
     }
   }
-}
-
-const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField])
-const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
-
-/** Throws Fault function/failed or function/limited for the response of a function that threw an error. */
-function withoutError(
-  answer: OriginAnswer,
-  label: string,
-  showsErrors: boolean,
-  lackedMemory: boolean,
-): OriginAnswer {
-  const text = answer.status === 500 ? fieldValue(answer.fields, errorField) : undefined
-  if (text === undefined) return answer
-  discard(answer.body)
-  if (showsErrors) {
-    throw new Fault('function/failed', `the function threw ${decodeURIComponent(text)}`, {
-      hint: 'The log shows the line of the code.',
-    })
-  }
-  if (lackedMemory) {
-    throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
-      meaning: 'A database or store could not start. Stored data is not affected.',
-      hint: `Try again later. The site's owner finds the error in the log: inxt logs ${label}`,
-    })
-  }
-  throw new Fault('function/failed', `a function of ${label} threw an error`, {
-    hint: `Its owner finds the error in the log: inxt logs ${label}`,
-  })
 }

@@ -2,16 +2,23 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { createServer } from 'node:http'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text as readText } from 'node:stream/consumers'
-import { after, test } from 'node:test'
+import { after, type TestContext, test } from 'node:test'
+import { createEpoch, revokeLeases } from '../../../base/io/threads/leased-answers.ts'
+import { linkPair } from '../../../base/io/threads/testing-link.ts'
+import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import type { ApplicationRule } from '../../host.ts'
+import { createAppRoutes, type RouteSources } from '../app-routes.ts'
 import type { Application } from '../application.ts'
 import { entranceSocket } from '../entrance-socket.ts'
 import type { InstanceState } from '../placement.ts'
-import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
+import type { AppOriginOptions } from './app-origin.ts'
+import { openReaderApplications, shareApplications } from './reader-applications.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-app-origin-'))
 const socket = join(folder, 'app')
@@ -37,14 +44,35 @@ const request: OriginRequest = {
 
 const ruleFor = (target: string, site = 'stranger') => ({ target, site, http2: false })
 
-test('requests go to the nearest machine that runs the application, and to the next one if it has left', async () => {
+type Sources = RouteSources & Pick<AppOriginOptions, 'settings' | 'connect' | 'onRequests'>
+const leases = createEpoch()
+
+async function inReader(t: TestContext, rule: ApplicationRule, sources: Sources) {
+  const [{ main, thread: link }, group] = [linkPair(t), new ThreadGroup()]
+  group.add(main)
+  shareApplications(group, leases, {
+    ...sources,
+    findRoute: createAppRoutes(sources),
+    onDown: sources.states.failed,
+  })
+  let report = (): void => {}
+  const open = await openReaderApplications({
+    ...sources,
+    link,
+    threadCount: 1,
+    onReport: send => (report = send),
+  })
+  return { ...open(rule), report }
+}
+
+test('requests go to the nearest machine that runs the application, and to the next one if it has left', async t => {
   const running = new Map<string, InstanceState>([
     ['gone', 'running'],
     ['self', 'running'],
   ])
   const failed: string[] = []
   const requests: string[] = []
-  const options: AppOriginOptions = {
+  const options: Sources = {
     settings: settingsFrom([]),
     checkCaller: async () => undefined,
     peers: { self: 'self', rttMs: () => -1 },
@@ -60,38 +88,47 @@ test('requests go to the nearest machine that runs the application, and to the n
     },
     connect: () => Promise.reject(new Error('the machine has left')),
     socketOf: () => socket,
-    onRequest: name => requests.push(name),
+    onRequests: name => requests.push(name),
   }
-  const origin = createAppOrigin(ruleFor('myapp'), options)
+  const origin = await inReader(t, ruleFor('myapp'), options)
   const answer = await origin.request(request)
   assert('status' in answer)
   let text = ''
   for await (const bytes of answer.body) text += Buffer.from(bytes).toString()
   assert.equal(text, 'myapp/a?b')
-  assert.deepEqual([failed, requests], [['gone'], ['myapp']])
+  origin.report()
   running.clear()
   // `busy` may be tried again at once; `down` would not.
   assert.partialDeepStrictEqual(await origin.request(request), { failure: 'busy' })
+  assert.deepEqual([failed, requests], [['gone'], ['myapp']])
   running.set('self', 'starting')
   const held = origin.request(request)
-  await new Promise(setImmediate)
+  await new Promise(resolve =>
+    t.mock.method(options.states, 'refresh', async () => void setImmediate(resolve)),
+  )
   running.set('self', 'running')
   assert.partialDeepStrictEqual(await held, { status: 200 }, 'it waits for a machine that is starting')
   await origin.close()
   let present = socket
-  const updated = createAppOrigin(ruleFor('myapp'), { ...options, socketOf: () => present })
+  const updated = await inReader(t, ruleFor('myapp'), { ...options, socketOf: () => present })
   const connected = once(server, 'connection')
   const earlier = await updated.request(request)
   assert('status' in earlier)
   const closed = once((await connected)[0], 'close', { signal: AbortSignal.timeout(20_000) })
   present = join(folder, 'next')
   await symlink(socket, present)
+  revokeLeases(leases)
   assert.partialDeepStrictEqual(await updated.request(request), { status: 200 })
   assert.equal(await readText(earlier.body), 'myapp/a?b')
   // The connection to the earlier version ends after its last response.
   await closed
   await updated.close()
-  const missing = createAppOrigin(ruleFor('other'), options)
+  running.set('gone', 'running').delete('self')
+  const remote = await inReader(t, ruleFor('myapp'), { ...options, connect: async () => connect(socket) })
+  const relayed = await remote.request(request)
+  assert.equal('body' in relayed && (await readText(relayed.body)), 'myapp/a?b')
+  await remote.close()
+  const missing = await inReader(t, ruleFor('other'), options)
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
 })
 
@@ -101,7 +138,7 @@ test('a further entrance has its own socket, and a refused caller does not reach
   t.after(() => admin.close())
   const ask = async (target: string, site: string): Promise<string> => {
     const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }] }
-    const origin = createAppOrigin(ruleFor(target, site), {
+    const origin = await inReader(t, ruleFor(target, site), {
       settings: settingsFrom([]),
       checkCaller: async ({ site }) => (site === 'own' ? undefined : 'refused'),
       peers: { self: 'self', rttMs: () => 0 },
@@ -109,7 +146,7 @@ test('a further entrance has its own socket, and a refused caller does not reach
       states: { refresh: async () => {}, answerOf: () => undefined, stateOf: () => 'running', failed() {} },
       connect: () => assert.fail('the machine is this one'),
       socketOf: () => socket,
-      onRequest() {},
+      onRequests() {},
     })
     const outcome = await origin.request(request)
     const text = 'failure' in outcome ? outcome.what : await readText(outcome.body)

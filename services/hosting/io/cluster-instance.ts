@@ -137,6 +137,7 @@ export class ClusterInstance implements Instance {
       this.#rollout = new Rollout(services)
       this.#due.clear()
       this.#health = new EntranceHealth()
+      this.#options.onStopping?.()
       try {
         await namespace.endPods()
         this.#pods = []

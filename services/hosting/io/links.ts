@@ -7,9 +7,9 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
+import type { RouteSources } from '../app-routes.ts'
 import { linkAddress } from '../pod-addresses.ts'
 import type { FullService } from '../sealed-services.ts'
-import type { AppOriginOptions } from './app-origin.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
 import type { Internet } from './internet-proxy.ts'
 
@@ -78,12 +78,7 @@ export function linksOf(
 /** Connects to the nearest machine that runs `to`, if both have the same owner or team and `to` accepts the caller. */
 export async function connectApplications(
   host: Host,
-  {
-    checkCaller,
-    find,
-    states,
-    socketOf,
-  }: Pick<AppOriginOptions, 'checkCaller' | 'find' | 'states' | 'socketOf'>,
+  { checkCaller, find, states, socketOf }: Pick<RouteSources, 'checkCaller' | 'find' | 'states' | 'socketOf'>,
   from: string,
   to: string,
 ): Promise<Duplex> {

@@ -188,11 +188,12 @@ export class PodmanEngine implements Engine {
     throw new Fault('app/failed', 'the edge is shutting down')
   }
 
-  #instanceOf(pod: string, version: PodVersion, { onLine, onBug }: Reports): PodInstance {
+  #instanceOf(pod: string, version: PodVersion, { onLine, onBug, onStopping }: Reports): PodInstance {
     const { settings, clock } = this.#host
     const options = {
       ...this.#outside,
       onLine,
+      onStopping,
       onBug,
       ask: this.#ask,
       pod,

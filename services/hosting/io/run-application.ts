@@ -64,7 +64,10 @@ export class PodInstance implements Instance {
       supervisedOf(version),
       {
         start: service => this.#opened.promise.then(() => containers.start(service)),
-        stop: service => containers.stop(service),
+        stop(service) {
+          options.onStopping?.()
+          return containers.stop(service)
+        },
         exitOf: service => containers.exitOf(service),
         passes: (service, check) => containers.passes(service, check),
         probe: async path => {

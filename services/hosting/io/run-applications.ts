@@ -20,7 +20,7 @@ import { openFiles } from './sealed-files.ts'
 import type { PrepareSession } from './sessions.ts'
 
 export interface RunnerOptions
-  extends Pick<ReconcilerOptions, 'find' | 'states' | 'orders' | 'exits' | 'onListed'> {
+  extends Pick<ReconcilerOptions, 'find' | 'states' | 'orders' | 'exits' | 'onListed' | 'onStopping'> {
   readonly folder: string
   readonly engine: Engine
   /** Called when the free room has changed. */
@@ -131,8 +131,8 @@ export class Runner {
     return this.#reconciler.free()
   }
 
-  visited(name: string, edge: string): void {
-    this.#reconciler.visited(name, edge)
+  visited(name: string, edge: string, count = 1): void {
+    this.#reconciler.visited(name, edge, count)
   }
 
   socketOf(name: string): string | undefined {
@@ -189,6 +189,7 @@ export class Runner {
   #reportsOf({ name, tenure }: Deployment): Reports {
     const { sites, date, log } = this.#host
     return {
+      onStopping: this.#options.onStopping,
       onBug: err => log.error({ err, application: name }, 'watching an application failed because of a bug'),
       onLine: (service, level, text, at = date()) =>
         sites.logs.add(tenure, { at, level, text: `${service}: ${text}` }),

@@ -1,0 +1,177 @@
+// Passes a visitor's request to the process of a site's functions, in whichever thread has received it.
+
+import { within } from '../../../base/concurrency/within.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import type { FunctionVersion } from '../../../edge/dependencies.ts'
+import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-client.ts'
+import type {
+  Origin,
+  OriginAnswer,
+  OriginFailure,
+  OriginRequest,
+} from '../../../edge/proxy/origin-messages.ts'
+import { discard } from '../../../edge/semantics/body.ts'
+import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
+import type { Host } from '../../host.ts'
+import type { Lease } from '../process-supervisor.ts'
+import { requestProperties } from '../request-properties.ts'
+import type { RouteTable } from '../route-table.ts'
+import { errorField, routeField } from '../runtime-fields.ts'
+import { callField, depthField, type SiteCalls, withCallFields } from '../site-calls.ts'
+import type { OtherEdges } from './forward-to-edge.ts'
+import type { FunctionProcess } from './function-process.ts'
+
+export interface FunctionUsage {
+  readonly site: string
+  /** base/usage.ts explains the units. */
+  readonly unit: 'requests' | 'cpu-ms' | 'byte-hours' | 'errors'
+  readonly amount: number
+}
+
+type ClientLease = Lease<{ readonly client: Origin }>
+
+export interface RequestSources extends Pick<Host, 'settings' | 'meter'> {
+  readonly find: (
+    site: FunctionVersion,
+    request: { readonly signal: AbortSignal },
+  ) => RouteTable | undefined | Promise<RouteTable | undefined>
+  readonly acquire: (site: FunctionVersion, client: string) => ClientLease | Promise<ClientLease>
+  /** Reads `ProcessMemory.storeDelays`. */
+  readonly storeDelays: () => number
+  readonly use: (usage: FunctionUsage & { readonly unit: 'requests' | 'errors' }) => void
+  readonly countryOf?: ((client: string) => string | undefined) | undefined
+  readonly elsewhere?: OtherEdges['request']
+  readonly showsErrors?: boolean
+  /** Running calls of service bindings, which only the main thread receives. */
+  readonly calls?: SiteCalls
+}
+
+/** A process ends within this time after its connection has broken. */
+const endedMs = 1000
+/** Programs written for Cloudflare read the visitor's address from this field. */
+const clientField = 'cf-connecting-ip'
+const countryField = 'cf-ipcountry'
+/** A devnet names the host at which the browser has opened a site in this field (cli/devnet/localhost.ts). */
+export const localHostField = 'inxt-local-host'
+const anywhere = { isOnlyHere: false }
+
+/** Only this machine can reach an edge that is registered at a loopback address. */
+export const isDevnet = (settings: Settings): boolean => settings['edge.address'].startsWith('127.')
+
+export function functionTimeouts(settings: Settings) {
+  return { connectMs: 1000, headMs: settings['functions.answerMs'], idleMs: settings['origin.idleMs'] }
+}
+
+export function openProcessClient(origin: FunctionProcess['origin'], settings: Settings): OriginClient {
+  return createOrigin({ ...origin, ...functionTimeouts(settings) })
+}
+
+export class FunctionRequests {
+  readonly #sources: RequestSources
+
+  constructor(sources: RequestSources) {
+    this.#sources = sources
+  }
+
+  /** Another edge would answer with the version that the host names. `isOnlyHere` prevents that. */
+  async answer(
+    site: FunctionVersion,
+    route: string,
+    request: OriginRequest,
+    { isOnlyHere } = anywhere,
+  ): Promise<OriginAnswer> {
+    const { meter, find, calls, storeDelays, use, elsewhere, showsErrors = false } = this.#sources
+    const { label } = site
+    const table = find(site, request)
+    const problem = (table instanceof Promise ? await table : table)?.problem
+    if (problem !== undefined) throw new Fault('function/failed', problem)
+    meter.count('functions.requests')
+    use({ site: label, unit: 'requests', amount: 1 })
+    const call = calls?.find(label, request.fields)
+    const own = this.#fieldsOf(request, route)
+    const fields = call === undefined ? own : withCallFields(own, call)
+    const delaysBefore = storeDelays()
+    try {
+      const answer = await this.send(site, withChanges(request, { fields }))
+      return withoutError(answer, label, showsErrors, storeDelays() !== delaysBefore)
+    } catch (error) {
+      // Another edge would take the call of a preview for a visit of the live version.
+      const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
+      const other = mayMove && (await elsewhere?.(label, request))
+      if (other) return other
+      if (isFault(error)) {
+        meter.count('functions.failed')
+        use({ site: label, unit: 'errors', amount: 1 })
+      }
+      throw error
+    }
+  }
+
+  #fieldsOf({ fields: sent, client }: OriginRequest, route: string): Field[] {
+    const address = this.#sources.settings['edge.address']
+    const localHost = isDevnet(this.#sources.settings) ? fieldValue(sent, localHostField) : undefined
+    // Visitors must not set the edge's own fields.
+    const own = localHost === undefined ? ownFields : ownAndHostFields
+    const fields = sent.filter(([name]) => !own.has(name.toLowerCase()))
+    if (localHost !== undefined) fields.push(['Host', localHost], ['X-Forwarded-Host', localHost])
+    const country = this.#sources.countryOf?.(client)
+    if (country !== undefined) fields.push([countryField, country])
+    fields.push([clientField, client], [routeField, requestProperties(route, country, address)])
+    return fields
+  }
+
+  /** Sends a request as it is, and does not count it. Faults: function/*. */
+  async send(site: FunctionVersion, request: OriginRequest): Promise<OriginAnswer> {
+    const { settings, acquire } = this.#sources
+    const acquired = acquire(site, request.client)
+    const lease = acquired instanceof Promise ? await acquired : acquired
+    let outcome: OriginAnswer | OriginFailure
+    try {
+      outcome = await lease.running.client.request(request)
+    } catch (error) {
+      lease.release()
+      throw error
+    }
+    if (!('failure' in outcome)) {
+      lease.answered()
+      if (outcome.whole === undefined) void outcome.ended.then(lease.release)
+      else lease.release()
+      return outcome
+    }
+    lease.release()
+    if (outcome.failure === 'silent')
+      throw new Fault('function/limited', `no response within ${settings['functions.answerMs']} ms`)
+    throw (await within(realClock, endedMs, lease.failure())) ?? new Fault('function/failed', outcome.what)
+  }
+}
+
+const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField])
+const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
+
+/** Throws Fault function/failed or function/limited for the response of a function that threw an error. */
+function withoutError(
+  answer: OriginAnswer,
+  label: string,
+  showsErrors: boolean,
+  lackedMemory: boolean,
+): OriginAnswer {
+  const text = answer.status === 500 ? fieldValue(answer.fields, errorField) : undefined
+  if (text === undefined) return answer
+  discard(answer.body)
+  if (showsErrors) {
+    throw new Fault('function/failed', `the function threw ${decodeURIComponent(text)}`, {
+      hint: 'The log shows the line of the code.',
+    })
+  }
+  if (lackedMemory) {
+    throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
+      meaning: 'A database or store could not start. Stored data is not affected.',
+      hint: `Try again later. The site's owner finds the error in the log: inxt logs ${label}`,
+    })
+  }
+  throw new Fault('function/failed', `a function of ${label} threw an error`, {
+    hint: `Its owner finds the error in the log: inxt logs ${label}`,
+  })
+}

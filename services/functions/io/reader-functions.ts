@@ -1,0 +1,144 @@
+// Functions in a reader thread. It has its own connections to their processes, which the main thread supervises.
+
+import { LRUCache } from 'lru-cache'
+import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { LeasedAnswers } from '../../../base/io/threads/leased-answers.ts'
+import type { Link } from '../../../base/io/threads/link.ts'
+import { openStream } from '../../../base/io/threads/remote-streams.ts'
+import { openCounts } from '../../../base/io/threads/shared-counts.ts'
+import type { SiteFunctions } from '../../../edge/dependencies.ts'
+import type { Handler } from '../../../edge/semantics/message.ts'
+import type { ReaderHost } from '../../host.ts'
+import type { Binding } from '../binding-messages.ts'
+import { isComparable, sampledShare } from '../compare-responses.ts'
+import { withGuardedFiles } from '../guarded-files.ts'
+import { RouteTable } from '../route-table.ts'
+import { countSent, type SentRequests, sentBy } from '../sent-requests.ts'
+import { assetsOf } from '../site-assets.ts'
+import type { BindingsServer } from './bindings-server.ts'
+import { BorrowedProcesses } from './borrowed-processes.ts'
+import { createOtherEdges, type OtherEdges } from './forward-to-edge.ts'
+import { FunctionRequests, functionTimeouts, type RequestSources } from './function-requests.ts'
+import { toMain, toReader } from './function-topics.ts'
+
+const versionsMax = 20_000
+const routingBytesMax = 4 * 1024 * 1024
+const sitesMax = 1000
+
+export async function openReaderFunctions(
+  host: ReaderHost,
+  { countryOf }: Pick<RequestSources, 'countryOf'> = {},
+): Promise<Required<SiteFunctions>> {
+  const { link, settings, meter, stack } = host
+  const { epoch, sent, storeDelays, showsErrors } = await link.call(toMain.state, undefined)
+  const find = cacheTables(link)
+  const secrets = new LeasedAnswers({
+    epoch,
+    entriesMax: sitesMax,
+    now: realClock.now,
+    ask: label => link.call(toMain.secrets, label),
+  })
+  const processes = new BorrowedProcesses(link, epoch, await openCounts(link, 'functions'), settings)
+  stack.defer(() => processes.close())
+  const requests = new FunctionRequests({
+    settings,
+    meter,
+    countryOf,
+    showsErrors,
+    find,
+    acquire: (site, client) => processes.acquire(site, client),
+    storeDelays: () => Atomics.load(storeDelays, 0),
+    use: sumUsage(host),
+    elsewhere: otherEdgesOf(host).request,
+  })
+  return {
+    find,
+    secretsOf: label => secrets.get(label),
+    connect: pipeline => serveAssets(host, pipeline, sent),
+    withGuardedFiles: content =>
+      withGuardedFiles(content, (root, signal) => link.call(toMain.guardedFiles, root, { signal })),
+    request(site, route, request) {
+      if (Math.random() >= sampledShare || !isComparable(request))
+        return requests.answer(site, route, request)
+      const sample = {
+        label: site.label,
+        root: site.root,
+        path: request.path,
+        sent: sentBy(sent, site.label),
+      }
+      return requests.answer(site, route, request).then(answer => {
+        if (answer.status === 200) link.send(toMain.sample, sample)
+        return answer
+      })
+    },
+  }
+}
+
+function cacheTables(link: Link): RequestSources['find'] {
+  const tables = new LRUCache<string, RouteTable | 'none'>({ max: versionsMax, maxSize: routingBytesMax })
+  const loads = createSingleFlight<RouteTable | undefined>()
+  const load = async (label: string, root: string, signal: AbortSignal) => {
+    const routing = await link.call(toMain.routing, { label, root }, { signal })
+    const table = routing && new RouteTable(routing)
+    tables.set(root, table ?? 'none', { size: 100 + JSON.stringify(routing ?? '').length })
+    return table
+  }
+  return ({ label, root }, request) => {
+    const known = tables.get(root)
+    if (known === undefined) return loads.join(root, all => load(label, root, all), request.signal)
+    return known === 'none' ? undefined : known
+  }
+}
+
+function sumUsage({ link, onReport }: ReaderHost): RequestSources['use'] {
+  const sums = { requests: new Map<string, number>(), errors: new Map<string, number>() }
+  onReport(() => {
+    for (const unit of ['requests', 'errors'] as const) {
+      for (const [site, amount] of sums[unit]) link.send(toMain.usage, { site, unit, amount })
+      sums[unit].clear()
+    }
+  })
+  return ({ site, unit, amount }) => void sums[unit].set(site, (sums[unit].get(site) ?? 0) + amount)
+}
+
+function otherEdgesOf({ link, settings, stack }: ReaderHost): OtherEdges {
+  const others = createOtherEdges({
+    ...functionTimeouts(settings),
+    now: realClock.now,
+    edgesOf: async label =>
+      (await link.call(toMain.otherEdges, label)).map(({ peer, ...edge }) => ({
+        ...edge,
+        pool: peer,
+        connect: () => openStream(link, toMain.connect, peer),
+      })),
+  })
+  stack.defer(others.close)
+  return others
+}
+
+function serveAssets({ link, settings, log, stack }: ReaderHost, handler: Handler, sent: SentRequests): void {
+  const servers = new Map<number, BindingsServer>()
+  link.handle(toReader.openAssets, async ({ id, listener, filesOf }) => {
+    // Edges without functions never need node:http in this thread.
+    const { serveBindings } = await import('./bindings-server.ts')
+    const site = filesOf.label
+    const files = assetsOf({ handler, now: Date.now }, `${site}.${settings['edge.suffix']}`, filesOf)
+    const assets: Binding = request => {
+      countSent(sent, site)
+      return files(request)
+    }
+    const onBug = (err: unknown): void =>
+      log.error({ err, site }, 'a binding of a function failed because of a bug')
+    const server = await serveBindings(listener, { assets }, onBug)
+    servers.set(id, server)
+    return server.port
+  })
+  link.handle(toReader.closeAssets, id => {
+    servers.get(id)?.close()
+    servers.delete(id)
+  })
+  stack.defer(() => {
+    for (const server of servers.values()) server.close()
+  })
+}

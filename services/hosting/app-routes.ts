@@ -1,0 +1,82 @@
+// Decides where the requests of a site's rule may go: the machines of the application, each with its state.
+
+import { withoutFault } from '../../base/fault.ts'
+import type { ApplicationRule, Peers } from '../host.ts'
+import { type Application, volumesOf } from './application.ts'
+import type { FindApplication } from './applications.ts'
+import type { CallerCheck } from './callers.ts'
+import { entranceSocket, splitTarget } from './entrance-socket.ts'
+import type { InstanceStates } from './instance-states.ts'
+import type { InstanceState } from './placement.ts'
+
+export interface AppMachine {
+  readonly peer: string
+  /** Socket of the entrance; undefined for other machines. */
+  readonly socket: string | undefined
+  readonly state: InstanceState | undefined
+  readonly rttMs: number | undefined
+  /** Share of requests among equally near machines; lower for busy ones. */
+  readonly weight: number
+}
+
+export interface AppRoute {
+  readonly machines: readonly AppMachine[]
+  readonly refusal?: string
+}
+
+export type FindRoute = (
+  rule: Pick<ApplicationRule, 'site' | 'target'>,
+  asker: { readonly signal: AbortSignal },
+) => AppRoute | Promise<AppRoute>
+
+export interface RouteSources {
+  readonly peers: Pick<Peers, 'self' | 'rttMs'>
+  readonly checkCaller: CallerCheck
+  readonly find: FindApplication
+  readonly states: InstanceStates
+  /** Returns the socket of an application on this machine. */
+  readonly socketOf: (name: string) => string | undefined
+}
+
+/** The result waits for other machines only if none is known to run the application. */
+export function createAppRoutes(sources: RouteSources): FindRoute {
+  const { find, checkCaller, states } = sources
+  return async (rule, asker) => {
+    const { name } = splitTarget(rule.target)
+    const { application } = (await find(name, asker).catch(withoutFault)) ?? {}
+    if (application === undefined) return { machines: [], refusal: `there is no application ${name}` }
+    const refusal = await checkCaller(rule, application, asker)
+    if (refusal !== undefined) return { machines: [], refusal }
+    const refreshed = states.refresh(name, application.machines)
+    const machines = machinesOf(sources, rule.target, application)
+    if (machines.some(({ state }) => state === 'running')) return { machines }
+    await refreshed
+    return { machines: machinesOf(sources, rule.target, application) }
+  }
+}
+
+function machinesOf(
+  { peers, states, socketOf }: RouteSources,
+  target: string,
+  application: Application,
+): AppMachine[] {
+  const { name, entrance } = splitTarget(target)
+  const { service } = application.furtherEntrances?.find(one => one.name === entrance) ?? {}
+  /** The state of a machine is that of the first entrance. Each further one has the state of its own service. */
+  const stateAt = (peer: string): InstanceState | undefined => {
+    const answer = states.answerOf(name, peer)
+    const own = answer?.services?.find(one => one.name === service)
+    const lacksLease = (): boolean => answer?.volumes === 'none' && volumesOf(application).length > 0
+    if (own === undefined || lacksLease()) return states.stateOf(name, peer)
+    if (own.state === 'stopped') return 'stopped'
+    if (own.state === 'running') return own.health === 'starting' ? 'starting' : 'running'
+    return own.state === 'exited' ? 'failing' : 'starting'
+  }
+  return application.machines.map(peer => ({
+    peer,
+    socket: peer === peers.self ? entranceSocket(socketOf(name) ?? '/nonexistent', entrance) : undefined,
+    state: stateAt(peer),
+    rttMs: peer === peers.self ? 0 : peers.rttMs(peer),
+    weight: Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0)),
+  }))
+}

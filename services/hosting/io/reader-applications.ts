@@ -1,0 +1,79 @@
+// Applications for reader threads. A thread leases the route of a rule, and connects to local containers itself.
+//
+// The main thread owns the channel between edges, so it relays the connections to other machines.
+
+import { realClock } from '../../../base/io/clock.ts'
+import {
+  type Epoch,
+  type Leased,
+  LeasedAnswers,
+  revokeLeases,
+} from '../../../base/io/threads/leased-answers.ts'
+import { topic } from '../../../base/io/threads/link.ts'
+import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
+import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
+import type { OpenApplication, ReaderHost } from '../../host.ts'
+import type { AppRoute } from '../app-routes.ts'
+import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
+
+const epochTopic = topic<undefined, Epoch>('applications.epoch')
+const routeTopic = topic<{ site: string; target: string }, Leased<AppRoute>>('applications.route')
+const downTopic = topic<[name: string, machine: string]>('applications.down')
+const requestsTopic = topic<[name: string, machine: string, count: number]>('applications.requests')
+const connectTopic = streamTopic<[peer: string, target: string]>('applications.connect')
+
+/** Delay of changes that revoke no lease, such as health and load. Those are measured once a second. */
+const leaseMs = 250
+const renewMs = 150
+const routesMax = 1000
+
+/** The caller revokes the leases of `epoch` before a container stops, and when rights or edges change. */
+export function shareApplications(group: ThreadGroup, epoch: Epoch, options: AppOriginOptions): void {
+  group.handle(epochTopic, () => epoch)
+  group.handle(routeTopic, async (rule, call) => {
+    const value = await options.findRoute(rule, call)
+    // An application must be reachable as soon as its start is confirmed.
+    return { value, validMs: value.machines.some(({ state }) => state === 'running') ? leaseMs : 0 }
+  })
+  group.handle(downTopic, failure => options.onDown(...failure))
+  group.handle(requestsTopic, sum => options.onRequests(...sum))
+  group.each(link => serveStreams(link, connectTopic, to => options.connect(...to)))
+}
+
+export async function openReaderApplications(
+  host: Pick<ReaderHost, 'link' | 'settings' | 'threadCount' | 'onReport'>,
+): Promise<OpenApplication> {
+  const { link, settings, threadCount } = host
+  const epoch = await link.call(epochTopic, undefined)
+  const routes = new LeasedAnswers({
+    epoch,
+    renewMs,
+    entriesMax: routesMax,
+    now: realClock.now,
+    ask(key, signal) {
+      const [site, target] = key.split(' ') as [string, string]
+      return link.call(routeTopic, { site, target }, { signal })
+    },
+  })
+  const sums = new Map<string, Map<string, number>>()
+  host.onReport(() => {
+    for (const [name, byMachine] of sums)
+      for (const sum of byMachine) link.send(requestsTopic, [name, ...sum])
+    sums.clear()
+  })
+  const options: AppOriginOptions = {
+    settings,
+    threadCount,
+    findRoute: ({ site, target }, asker) => routes.get(`${site} ${target}`, asker),
+    connect: (...to) => openStream(link, connectTopic, to),
+    onRequests(name, machine, count) {
+      const byMachine = sums.get(name) ?? new Map<string, number>()
+      sums.set(name, byMachine.set(machine, (byMachine.get(machine) ?? 0) + count))
+    },
+    onDown(...failure) {
+      link.send(downTopic, failure)
+      revokeLeases(epoch)
+    },
+  }
+  return rule => createAppOrigin(rule, options)
+}
