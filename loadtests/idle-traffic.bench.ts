@@ -1,5 +1,5 @@
 // `npm run bench -- idle-traffic [--sites 1,1000] [--edges 7] [--settle 10] [--minutes 60]`: the traffic of idle edges,
-// on an open network with default settings. It needs root.
+// on an open network with default settings, unless `--set name=value` changes one. It needs root.
 //
 // The kernel counts every IP packet at each edge's link, with its headers, also those to the Ethereum endpoint (without
 // TLS). All provider records are renewed within an hour. Name records are renewed once a day; the row "start" is an
@@ -120,7 +120,7 @@ async function measure(sites: number, edges: number, spanMs: number): Promise<vo
   const network = await prepareOpenNetwork(edges, stack)
   const { operators } = network
   await addSites(network, sites)
-  await network.start()
+  await network.start(values.set)
   await awaitRecords(network, sites)
   // Edges go on checking and replacing name records for some minutes after their start.
   await delay(60_000 * Number(values.settle))
@@ -142,6 +142,7 @@ const { values } = parseArgs({
     sites: { type: 'string', default: '1,1000' },
     edges: { type: 'string', default: '7' },
     settle: { type: 'string', default: '10' },
+    set: { type: 'string', multiple: true },
     minutes: { type: 'string', default: '60' },
   },
 })

@@ -79,7 +79,8 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
     keepAlive: true,
     maxSockets: connectionsMax,
     ...(localAddress !== undefined && { localAddress }),
-    ...(idleConnectionMs && { timeout: idleConnectionMs }),
+    // Node.js would send a TCP keep-alive packet every second, although the connection ends soon anyway.
+    ...(idleConnectionMs && { timeout: idleConnectionMs, keepAliveMsecs: Math.max(1000, idleConnectionMs) }),
     ...(guard !== undefined && { lookup: lookupBy(guard) }),
     ...(address !== undefined && { lookup: lookupOf(address) }),
   }

@@ -47,6 +47,14 @@ describe('connection warm-up', () => {
     assert.equal(seen.connections, 1)
   })
 
+  test('stops when its budget is spent', async t => {
+    const own = createGateway({ connectMs: 1000, idleMs: 2000, connectionsMax: 8 })
+    t.after(own.close)
+    const peers = await Promise.all(Array.from({ length: 9 }, () => neighbour(40)))
+    for (const { provider } of peers) await own.warmUp(provider)
+    assert.equal(peers.filter(({ requested }) => requested.includes(warmupCid)).length, 6)
+  })
+
   test('does not send it to a near peer or one at an unknown distance', async () => {
     for (const rttMs of [1, undefined]) {
       const { provider, requested: sentRequests } = await neighbour(rttMs)

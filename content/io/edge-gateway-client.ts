@@ -10,8 +10,10 @@ import { isIP } from 'node:net'
 import { type Duplex, Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
 import { withChannelFallback } from '../../base/io/channel-fallback.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
 import { inSlice } from '../../base/io/yield.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { formatCid } from '../dag/cid.ts'
 import { warmupBytes, warmupCid } from '../fetch/connection-warmup.ts'
 import type { Gateway } from '../fetch/gateway-interface.ts'
@@ -34,6 +36,8 @@ const emptyPath = '/ipfs/bafkqaaa?format=raw'
 const warmupPath = `/ipfs/${warmupCid}?format=raw`
 /** Below this round trip, a larger window does not save enough time. */
 const rttMsMin = 5
+/** Connections are lost, and neighbours change, also while an edge is idle. One block an hour is 0.8 GB a month. */
+const warmupBudget = { perS: 1 / 3600, burst: 6, clientsMax: 1 }
 const plain = { accept: 'application/vnd.ipld.raw' }
 const onlyCached = { 'cache-control': 'only-if-cached' }
 
@@ -47,6 +51,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
   const { connectMs, idleMs, connectionsMax, connect } = options
   const client = createHttpClient({ connectionsMax, idleConnectionMs })
   const request = withChannelFallback(client)
+  const budget = new RateLimiter(warmupBudget)
   const wayTo = (provider: Provider) => () => connect && { connect: () => connect(provider) }
   return {
     async get(provider, { cid, root, bytesMax, signal, onStatement }) {
@@ -102,8 +107,9 @@ export function createGateway(options: GatewayOptions): WarmGateway {
     async warmUp(provider) {
       const question = { headers: { ...plain, ...onlyCached }, bytesMax: warmupBytes, connectMs, idleMs }
       try {
-        const { receivedBytes } = await client.request(originOf(provider) + emptyPath, question)
+        const { receivedBytes, headers } = await client.request(originOf(provider) + emptyPath, question)
         if (receivedBytes >= warmupBytes || (provider.rttMs ?? 0) < rttMsMin) return
+        if (headers.connection === 'close' || !budget.take('', realClock.now())) return
         // The agent uses the connection of the last request first.
         await client.request(originOf(provider) + warmupPath, { ...question, onChunk: () => {} })
       } catch {
