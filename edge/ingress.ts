@@ -2,7 +2,7 @@
 //
 //   countRequests ─ logRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
 //   ┌───────────────────────────────────────────────────────────────────────────────────────────────┘
-//   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
+//   ├─ pageProbes ─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router
 //   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ earlierFiles ─ rulesAndSecurityHeaders ─ accessRules ─┐
@@ -36,6 +36,7 @@ import { handleFaults } from './pipeline/handle-faults.ts'
 import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
+import { pageProbes } from './pipeline/page-probes.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { previewLinks } from './pipeline/preview-links.ts'
 import { protectedFiles } from './pipeline/protected-files.ts'
@@ -130,6 +131,7 @@ export function createIngress(options: IngressOptions): Handler {
       handleFaults(),
       validateRequest(),
       acmeChallenge(options.challenges ?? (async () => undefined)),
+      pageProbes(),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes),

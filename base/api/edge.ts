@@ -78,6 +78,7 @@ export const problemKinds = [
   'probes',
   'pages',
   'slow',
+  'ipv6',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

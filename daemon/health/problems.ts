@@ -108,12 +108,12 @@ const texts: Record<ProblemKind, Kind> = {
   },
   probes: {
     effect: 'DNS names this edge only for sites that have no other',
-    hint: 'Check the proxy or load balancer in front of the edge, and its load. The edge returns by itself.',
+    hint: 'Check any proxy in front of the edge, the certificates, and the load. The edge returns by itself.',
     end: 'other edges get answers from this edge again',
   },
   pages: {
     effect: 'DNS does not name this edge for such a site',
-    hint: 'Check chain.rpc, the disk, access to origins, and any proxy in front. The edge returns by itself.',
+    hint: 'Check chain.rpc, the disk, access to origins, and any proxy or cache in front. The edge returns by itself.',
     end: 'all sites work here as at other edges again',
     isWarning: true,
   },
@@ -121,6 +121,12 @@ const texts: Record<ProblemKind, Kind> = {
     effect: 'DNS names this edge less often',
     hint: 'Check the bandwidth and the load of this machine. Its share returns by itself.',
     end: 'other edges get fast answers again',
+    isWarning: true,
+  },
+  ipv6: {
+    effect: 'DNS names this address only for sites that have no other IPv6 address',
+    hint: 'Check the route, the firewall and any proxy for IPv6, or turn it off: inxt edge init --ipv6 none',
+    end: 'other edges get answers over IPv6 again',
     isWarning: true,
   },
   damage: {

@@ -5,15 +5,18 @@ import { type Draw, drawOrder } from '../../overlay/daily-draw.ts'
 import { type Faults, failsReaders } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { AuditRounds } from '../../overlay/reputation/audit-rounds.ts'
-import { type CombinedReport, combineReports, type Report } from '../../overlay/reputation/combine-reports.ts'
+import {
+  type CombinedReport,
+  combineReports,
+  neutralScore,
+  type Report,
+} from '../../overlay/reputation/combine-reports.ts'
 import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 import type { Standings } from '../selection/named-edges.ts'
 
 /** This share of the edges is vetted by the daily draw, in addition to this edge. */
 const vettedShare = 0.01
 const vettedMin = 3
-/** The score of an edge that nobody knows. */
-export const neutralScore = 0.6
 const unknown: CombinedReport = { score: neutralScore, wrongReports: 0, unansweredReports: 0 }
 
 const slowFactor = 0.15
@@ -33,12 +36,13 @@ export function standingsOf(
   edges: readonly PeerId[],
   verdicts: ReadonlyMap<PeerId, Faults>,
   scoreOf: (edge: PeerId) => number,
+  withoutIpv6: ReadonlySet<PeerId> = new Set(),
 ): Standings {
   const failingFor = new Map<string, Set<PeerId>>()
   for (const [peer, { sites }] of verdicts)
     for (const label of sites) failingFor.set(label, (failingFor.get(label) ?? new Set<PeerId>()).add(peer))
   const shares = edges.map(edge => [edge, shareOf(scoreOf(edge))] as const)
-  return { failingFor, shares: new Map(shares.filter(([, share]) => share < 1)) }
+  return { failingFor, withoutIpv6, shares: new Map(shares.filter(([, share]) => share < 1)) }
 }
 
 export interface Assessment {

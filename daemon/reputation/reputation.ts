@@ -44,7 +44,7 @@ export interface Reputation {
   /** A stream of this edge did not match the request, which proves nothing: the edge is audited. */
   suspect(edge: PeerId): void
   /** Replaces the verdicts of the probes (overlay/health/verdicts.ts). */
-  setVerdicts(verdicts: ReadonlyMap<PeerId, Faults>): void
+  setVerdicts(verdicts: ReadonlyMap<PeerId, Faults>, withoutIpv6: ReadonlySet<PeerId>): void
   faultsOf(edge: PeerId): Faults
   /** Returns what verdicts and scores mean for DNS answers, as the same object until that changes. */
   standings(): Standings
@@ -163,6 +163,7 @@ export function openReputation(
 
 function followVerdicts(network: Network, assessment: Assessment) {
   let verdicts: ReadonlyMap<PeerId, Faults> = new Map()
+  let withoutIpv6: ReadonlySet<PeerId> = new Set()
   const faultsOf = (edge: PeerId): Faults => verdicts.get(edge) ?? noFaults
   const scoreOf = (edge: PeerId): number => scoreWith(assessment.reportOf(edge).score, faultsOf(edge))
   let standings = standingsOf([], verdicts, scoreOf)
@@ -171,11 +172,13 @@ function followVerdicts(network: Network, assessment: Assessment) {
       network.liveEdges().map(({ peer }) => peer),
       verdicts,
       scoreOf,
+      withoutIpv6,
     )
     if (!isDeepStrictEqual(next, standings)) standings = next
   }
-  const setVerdicts: Reputation['setVerdicts'] = next => {
-    if (isDeepStrictEqual(next, verdicts)) return
+  const setVerdicts: Reputation['setVerdicts'] = (next, nextWithoutIpv6) => {
+    if (isDeepStrictEqual([next, nextWithoutIpv6], [verdicts, withoutIpv6])) return
+    withoutIpv6 = nextWithoutIpv6
     verdicts = next
     network.exclude('probes', new Set([...next.keys()].filter(edge => failsReaders(faultsOf(edge)))))
     refresh()

@@ -15,6 +15,8 @@ type Edges = readonly LiveEdge[]
 export interface Standings {
   /** Edges that fail for a site, by its label. */
   readonly failingFor: ReadonlyMap<string, ReadonlySet<PeerId>>
+  /** Edges whose IPv6 address fails its probes. */
+  readonly withoutIpv6: ReadonlySet<PeerId>
   /** Part of its usual answers that an edge gets, in tenths. Only edges with less than 1 are listed. */
   readonly shares: ReadonlyMap<PeerId, number>
 }
@@ -41,6 +43,7 @@ export class NamedEdges {
   readonly #options: NamedEdgesOptions
   readonly #sites: () => () => () => LRUCache<string, Known>
   readonly #thinned: () => WeakMap<Edges, readonly Edges[]>
+  readonly #overIpv6: () => WeakMap<Edges, Edges>
   #answers = 0
 
   constructor(options: NamedEdgesOptions) {
@@ -49,6 +52,7 @@ export class NamedEdges {
     const empty = () => new LRUCache<string, Known>({ max: sitesMax })
     this.#sites = memoize(admission, () => memoize(standings, () => memoize(liveEdges, empty)))
     this.#thinned = memoize(standings, () => new WeakMap())
+    this.#overIpv6 = memoize(standings, () => new WeakMap())
   }
 
   /** Returns `liveEdges()` itself if all of them qualify. `only` has the IPv4 addresses that a zone admits. */
@@ -70,7 +74,7 @@ export class NamedEdges {
 
   /** Resolvers shuffle addresses, so an edge gets a smaller share only by being absent from some answers. */
   forAnswer(label: string, only: ReadonlySet<string> | undefined, hasIpv6: boolean): Edges {
-    const edges = this.of(label, only)
+    const edges = hasIpv6 ? this.#workingOverIpv6(this.of(label, only)) : this.of(label, only)
     const { shares } = this.#options.standings()
     if (shares.size === 0) return edges
     let lists = this.#thinned().get(edges)
@@ -78,6 +82,18 @@ export class NamedEdges {
     // An irrational step keeps the levels even for clients that see every second answer.
     const list = lists[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
     return hasIpv6 && list.every(({ ipv6 }) => ipv6 === '') ? edges : list
+  }
+
+  /** The last address stays: of two edges, the one with a broken route also accuses the other. */
+  #workingOverIpv6(edges: Edges): Edges {
+    const { withoutIpv6 } = this.#options.standings()
+    if (withoutIpv6.size === 0) return edges
+    let working = this.#overIpv6().get(edges)
+    if (working === undefined) {
+      working = edges.filter(({ peer, ipv6 }) => ipv6 !== '' && !withoutIpv6.has(peer))
+      this.#overIpv6().set(edges, working)
+    }
+    return working.length > 0 ? working : edges
   }
 
   /** Takes the first of these groups in which the owner admits an edge, so that a site never loses its last one. */

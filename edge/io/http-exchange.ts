@@ -7,6 +7,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { errorPage } from '../error-page.ts'
+import { isProbeResponse } from '../pipeline/page-probes.ts'
 import { noBody } from '../semantics/body.ts'
 import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
@@ -78,7 +79,7 @@ export class Exchange {
   end(): void {
     this.#chunks?.stop()
     if (this.#isCounted) this.#context.responses.release(this.#host)
-    if (this.#final === undefined) return
+    if (this.#final === undefined || isProbeResponse(this.#final)) return
     const queryAt = this.#target.indexOf('?')
     const path = queryAt < 0 ? this.#target : this.#target.slice(0, queryAt)
     this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client, path)

@@ -5,6 +5,7 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { IngressStep } from '../request-context.ts'
 import { type IngressRequest, type IngressResponse, withChanges } from '../semantics/message.ts'
 import { withoutLinkToken } from '../sites/version-hosts.ts'
+import { probeNumberOf } from './page-probes.ts'
 
 export interface RequestLog {
   /** Whether anybody follows any site. */
@@ -18,6 +19,7 @@ export function logRequests(log: RequestLog | undefined): IngressStep {
     const { request } = context
     if (!log?.isFollowed || request.isForFiles || request.target.startsWith(`${probePath}?`))
       return next(context)
+    if (probeNumberOf(request) !== undefined) return next(context)
     const end = log.begin(withChanges(request, { target: withoutLinkToken(request.target) }))
     if (end === undefined) return next(context)
     return andThen(next(context), response => {

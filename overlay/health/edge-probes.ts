@@ -12,8 +12,8 @@ export type Outcome = 'passed' | 'failed' | 'unclear'
 
 /** Requests to one edge. None rejects because of that edge. */
 export interface Prober {
-  /** Checks all ports, and requests some site on the way. */
-  ports(): Promise<PortFaults & { readonly failedSite?: string | undefined }>
+  /** Checks all ports, and requests some site on the way. `isHinted` forbids leaving out the costly checks. */
+  ports(isHinted: boolean): Promise<PortFaults & { readonly failedSite?: string | undefined }>
   site(label: string): Promise<Outcome>
   speed(): Promise<Outcome>
 }
@@ -69,12 +69,12 @@ class Check {
     this.dueAt = Math.max(now, Math.min(this.dueAt, this.#heedsAt))
   }
 
-  async run(probe: () => Promise<Outcome>, now: () => number): Promise<void> {
+  async run(probe: (isHinted: boolean) => Promise<Outcome>, now: () => number): Promise<void> {
     const startedAt = now()
     let outcome: Outcome = 'unclear'
     this.#isRunning = true
     try {
-      outcome = await probe()
+      outcome = await probe(this.#hint !== undefined)
     } finally {
       this.#isRunning = false
       this.#add(outcome, startedAt, now())
@@ -147,7 +147,7 @@ export class EdgeProbes {
     const now = this.#now()
     const isDue = (check: Check): boolean => check.isDue(now) && (isObserver || check.isOpen)
     const running: Promise<void>[] = []
-    if (isDue(this.#ports)) running.push(this.#ports.run(() => this.#probePorts(), this.#now))
+    if (isDue(this.#ports)) running.push(this.#ports.run(isHinted => this.#probePorts(isHinted), this.#now))
     if (!this.#ports.isFaulty) {
       if (isDue(this.#speed)) running.push(this.#speed.run(() => this.#prober.speed(), this.#now))
       const due = [...this.#sites].filter(([, check]) => check.isDue(now))
@@ -157,8 +157,8 @@ export class EdgeProbes {
     await Promise.all(running)
   }
 
-  async #probePorts(): Promise<Outcome> {
-    const { failedSite, ...faults } = await this.#prober.ports()
+  async #probePorts(isHinted: boolean): Promise<Outcome> {
+    const { failedSite, ...faults } = await this.#prober.ports(isHinted)
     if (failedSite !== undefined) this.checkSite(failedSite)
     if (!failsReaders(faults)) return 'passed'
     this.#portFaults = faults

@@ -25,6 +25,8 @@ export interface FaultReportsOptions {
   readonly self: PeerId
   /** Returns the live registered edges, as the same array until one changes. */
   readonly members: () => readonly PeerId[]
+  /** Returns the edges that get reports, if these are more than `members`. */
+  readonly receivers?: () => readonly PeerId[]
   readonly draw: () => Draw
   readonly proberOf: (peer: PeerId) => Prober
   /** Passes a report to `receive` of another edge. Throws Faults. */
@@ -84,6 +86,16 @@ export class FaultReports {
       this.#probesOf(peer).checkSite(label)
   }
 
+  /** Takes an edge's request to probe one of its sites. */
+  checkSite(peer: PeerId, label: string): void {
+    if (this.#roles().ring.observedBy(this.#options.self).includes(peer))
+      this.#probesOf(peer).checkSite(label)
+  }
+
+  observers(): readonly PeerId[] {
+    return this.#roles().ring.observersOf(this.#options.self)
+  }
+
   /** Probes and reports. Call it every second, without waiting for the last call. */
   async turn(): Promise<void> {
     const { members, ring } = this.#roles()
@@ -136,7 +148,7 @@ export class FaultReports {
   }
 
   #dueReceivers(): PeerId[] {
-    const { self, members, now } = this.#options
+    const { self, members, receivers = members, now } = this.#options
     for (const [peer, { dueAt }] of this.#sent) if (now() - dueAt > expiryMs) this.#sent.delete(peer)
     if (this.#own.length + this.#sent.size === 0) return []
     const dueAt = (peer: PeerId): number => {
@@ -145,7 +157,7 @@ export class FaultReports {
       if (isNeedless) return Number.POSITIVE_INFINITY
       return sent?.report === this.#own ? sent.dueAt : 0
     }
-    const due = members().filter(peer => dueAt(peer) <= now())
+    const due = receivers().filter(peer => dueAt(peer) <= now())
     return due.sort((a, b) => dueAt(a) - dueAt(b)).slice(0, sentPerTurn)
   }
 

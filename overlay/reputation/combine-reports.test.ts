@@ -64,3 +64,20 @@ test('wrong data excludes a peer for ten minutes, unless most peers seem to send
   for (const peer of [b, c]) evidence.add(peer, 'wrong-data', 0)
   assert.ok(!evidence.hasSentWrongData(a, 1), 'three of four peers: the fault is here')
 })
+
+test('only a majority takes an edge below the neutral score, even if nobody else knows it', () => {
+  for (const count of [3, 4, 7, 16])
+    for (let critics = 1; critics < count; critics++) {
+      const some = edges.slice(0, count)
+      const publishers = some.filter(peer => peer !== accused).slice(0, critics)
+      const reports = publishers.map(publisher => ({
+        ...good,
+        verified: 0,
+        wrong: 7,
+        publisher,
+        about: accused,
+      }))
+      const { score } = combineReports(some, publishers, reports).get(accused)!
+      assert.equal(score < 0.6, 2 * critics > count - 1, `${critics} of ${count}`)
+    }
+})

@@ -1,10 +1,11 @@
 // Combines the reports of all edges about each other: how trustworthy each edge is.
 //
 // Reports are signed, so every edge reads the same ones and computes the result itself; no edge has to trust another
-// one's result. Two rules protect honest edges, beside those for audits (`audit-rounds.ts`):
+// one's result. Three rules protect honest edges, beside those for audits (`audit-rounds.ts`):
 //
 //   - Requests without an answer count only if several edges report them.
 //   - Reports weigh as much as the reputation of their publisher (`global-scores.ts`).
+//   - Only a majority takes a score below that of an unknown edge, where it begins to cost readers.
 
 import type { PeerId } from '../peer-id.ts'
 import type { PeerReport } from '../records/value-formats.ts'
@@ -28,6 +29,10 @@ export interface CombinedReport {
 
 /** Number of edges that must miss more than half of their answers. */
 const observersMin = 3
+/** In a large network, few edges have experience with each one. Their majority must be one of this many. */
+const votersMin = 15
+/** The score of an edge that nobody knows. */
+export const neutralScore = 0.6
 
 /** Reports of or about others than `edges` are ignored. `vetted` are the edges that are trusted in advance. */
 export function combineReports(
@@ -39,6 +44,8 @@ export function combineReports(
   const known: { readonly from: number; readonly to: number; readonly report: Report }[] = []
   const wrong = new Int32Array(edges.length)
   const unanswered = new Int32Array(edges.length)
+  const raters = new Int32Array(edges.length)
+  const critics = new Int32Array(edges.length)
   for (const report of reports) {
     const from = indexes.get(report.publisher)
     const to = indexes.get(report.about)
@@ -46,6 +53,9 @@ export function combineReports(
     known.push({ from, to, report })
     if (report.unanswered > report.verified) unanswered[to]!++
     if (report.wrong > 0) wrong[to]!++
+    if (from === to) continue
+    raters[to]!++
+    if (report.wrong > 0 || report.unanswered > report.verified) critics[to]!++
   }
   const ratings = createRatings(edges.length, add => {
     for (const { from, to, report } of known) {
@@ -56,8 +66,9 @@ export function combineReports(
   const seeds = vetted.flatMap(peer => indexes.get(peer) ?? [])
   const opposition = oppositionShares(ratings, globalScores(ratings, seeds).scores)
   const reportOf = (index: number): CombinedReport => {
+    const voters = Math.max(raters[index]!, Math.min(votersMin, edges.length - 1))
     return {
-      score: 1 - opposition[index]!,
+      score: Math.max(1 - opposition[index]!, 2 * critics[index]! > voters ? 0 : neutralScore),
       wrongReports: wrong[index]!,
       unansweredReports: unanswered[index]!,
     }

@@ -9,7 +9,13 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { integerBelow } from '../../../base/random.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import { type FaultReport, FaultReports, faultReportSchema } from '../../../overlay/health/fault-reports.ts'
+import type { Prober } from '../../../overlay/health/edge-probes.ts'
+import {
+  type FaultReport,
+  FaultReports,
+  type FaultReportsOptions,
+  faultReportSchema,
+} from '../../../overlay/health/fault-reports.ts'
 import type { StartPages } from '../../../overlay/health/start-pages.ts'
 import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
@@ -22,7 +28,10 @@ import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { Reputation } from '../../reputation/reputation.ts'
 import { compareStartPages } from './compare-start-pages.ts'
-import { EdgeProber, type ProbeTarget } from './probe-edge.ts'
+import { ProbeClient, type ProbeTarget } from './probe-client.ts'
+import { EdgeProber } from './probe-edge.ts'
+import { ipv6Prober } from './probe-ipv6.ts'
+import { reportQuietSites } from './report-quiet-sites.ts'
 
 const turnMs = 1000
 const reportBytesMax = 1024 * 1024
@@ -47,37 +56,32 @@ interface Parts {
 export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachability {
   const { settings, log, meter, stack } = context
   const { network, reputation } = parts
-  const { channel, peer: self } = network.overlay
-  const targets = memoize(network.members, probeTargets)
+  const { peer: self } = network.overlay
+  const suffix = settings['edge.suffix']
+  const ownClient = ownClientOf(context)
   let pages: StartPages | undefined
-  const reports: FaultReports = new FaultReports({
-    self,
-    members: memoize(network.members, edges => edges.map(({ peer }) => peer)),
-    draw: () => reputation.draws()[0],
-    proberOf(peer) {
-      let target = targets().get(peer)!
-      return new EdgeProber({
-        suffix: settings['edge.suffix'],
-        target: () => (target = targets().get(peer) ?? target),
+  const reports = openReports(context, parts, {
+    name: 'faults',
+    addressOf: ({ address }) => address,
+    proberOf: (peer, target) =>
+      new EdgeProber({
+        suffix,
+        target,
+        own: ownClient,
         nextSite: sitesInTurn(network),
         sequenceOf: label => expectedSequence(parts, peer, label),
-      })
-    },
-    send: openJsonRequests(channel, log, {
-      name: 'faults',
-      request: faultReportSchema,
-      response: v.object({}),
-      bytesMax: reportBytesMax,
-      timeoutMs: 4000,
-      answer(report, from) {
-        reports.receive(from, report)
-        return {}
-      },
-    }),
+      }),
     recordedPorts: reputation.recordedPorts,
     ownSites: () => pages?.failing() ?? [],
-    now: realClock.now,
   })
+  const ipv6Reports = openReports(context, parts, {
+    name: 'ipv6-faults',
+    addressOf: ({ ipv6 }) => ipv6,
+    proberOf: (_, target) => ipv6Prober(suffix, target),
+    recordedPorts: () => new Map(),
+    ownSites: () => [],
+  })
+  const quiet = reportQuietSites(context, network, reports)
   network.onChain(({ labels }) => {
     for (const label of labels.slice(0, skippedMax)) reports.siteChanged(label)
   })
@@ -87,7 +91,11 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
   const turn = async (): Promise<void> => {
     reports.turn().catch(onError)
     const verdicts = reports.verdicts()
-    reputation.setVerdicts(verdicts)
+    ipv6Reports.turn().catch(onError)
+    const withoutIpv6 = new Set(ipv6Reports.verdicts().keys())
+    reputation.setVerdicts(verdicts, withoutIpv6)
+    const cause = `other edges get errors or no answers at ${settings['edge.ipv6']}`
+    parts.problems.set('ipv6', withoutIpv6.has(self) ? cause : undefined)
     const faults = verdicts.get(self) ?? noFaults
     if (!isDeepStrictEqual(faults.closed, own.closed)) logClosedPorts(context, faults.closed)
     own = faults
@@ -98,18 +106,82 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     recorded = reports.own
   }
   stack.defer(startInterval(turnMs, turn, onError))
-  return { own: () => own.closed, connect: ingress => (pages = compareStartPages(context, parts, ingress)) }
+  const connect: Reachability['connect'] = ingress => {
+    const compared = (pages = compareStartPages(context, parts, ingress))
+    return {
+      add(label, requests, errors) {
+        compared.add(label, requests, errors)
+        quiet.add(label, requests)
+      },
+    }
+  }
+  return { own: () => own.closed, connect }
+}
+
+interface AddressFamily extends Pick<FaultReportsOptions, 'recordedPorts' | 'ownSites'> {
+  /** Name of the reports on the channel. */
+  readonly name: string
+  /** Returns '' for an edge that has no such address. It only receives reports. */
+  readonly addressOf: (edge: LiveEdge) => string
+  readonly proberOf: (peer: PeerId, target: () => ProbeTarget) => Prober
+}
+
+function openReports(
+  { log }: EdgeContext,
+  { network, reputation }: Parts,
+  family: AddressFamily,
+): FaultReports {
+  const { channel, peer: self } = network.overlay
+  const targets = memoize(network.members, edges => probeTargets(edges, family.addressOf))
+  const reports: FaultReports = new FaultReports({
+    ...family,
+    self,
+    members: memoize(targets, all => [...all.keys()]),
+    receivers: memoize(network.members, edges => edges.map(({ peer }) => peer)),
+    draw: () => reputation.draws()[0],
+    proberOf(peer) {
+      let target = targets().get(peer)!
+      return family.proberOf(peer, () => (target = targets().get(peer) ?? target))
+    },
+    send: openJsonRequests(channel, log, {
+      name: family.name,
+      request: faultReportSchema,
+      response: v.object({}),
+      bytesMax: reportBytesMax,
+      timeoutMs: 4000,
+      answer(report, from) {
+        reports.receive(from, report)
+        return {}
+      },
+    }),
+    now: realClock.now,
+  })
+  return reports
+}
+
+/** An edge with a local authority is no measure for the certificates of others. */
+function ownClientOf({ settings }: EdgeContext): ProbeClient | undefined {
+  if (['local', 'none'].includes(settings['certificates.authority'])) return undefined
+  const browserPorts = { http: settings['http.port'], https: settings['http.tlsPort'] }
+  return new ProbeClient(settings['edge.suffix'], () => ({ address: settings['edge.address'], browserPorts }))
 }
 
 /** Where most edges use the standard ports, browsers use them at all edges, whatever one has registered. */
-function probeTargets(edges: readonly LiveEdge[]): ReadonlyMap<PeerId, ProbeTarget> {
+function probeTargets(
+  edges: readonly LiveEdge[],
+  addressOf: AddressFamily['addressOf'],
+): ReadonlyMap<PeerId, ProbeTarget> {
   const usual = (key: 'httpPort' | 'httpsPort', port: number): number | undefined =>
     2 * edges.filter(edge => edge[key] === port).length > edges.length ? port : undefined
   const [http, https] = [usual('httpPort', 80), usual('httpsPort', 443)]
   return new Map(
-    edges.map(edge => [
+    edges.filter(addressOf).map(edge => [
       edge.peer,
-      { ...edge, browserPorts: { http: http ?? edge.httpPort, https: https ?? edge.httpsPort } },
+      {
+        ...edge,
+        address: addressOf(edge),
+        browserPorts: { http: http ?? edge.httpPort, https: https ?? edge.httpsPort },
+      },
     ]),
   )
 }

@@ -1,23 +1,21 @@
 // Probes another edge as a reader reaches it: over a new connection, at the ports of browsers, with the host of a site.
 
-import { connect, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
 import * as v from 'valibot'
-import { edgeApi, probePaddingBytes, probePath } from '../../../base/api/edge.ts'
+import { edgeApi, probePath } from '../../../base/api/edge.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { createHttpClient, type HttpResponse } from '../../../base/io/http-client.ts'
+import type { HttpResponse } from '../../../base/io/http-client.ts'
 import type { Outcome, Prober } from '../../../overlay/health/edge-probes.ts'
 import { checkedPorts } from '../../../overlay/reputation/port-observers.ts'
+import {
+  isDeferred,
+  isFromEdge,
+  type PortState,
+  ProbeClient,
+  type ProbeTarget,
+  timeoutMs,
+} from './probe-client.ts'
+import { hasWorseCertificate, isProxied, probeStartPage } from './probe-front.ts'
 import { reachesDns, reachesTcp } from './probe-port.ts'
-
-export interface ProbeTarget {
-  readonly address: string
-  readonly dnsPort: number
-  /** Registered port, which other edges and commands use. */
-  readonly httpPort: number
-  /** Ports that browsers use; 0 for none. */
-  readonly browserPorts: { readonly http: number; readonly https: number }
-}
 
 export interface ProberOptions {
   readonly suffix: string
@@ -25,21 +23,22 @@ export interface ProberOptions {
   readonly nextSite: () => string | undefined
   /** Returns the sequence number that the edge must have reached, or undefined if it need not serve the site. */
   readonly sequenceOf: (label: string) => number | undefined
+  /** Client for the prober's own edge. Without it, certificates are not checked. */
+  readonly own?: ProbeClient | undefined
 }
 
-type PortState = 'open' | 'closed' | 'failing'
-type Reply = (HttpResponse & { readonly excessMs: number }) | 'closed' | 'failing'
+type WebPort = 'HTTP' | 'HTTPS'
 
-const timeoutMs = 4000
 /** The padding takes this long at about 650 kbit/s. */
 const slowMs = 400
-/** The request and two windows of TCP's slow start, with one round trip to spare. */
-const roundTrips = 3
 /** A prober whose own timers are this late cannot measure. */
 const busyMs = 150
-const handshakesMax = 16
 const tickMs = 50
 const releaseCheckMs = 120_000
+/** Without a proxy, only the edge's own certificates are left to check. */
+const frontCheckMs = { proxied: 32_000, direct: 300_000 }
+/** A fault of so many sites in a row is taken for one of the whole edge. */
+const sampleSize = 3
 
 /** What the responses to a probe and to a request for a receipt have in common. */
 const versionSchema = v.pipe(
@@ -48,54 +47,69 @@ const versionSchema = v.pipe(
   v.object({ state: v.optional(v.string(), 'served'), sequence: v.number() }),
 )
 
-const client = createHttpClient({ connectionsMax: 1 })
-
 export class EdgeProber implements Prober {
   readonly #options: ProberOptions
-  /** A host that is no site and gets no certificate, so that a probe causes no order and moves no key. */
-  readonly #neutralHost: string
-  /** Times of the last TCP handshakes. A full queue on a slow link lengthens single ones. */
-  #handshakesMs: readonly number[] = []
+  readonly #client: ProbeClient
+  #isProxied = false
+  #frontCheckedAt = Number.NEGATIVE_INFINITY
+  /** Sites on which the last check of the front failed. It stays with them, since each may cost a certificate. */
+  #sample: readonly string[] = []
   #hasRoute = false
   #releaseCheckAt = 0
 
   constructor(options: ProberOptions) {
     this.#options = options
-    this.#neutralHost = `probe.ns.${options.suffix}`
+    this.#client = new ProbeClient(options.suffix, options.target)
   }
 
-  async ports(): ReturnType<Prober['ports']> {
+  async ports(isHinted = false): ReturnType<Prober['ports']> {
     const { address, dnsPort, httpPort, browserPorts } = this.#options.target()
     const label = this.#options.nextSite()
+    const pauseMs = frontCheckMs[this.#isProxied || this.#client.hasTlsFront ? 'proxied' : 'direct']
+    const isFrontDue = isHinted || realClock.now() >= this.#frontCheckedAt + pauseMs
+    // Each handshake with a front costs it a certificate chain, so a working one gets fewer.
+    const isBrief = !isFrontDue && this.#client.hasTlsFront === true
     const [hasDns, hasApi, page, tls] = await Promise.all([
       dnsPort === 0 || reachesDns(address, dnsPort, timeoutMs),
       httpPort === browserPorts.http || reachesTcp(address, httpPort, timeoutMs),
-      this.#page(label),
-      this.#tls(),
+      this.#version(label, isFrontDue ? 'get' : 'getPlainly'),
+      isBrief
+        ? reachesTcp(address, browserPorts.https, timeoutMs).then(is => (is ? 'open' : 'closed'))
+        : this.#client.tlsPort(),
     ])
     const states = { DNS: hasDns ? 'open' : 'closed', HTTP: hasApi ? page.port : 'closed', HTTPS: tls }
+    const areOpen = (): boolean => states.HTTP === 'open' && states.HTTPS === 'open'
+    const front = isFrontDue && areOpen() ? await this.#front(page.site === 'failed' ? undefined : label) : {}
+    if (front.port !== undefined) states[front.port] = 'failing'
+    if (!areOpen()) this.#frontCheckedAt = Number.NEGATIVE_INFINITY
+    else if (isFrontDue) this.#frontCheckedAt = realClock.now()
     return {
       closed: checkedPorts.filter(port => states[port] === 'closed'),
       failing: checkedPorts.filter(port => states[port] === 'failing'),
-      failedSite: page.site === 'failed' ? label : undefined,
+      failedSite: page.site === 'failed' ? label : front.site,
     }
   }
 
   async site(label: string): Promise<Outcome> {
-    return this.#options.sequenceOf(label) === undefined ? 'passed' : (await this.#page(label)).site
+    if (this.#options.sequenceOf(label) === undefined) return 'passed'
+    const [{ site }] = await Promise.all([this.#version(label, 'get'), this.#client.tlsPort()])
+    return site === 'failed' || (await this.#frontFault(label, true)) !== undefined ? 'failed' : site
   }
 
   async speed(): Promise<Outcome> {
     // For a juror, this may be the first probe of the edge.
     await this.#checkRelease()
     if (!this.#hasRoute) return 'unclear'
+    const label = this.#client.hasTlsFront ? this.#options.nextSite() : undefined
+    // Some fronts have no certificate for the neutral host.
+    const host = label === undefined ? this.#client.neutralHost : this.#hostOf(label)
     let [tickAt, lateMs] = [realClock.now(), 0]
     const tick = (): void => {
       lateMs += Math.max(0, realClock.now() - tickAt - tickMs)
       tickAt = realClock.now()
     }
     const timer = setInterval(tick, tickMs)
-    const reply = await this.#get(this.#neutralHost, `${probePath}?padding=yes`)
+    const reply = await this.#client.get(host, `${probePath}?padding=yes`)
     clearInterval(timer)
     tick()
     if (reply === 'closed') return 'unclear'
@@ -104,18 +118,62 @@ export class EdgeProber implements Prober {
     return lateMs < busyMs || excessMs - lateMs > slowMs ? 'failed' : 'unclear'
   }
 
-  async #page(label: string | undefined): Promise<{ port: PortState; site: Outcome }> {
-    const { suffix, target, sequenceOf } = this.#options
+  #hostOf(label: string): string {
+    return `${label}.${this.#options.suffix}`
+  }
+
+  async #front(label: string | undefined): Promise<{ port?: WebPort; site?: string }> {
+    const { nextSite, sequenceOf } = this.#options
+    const first = this.#sample[0] ?? label
+    const fault = first && (await this.#frontFault(first, false))
+    const before = this.#sample
+    this.#sample = []
+    if (!fault) return {}
+    if (fault === 'stale') return { site: first }
+    const sample =
+      before.length > 0
+        ? before
+        : [first, ...Array.from({ length: sampleSize - 1 }, () => nextSite() ?? first)]
+    const others = sample.filter(one => one !== first && sequenceOf(one) !== undefined)
+    const faults = await Promise.all(others.map(one => this.#frontFault(one, false)))
+    if (faults.some(other => other !== fault)) return { site: first }
+    this.#sample = sample
+    return { port: fault }
+  }
+
+  async #frontFault(label: string, isThorough: boolean): Promise<WebPort | 'stale' | undefined> {
+    const { sequenceOf, own } = this.#options
+    const [client, host, sequence] = [this.#client, this.#hostOf(label), sequenceOf(label)]
+    if (sequence === undefined) return undefined
+    if (this.#hasRoute && (this.#isProxied || (isThorough && client.hasTlsFront))) {
+      const state = await probeStartPage(client, host, sequence, isThorough)
+      if (state !== 'current') return state === 'stale' ? state : 'HTTP'
+    }
+    if (own === undefined) return undefined
+    // An edge would order a certificate for the host, so it is asked only if one that it already has is bad.
+    const isAsked = client.hasTlsFront || (await hasWorseCertificate(client, own))
+    return isAsked && (await hasWorseCertificate(client, own, host)) ? 'HTTPS' : undefined
+  }
+
+  async #version(
+    label: string | undefined,
+    way: 'get' | 'getPlainly',
+  ): Promise<{ port: PortState; site: Outcome }> {
+    const { target, sequenceOf } = this.#options
     if (target().browserPorts.http === 0) return { port: 'open', site: 'passed' }
     const state = await this.#checkRelease()
     if (state !== 'open') return { port: state, site: 'unclear' }
     const sequence = label === undefined ? undefined : sequenceOf(label)
     if (sequence === undefined) return { port: await this.#withoutSite(), site: 'passed' }
     const reply = this.#hasRoute
-      ? await this.#get(`${label}.${suffix}`, `${probePath}?site=${encodeURIComponent(label!)}`)
-      : await this.#get(target().address, edgeApi.receipt.path.replace('<name>', encodeURIComponent(label!)))
+      ? await this.#client[way](this.#hostOf(label!), `${probePath}?site=${encodeURIComponent(label!)}`, {})
+      : await this.#client.get(
+          target().address,
+          edgeApi.receipt.path.replace('<name>', encodeURIComponent(label!)),
+        )
     if (typeof reply === 'string') return { port: reply, site: 'unclear' }
-    if (isDeferred(reply)) return { port: 'open', site: 'unclear' }
+    this.#isProxied = isProxied(reply)
+    if (isDeferred(reply)) return { port: 'open', site: reply.status === 429 ? 'unclear' : 'passed' }
     const version = versionIn(reply)
     if (version === undefined) {
       const port = await this.#withoutSite()
@@ -131,7 +189,7 @@ export class EdgeProber implements Prober {
   async #checkRelease(): Promise<PortState> {
     if (this.#hasRoute || realClock.now() < this.#releaseCheckAt) return 'open'
     const { address, httpPort } = this.#options.target()
-    const reply = await this.#get(address, edgeApi.probe.path, httpPort)
+    const reply = await this.#client.get(address, edgeApi.probe.path, {}, httpPort)
     if (typeof reply === 'string') return reply
     this.#hasRoute = versionIn(reply) !== undefined
     if (!this.#hasRoute && isFromEdge(reply)) this.#releaseCheckAt = realClock.now() + releaseCheckMs
@@ -139,76 +197,16 @@ export class EdgeProber implements Prober {
   }
 
   async #withoutSite(): Promise<PortState> {
-    const reply = await this.#get(this.#neutralHost, probePath)
+    const reply = await this.#client.get(this.#client.neutralHost, probePath)
     if (typeof reply === 'string') return reply
     if (isDeferred(reply) || versionIn(reply) !== undefined) return 'open'
     if (!isFromEdge(reply)) return 'failing'
     this.#hasRoute = false
     return 'open'
   }
-
-  /** An edge refuses the neutral host with an alert. A front that ends TLS itself gets a request. */
-  async #tls(): Promise<PortState> {
-    const { address, browserPorts } = this.#options.target()
-    if (browserPorts.https === 0) return 'open'
-    const socket = await connected(address, browserPorts.https)
-    if (socket === undefined) return 'closed'
-    // The default key share is over a kilobyte larger.
-    const options = {
-      servername: this.#neutralHost,
-      rejectUnauthorized: false,
-      ecdhCurve: 'X25519:P-256:P-384',
-    }
-    try {
-      const { status } = await this.#request(connectTls({ socket, ...options }), this.#neutralHost, probePath)
-      return status >= 500 ? 'failing' : 'open'
-    } catch (error) {
-      return /SSL alert number/.test((error as Error).message) ? 'open' : 'failing'
-    } finally {
-      socket.destroy()
-    }
-  }
-
-  async #get(host: string, path: string, port = this.#options.target().browserPorts.http): Promise<Reply> {
-    const startedAt = realClock.now()
-    const socket = await connected(this.#options.target().address, port)
-    if (socket === undefined) return 'closed'
-    this.#handshakesMs = [realClock.now() - startedAt, ...this.#handshakesMs].slice(0, handshakesMax)
-    const rttMs = Math.min(...this.#handshakesMs)
-    return this.#request(socket, host, path).then(
-      response => ({ ...response, excessMs: realClock.now() - startedAt - (1 + roundTrips) * rttMs }),
-      () => 'failing',
-    )
-  }
-
-  #request(stream: Socket, host: string, path: string): Promise<HttpResponse> {
-    const limits = { bytesMax: 2 * probePaddingBytes, totalMs: timeoutMs }
-    const headers = { host: host.includes(':') ? `[${host}]` : host }
-    return client
-      .request(`http://probe${path}`, { stream, headers, ...limits })
-      .finally(() => stream.destroy())
-  }
-}
-
-const isFromEdge = ({ status, headers }: HttpResponse): boolean => status < 500 && 'x-inxt-edge' in headers
-
-/** Whether the edge limits this prober's rate, or a front sends all readers to HTTPS. */
-function isDeferred(response: HttpResponse): boolean {
-  if (response.status === 429) return isFromEdge(response)
-  return response.status < 400 && response.headers.location?.startsWith('https://') === true
 }
 
 function versionIn({ status, body }: HttpResponse): v.InferOutput<typeof versionSchema> | undefined {
   const parsed = v.safeParse(versionSchema, body?.toString())
   return status === 200 && parsed.success ? parsed.output : undefined
-}
-
-function connected(host: string, port: number): Promise<Socket | undefined> {
-  return new Promise(resolve => {
-    const socket = connect({ host, port, timeout: timeoutMs })
-    socket.on('connect', () => resolve(socket.setTimeout(0)))
-    socket.on('timeout', () => socket.destroy())
-    socket.on('error', () => {})
-    socket.on('close', () => resolve(undefined))
-  })
 }
