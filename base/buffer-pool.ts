@@ -3,7 +3,7 @@
 // V8 collects its whole heap whenever some 64 MB of buffers have been allocated. With a new buffer for each write, that
 // took as much CPU time as all else of a large download.
 
-/** Sizes are powers of two up to this one, and then its multiples, so a slow client holds little more than it is sent. */
+/** Sizes are powers of two up to this one, then its multiples, so a slow client holds little more than it is sent. */
 const stepBytes = 16 * 1024
 const smallestBytes = 1024
 /** Total size of unused buffers. */

@@ -80,9 +80,9 @@ export interface Content {
     signal: AbortSignal,
     onSource?: (source: Source) => void,
   ): AsyncIterable<Uint8Array>
-  /** Returns a whole file if memory has it in one piece. Callers must not change the bytes. */
+  /** Returns a whole file if memory has it in one piece, as the body of one response (`lendBytes`). */
   inMemory?(cid: string): Uint8Array | undefined
-  /** Returns a whole file if the disk has it in one piece, and delivers it without waiting. */
+  /** Like `inMemory`, if the disk has the file in one piece and delivers it without waiting. */
   fromDisk?(root: string, cid: string): Uint8Array | undefined
   /** Returns what `read` returns, but may return a stored file in place of its bytes. */
   readonly readParts?: (...args: Parameters<Content['read']>) => AsyncIterable<BodyPart>

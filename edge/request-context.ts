@@ -9,7 +9,6 @@ import type { Site } from './dependencies.ts'
 import type { Authority } from './semantics/host-and-port.ts'
 import type { Answer, IngressRequest, Representation } from './semantics/message.ts'
 import type { Target } from './semantics/request-target.ts'
-import type { Variant } from './sites/compressed-variants.ts'
 import type { RequestedAddress } from './sites/redirects.ts'
 import type { SiteRules } from './sites/rule-files.ts'
 import type { SiteFile } from './sites/site-file.ts'
@@ -31,7 +30,7 @@ export interface RequestContext {
   readonly file?: SiteFile | undefined
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */
   readonly representation?: Representation | undefined
-  readonly variant?: Variant | undefined
+  readonly variant?: Uint8Array | undefined
   /** Set by `proxyCache` if other visitors are likely to get the same response. */
   readonly isShared?: boolean | undefined
 }

@@ -60,6 +60,11 @@ export function decodeNode(cid: CID, bytes: Uint8Array): Node {
   }
 }
 
+export type Decoder = typeof decodeNode & {
+  /** Returns the bytes of a cached node. */
+  blockOf(cid: string): Uint8Array | undefined
+}
+
 /** Approximate memory of one link. */
 const linkBytes = 400
 
@@ -67,21 +72,22 @@ const linkBytes = 400
  * `decodeNode` with a cache of directories and of the inner nodes of files. Nearly every request passes one, and
  * decoding takes six times as long as the rest of a path lookup (docs/internals/http.md).
  */
-export function createDecoder(options: { bytesMax: number }): typeof decodeNode {
-  const cache = createSieve<{ readonly node: Node; readonly blockBytes: number }>({
+export function createDecoder(options: { bytesMax: number }): Decoder {
+  const cache = createSieve<{ readonly node: Node; readonly bytes: Uint8Array }>({
     bytesMax: options.bytesMax,
     // Links are views of their block.
-    bytesOf: ({ node, blockBytes }) => Math.max(blockBytes, linkBytes * node.links.length),
+    bytesOf: ({ node, bytes }) => Math.max(bytes.length, linkBytes * node.links.length),
   })
-  return (cid, bytes) => {
+  const decode: typeof decodeNode = (cid, bytes) => {
     if (cid.code === rawCodec) return decodeNode(cid, bytes)
     const key = formatCid(cid)
     const cached = cache.get(key)
     if (cached !== undefined) return cached.node
     const node = decodeNode(cid, bytes)
-    if (node.kind === 'directory' || node.links.length > 0) cache.set(key, { node, blockBytes: bytes.length })
+    if (node.kind === 'directory' || node.links.length > 0) cache.set(key, { node, bytes })
     return node
   }
+  return Object.assign(decode, { blockOf: (key: string) => cache.get(key)?.bytes })
 }
 
 /** The links of a block; none for raw blocks. Throws as `decodeNode`. */

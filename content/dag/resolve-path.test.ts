@@ -8,7 +8,7 @@ import { buildDirectory } from './build-dag.ts'
 import { cidOf, formatCid, rawCodec } from './cid.ts'
 import { createDecoder, decodeNode, encodeNode } from './decode-node.ts'
 import { listDirectory } from './list-directory.ts'
-import { resolvePath, resolvePathNow } from './resolve-path.ts'
+import { type Decode, resolvePath, resolvePathNow } from './resolve-path.ts'
 import { murmurCode, shardFanout } from './sharded-directory.ts'
 import { buildFixture, buildSymlink, getFrom, type Tree } from './testing-dags.ts'
 
@@ -63,7 +63,7 @@ describe('paths', () => {
 
   test('only decoded directories and inner nodes of files are cached', async () => {
     const { root, blocks, get } = await buildFixture(site)
-    const decode = createDecoder({ bytesMax: 1_000_000 })
+    const decode: Decode = createDecoder({ bytesMax: 1_000_000 })
     let decoded = 0
     const counting: typeof decode = (cid, bytes) => {
       decoded++

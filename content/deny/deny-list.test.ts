@@ -12,6 +12,7 @@ function finish<T>(work: Generator<void, T>): T {
 function listOf(text: string): DenyList {
   const list = new DenyList()
   finish(list.add(text, 'test.deny'))
+  finish(list.pack())
   return list
 }
 

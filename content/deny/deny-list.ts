@@ -10,7 +10,9 @@ import { base16 } from 'multiformats/bases/base16'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { decode as decodeMultihash } from 'multiformats/hashes/digest'
-import { Fault } from '../../base/fault.ts'
+import { assert, Fault } from '../../base/fault.ts'
+import { type MapMemory, packMap, SharedMap } from '../../base/io/threads/shared-map.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 
 /** An edge reads this file of its data folder after all other lists. */
 export const ownDenyFile = 'own.deny'
@@ -38,16 +40,66 @@ const later = (a: Rule, b: Rule = 0): Rule => (Math.abs(b) > Math.abs(a) ? b : a
 /** 128 bits rule out collisions, and need a quarter of the memory of the digits. */
 const keyOf = (digits: string): string => Buffer.from(digits.slice(0, 32), 'hex').toString('latin1')
 
+type Prefixes = { readonly prefix: string; readonly rule: Rule }[]
+
+class Draft {
+  /** Keys are a subject (a multihash in base58, or `/ipns/NAME`) with its path, which is the input of a double hash. */
+  readonly exact = new Map<string, Rule>()
+  readonly prefixes = new Map<string, Prefixes>()
+  readonly subjectsWithPaths = new Map<string, true>()
+  readonly hashed = new Map<number, Map<string, Rule>>()
+  readonly legacy = new Map<string, Rule>()
+}
+
+/** A complete list in shared memory. */
+export interface PackedList extends Record<Exclude<keyof Draft, 'hashed'>, MapMemory> {
+  readonly hashed: readonly (readonly [code: number, rules: MapMemory])[]
+  readonly size: number
+}
+
+const tablesOf = (packed: PackedList) => ({
+  exact: new SharedMap<Rule>(packed.exact),
+  prefixes: new SharedMap<Prefixes>(packed.prefixes),
+  subjectsWithPaths: new SharedMap<true>(packed.subjectsWithPaths),
+  hashed: new Map(packed.hashed.map(([code, rules]) => [code, new SharedMap<Rule>(rules)])),
+  legacy: new SharedMap<Rule>(packed.legacy),
+})
+
 export class DenyList {
   /** The first invalid lines, as "source:line: reason". */
   readonly errors: string[] = []
-  /** Keys are a subject (a multihash in base58, or `/ipns/NAME`) with its path, which is the input of a double hash. */
-  readonly #exact = new Map<string, Rule>()
-  readonly #prefixes = new Map<string, { readonly prefix: string; readonly rule: Rule }[]>()
-  readonly #subjectsWithPaths = new Set<string>()
-  readonly #hashed = new Map<number, Map<string, Rule>>()
-  readonly #legacy = new Map<string, Rule>()
-  #size = 0
+  #tables: Draft | ReturnType<typeof tablesOf>
+  #packed: PackedList | undefined
+  #size: number
+
+  constructor(packed?: PackedList) {
+    this.#packed = packed
+    this.#tables = packed === undefined ? new Draft() : tablesOf(packed)
+    this.#size = packed?.size ?? 0
+  }
+
+  /** Moves the rules to shared memory, once. No more can be added then. */
+  *pack(): Work<PackedList> {
+    if (this.#packed !== undefined) return this.#packed
+    const draft = this.#draft
+    const hashed: [number, MapMemory][] = []
+    for (const [code, rules] of draft.hashed) hashed.push([code, yield* packMap(rules)])
+    this.#packed = {
+      exact: yield* packMap(draft.exact),
+      prefixes: yield* packMap(draft.prefixes),
+      subjectsWithPaths: yield* packMap(draft.subjectsWithPaths),
+      hashed,
+      legacy: yield* packMap(draft.legacy),
+      size: this.#size,
+    }
+    this.#tables = tablesOf(this.#packed)
+    return this.#packed
+  }
+
+  get #draft(): Draft {
+    assert(this.#tables instanceof Draft, 'a packed list does not change')
+    return this.#tables
+  }
 
   get size(): number {
     return this.#size
@@ -87,23 +139,29 @@ export class DenyList {
 
   /** Whether a rule may name a path below this name. A double hash may stand for any path. */
   hasPathsOf(name: string): boolean {
-    return this.#hashed.size > 0 || this.#legacy.size > 0 || this.#subjectsWithPaths.has(`/ipns/${name}`)
+    return (
+      this.#tables.hashed.size > 0 ||
+      this.#tables.legacy.size > 0 ||
+      this.#tables.subjectsWithPaths.get(`/ipns/${name}`) === true
+    )
   }
 
   /** Whether a readable rule names a path below this CID. */
   hasPathsBelow(cid: CID): boolean {
-    return this.#subjectsWithPaths.size > 0 && this.#subjectsWithPaths.has(subjectOf(cid))
+    return (
+      this.#tables.subjectsWithPaths.size > 0 && this.#tables.subjectsWithPaths.get(subjectOf(cid)) === true
+    )
   }
 
   #match(subject: string, legacySubject: string, path: string): Rule {
     const key = path === '' ? subject : `${subject}/${path}`
-    let last = this.#exact.get(key) ?? 0
-    for (const { prefix, rule } of this.#prefixes.get(subject) ?? [])
+    let last = this.#tables.exact.get(key) ?? 0
+    for (const { prefix, rule } of this.#tables.prefixes.get(subject) ?? [])
       if (path.startsWith(prefix)) last = later(last, rule)
-    for (const [code, rules] of this.#hashed)
+    for (const [code, rules] of this.#tables.hashed)
       last = later(last, rules.get(keyOf(hashFunctions.get(code)!(key))))
-    if (this.#legacy.size === 0) return last
-    return later(last, this.#legacy.get(keyOf(hash('sha256', `${legacySubject}/${path}`))))
+    if (this.#tables.legacy.size === 0) return last
+    return later(last, this.#tables.legacy.get(keyOf(hash('sha256', `${legacySubject}/${path}`))))
   }
 
   /** Returns the reason if the rule is invalid. */
@@ -125,29 +183,29 @@ export class DenyList {
     const path = decodePath(rest)
     if (path === undefined) return 'the path is not valid percent-encoding'
     const subject = cid === undefined ? `/ipns/${host}` : subjectOf(cid)
-    if (path !== '') this.#subjectsWithPaths.add(subject)
+    if (path !== '') this.#draft.subjectsWithPaths.set(subject, true)
     if (star === '') {
-      this.#exact.set(path === '' ? subject : `${subject}/${path}`, rule)
+      this.#draft.exact.set(path === '' ? subject : `${subject}/${path}`, rule)
       return undefined
     }
-    const prefixes = this.#prefixes.get(subject) ?? []
+    const prefixes = this.#draft.prefixes.get(subject) ?? []
     if (prefixes.length === prefixesMax) return `a name or CID has at most ${prefixesMax} rules with "*"`
     prefixes.push({ prefix: path, rule })
-    this.#prefixes.set(subject, prefixes)
+    this.#draft.prefixes.set(subject, prefixes)
     return undefined
   }
 
   #addDoubleHash(text: string, rule: Rule): string | undefined {
     if (/^[0-9a-f]{64}$/i.test(text)) {
-      this.#legacy.set(keyOf(text), rule)
+      this.#draft.legacy.set(keyOf(text), rule)
       return undefined
     }
     const found = multihashIn(text)
     if (found === undefined) return 'a double hash is a multihash in base58, or 64 hexadecimal digits'
     if (!hashFunctions.has(found.code) || found.digest.length < 16)
       return 'a double hash must use SHA-256, SHA-512 or BLAKE3'
-    const rules = this.#hashed.get(found.code) ?? new Map<string, Rule>()
-    this.#hashed.set(found.code, rules.set(keyOf(Buffer.from(found.digest).toString('hex')), rule))
+    const rules = this.#draft.hashed.get(found.code) ?? new Map<string, Rule>()
+    this.#draft.hashed.set(found.code, rules.set(keyOf(Buffer.from(found.digest).toString('hex')), rule))
     return undefined
   }
 }

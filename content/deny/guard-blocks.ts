@@ -8,6 +8,7 @@ import type { PinnedSites } from '../replication/pinned-sites.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { Blocks } from '../store/get-block.ts'
 import type { DeniedContent } from './denied-content.ts'
+import type { DenyChecks } from './deny-checks.ts'
 
 export const deniedFault = (what: string): Fault =>
   new Fault('content/denied', `${what} is on the deny list of this edge`)
@@ -34,12 +35,21 @@ export function guardBlocks(blocks: Blocks, denied: DeniedContent, onDenied: (ci
     ...blocks,
     get: (cid, context) => refuse(cid, context?.root) ?? blocks.get(cid, context),
     getOfSite: (cid, request) => refuse(cid, request.root) ?? blocks.getOfSite(cid, request),
+    ...guardFiles(blocks, denied),
+    local: cid => (denied.hasBlock(cid) ? Promise.resolve(undefined) : blocks.local(cid)),
+  }
+}
+
+type DiskReads = Pick<Blocks, 'file' | 'fromDisk'>
+
+/** Leaves denied blocks to `get`, which refuses them. */
+export function guardFiles(blocks: DiskReads, denied: DenyChecks): DiskReads {
+  return {
     file: cid => (denied.hasBlock(cid) ? undefined : blocks.file(cid)),
     fromDisk: (cid, root) =>
       !denied.isEmpty && (denied.hasRoot(root) || denied.hasBlock(parseCid(cid)))
         ? undefined
         : blocks.fromDisk(cid, root),
-    local: cid => (denied.hasBlock(cid) ? Promise.resolve(undefined) : blocks.local(cid)),
   }
 }
 

@@ -80,7 +80,7 @@ describe('storing a site of many small files', () => {
     })
     const { sites, store, blocks } = edgeWith([provider])
     await sites.pin(site.root)
-    assert.equal(blocks.usage().memoryEntries, 0, 'memory is for readers')
+    assert.equal(blocks.usage().memoryBytes, 0, 'memory is for readers')
     assert.deepEqual(store.keys().toSorted(), [...site.blocks.keys()].toSorted())
     assert.ok(requests.batches.length <= 20, `${requests.batches.length}`)
     assert.equal(requests.batches.flat().length, site.blocks.size)

@@ -27,11 +27,12 @@ import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
 import { formatCid, parseCid, verifies } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { EvictionPolicy } from '../store/eviction.ts'
+import { type BlockFiles, blockPathOf, shardOf } from './block-files.ts'
 import { BlockFlusher } from './block-flusher.ts'
 import { type BlockFile, createBlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
 import { BlockFileReader } from './read-block-file.ts'
-import { openVerifiedFiles, type VerifiedFiles, versionOf } from './verified-files.ts'
+import { readVerifiedList, VerifiedFiles, versionOf } from './verified-files.ts'
 
 export type DiskStoreOptions = {
   readonly folder: string
@@ -56,12 +57,16 @@ export interface DiskStore extends BlockStore {
    */
   saveVerified(): Promise<void>
   pinnedBy(cid: CID): readonly CID[]
+  /** What other threads need for `readBlockFiles`. */
+  readonly files: BlockFiles
+  /** Counts a read by another thread as a use. */
+  touch(key: string): void
 }
 
 /** Lists the folder before it returns. Throws `config/unreadable` if the folder cannot be created or listed. */
 export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStore> {
   const eviction = new EvictionPolicy(options.bytesMax, grainBytes)
-  const verified = await openVerifiedFiles(join(options.folder, 'verified'))
+  const verified = new VerifiedFiles()
   const flusher = await BlockFlusher.open(options.folder, options.shell)
   const half = join(options.folder, 'half')
   try {
@@ -107,10 +112,8 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   const files = new BlockFileReader(verified)
   const put = createPut(options, { ...parts, erase })
 
-  const readNow = (key: string): Uint8Array | undefined =>
-    files.readNow(blockPathOf(folder, key), key, eviction.sizeBytes(key) ?? blockBytesMax)
   const read = async (key: string): Promise<Uint8Array | undefined> => {
-    const bytes = readNow(key) ?? (await files.read(blockPathOf(folder, key), key))
+    const bytes = await files.read(blockPathOf(folder, key), key)
     if (typeof bytes !== 'string') return bytes
     // It was evicted while it was being read.
     if (!eviction.has(key)) return undefined
@@ -141,7 +144,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
     getNow(key) {
       if (!eviction.has(key)) return undefined
       eviction.touch(key)
-      return readNow(key)
+      return files.lendNow(blockPathOf(folder, key), key)
     },
     async check(cid) {
       const key = formatCid(cid)
@@ -172,7 +175,9 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
     unpin: root => eviction.unpin(formatCid(root)),
     pinnedBy: cid => eviction.ownersOf(formatCid(cid)).map(root => parseCid(root)),
     usage: () => eviction.usage(),
-    saveVerified: verified.save,
+    saveVerified: () => verified.save(join(folder, 'verified')),
+    files: { folder, verified: verified.memory },
+    touch: key => eviction.touch(key),
   }
 }
 
@@ -274,6 +279,7 @@ async function restoreBlocks(
   options: DiskStoreOptions,
   { eviction, verified, flusher }: Parts,
 ): Promise<void> {
+  const list = await readVerifiedList(join(options.folder, 'verified'))
   const found: { key: string; sizeBytes: number; writtenAt: number; createdAt: number }[] = []
   for (const shard of await readdir(join(options.folder, 'shards'), { withFileTypes: true })) {
     if (!shard.isDirectory()) continue
@@ -283,7 +289,7 @@ async function restoreBlocks(
       .filter(file => isBlockName(file, shard.name))
       .map(async file => {
         const stats = await stat(join(path, file.name))
-        verified.restore(file.name, versionOf(stats))
+        verified.restore(file.name, versionOf(stats), list)
         return {
           key: file.name,
           sizeBytes: stats.size,
@@ -330,13 +336,4 @@ function isBlockName(file: Dirent, shard: string): boolean {
   }
 }
 
-/** This runs for each block, so it avoids `join`, which would double its time. */
-export function blockPathOf(folder: string, key: string): string {
-  return `${folder}/shards/${shardOf(key)}/${key}`
-}
-
 const keptBlockPathOf = (folder: string, key: string): string => `${folder}/${key}.damaged`
-
-function shardOf(key: string): string {
-  return key.slice(-3, -1)
-}

@@ -7,6 +7,7 @@
 
 import { closeSync, constants, fstatSync, open, openSync, read, readSync } from 'node:fs'
 import { promisify } from 'node:util'
+import { lendBytes } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
 import { type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
 import { blockBytesMax } from '../dag/block.ts'
@@ -43,6 +44,7 @@ const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
 export class BlockFileReader {
   readonly #verified: VerifiedFiles
   readonly #readCached = nativeTcp()?.readCached ?? readByNode
+  readonly #space = new Uint8Array(smallBytesMax)
   #poolUntil = 0
 
   constructor(verified: VerifiedFiles) {
@@ -50,22 +52,37 @@ export class BlockFileReader {
   }
 
   /** Returns undefined if the file must be left to `read`: it is large or not as expected, or the disk is slow. */
-  readNow(path: string, key: string, sizeBytes: number): Uint8Array | undefined {
-    if (sizeBytes > smallBytesMax || performance.now() < this.#poolUntil) return undefined
-    const space = Buffer.allocUnsafeSlow(sizeBytes)
-    const [readAt, startedAt] = [Date.now(), performance.now()]
-    const count = this.#readCached(path, space, results)
-    // On a busy machine, most slow reads have not waited for the disk, but for other threads.
-    const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
-    if (waitedMs > slowMs) this.#poolUntil = startedAt + pauseFactor * waitedMs
-    if (count !== sizeBytes || results[1] !== sizeBytes) return undefined
-    const bytes = new Uint8Array(space.buffer, 0, sizeBytes)
-    const version = { inode: results[0]!, sizeBytes, changedAt: results[2]! }
-    return this.#isIntact(key, bytes, version, readAt) ? bytes : undefined
+  lendNow(path: string, key: string): Uint8Array | undefined {
+    const read = this.#readNow(path, key)
+    if (read === undefined) return undefined
+    const bytes = lendBytes(read.length)
+    bytes.set(read)
+    return bytes
   }
 
   /** 'lost': the file is missing, damaged, or lacks the hash of its name. 'unread': it may be readable later. */
   async read(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
+    const bytes = this.#readNow(path, key)?.slice() ?? (await this.#readInPool(path, key))
+    if (bytes === 'lost') this.#verified.delete(key)
+    return bytes
+  }
+
+  /** The result is valid until the next call. */
+  #readNow(path: string, key: string): Uint8Array | undefined {
+    const known = this.#verified.get(key)
+    const [readAt, startedAt] = [Date.now(), performance.now()]
+    if ((known?.sizeBytes ?? 0) > smallBytesMax || startedAt < this.#poolUntil) return undefined
+    const sizeBytes = this.#readCached(path, this.#space, results)
+    // On a busy machine, most slow reads have not waited for the disk, but for other threads.
+    const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
+    if (waitedMs > slowMs) this.#poolUntil = startedAt + pauseFactor * waitedMs
+    if (results[1] !== sizeBytes) return undefined
+    const bytes = this.#space.subarray(0, sizeBytes)
+    const version = { inode: results[0]!, sizeBytes, changedAt: results[2]! }
+    return this.#isIntact(key, bytes, version, known, readAt) ? bytes : undefined
+  }
+
+  async #readInPool(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
     const readAt = Date.now()
     let file: number | undefined
     try {
@@ -78,7 +95,9 @@ export class BlockFileReader {
         if (bytesRead === 0) return 'lost'
         at += bytesRead
       }
-      return this.#isIntact(key, bytes, versionOf(fstatSync(file)), readAt) ? bytes : 'lost'
+      return this.#isIntact(key, bytes, versionOf(fstatSync(file)), this.#verified.get(key), readAt)
+        ? bytes
+        : 'lost'
     } catch (cause) {
       // Without free file descriptors or memory, the block is unreadable only now, and must not be deleted.
       const { code = '' } = cause as NodeJS.ErrnoException
@@ -89,9 +108,15 @@ export class BlockFileReader {
   }
 
   /** `version` is taken after the read, so it differs from the known one after a change before or during the read. */
-  #isIntact(key: string, bytes: Uint8Array, version: FileVersion, readAt: number): boolean {
-    if (version.sizeBytes === bytes.length && isSameVersion(version, this.#verified.get(key))) return true
-    this.#verified.delete(key)
+  #isIntact(
+    key: string,
+    bytes: Uint8Array,
+    version: FileVersion,
+    known: FileVersion | undefined,
+    readAt: number,
+  ): boolean {
+    if (version.sizeBytes === bytes.length && isSameVersion(version, known)) return true
+    if (known !== undefined) this.#verified.delete(key)
     if (!verifiesText(key, bytes)) return false
     this.#verified.add(key, version, readAt)
     return true

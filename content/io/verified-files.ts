@@ -6,63 +6,82 @@
 // before it was read is not remembered. Damage on the disk that changes no time is found by the scrub, which always
 // hashes (store/scrub.ts).
 //
-// A list of the files outlives the process. Without it, or after a crash, each block is hashed when it is read first.
+// All threads share the table. A list of the files outlives the process. Without it, or after a crash, each block is
+// hashed when it is read first.
 
 import { type Stats, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/shared-cache.ts'
 
 /** Small blocks are hashed faster than they are remembered. */
 const sizeBytesMin = 32 * 1024
-/** An entry takes 300 bytes. This many full blocks have 16 GB. */
+/** This many full blocks have 16 GB. */
 const filesMax = 65_536
+/** Size of a record in the cache, with its CID. */
+const entryBytes = 192
 /** Linux file systems have a tick of at most 10 ms. */
 const tickMs = 50
 /** The list begins with this line. Each other line has the CID, inode, size and change time of a file. */
 const format = 'verified files, version 1'
 
-export interface VerifiedFiles {
-  /** `readAt` is a time before the file was opened, in ms since the Unix epoch. */
-  add(key: string, version: FileVersion, readAt: number): void
-  /** Adds a file that this process has just written with `sizeBytes` verified bytes. */
-  addWritten(key: string, path: string, sizeBytes: number): void
-  get(key: string): FileVersion | undefined
-  delete(key: string): void
-  /** Adds the file if the list of an earlier process has this version of it. */
-  restore(key: string, version: FileVersion): void
-  /** Writes the list. Throws `state/unwritten`. */
-  save(): Promise<void>
-}
+const numbers = new Float64Array(3)
+const numberBytes = new Uint8Array(numbers.buffer)
 
-export async function openVerifiedFiles(listFile: string): Promise<VerifiedFiles> {
-  const before = await readList(listFile)
-  const versions = new Map<string, FileVersion>()
-  const add = (key: string, version: FileVersion): void => {
-    if (version.sizeBytes < sizeBytesMin) return
-    if (versions.size >= filesMax) versions.delete(versions.keys().next().value!)
-    versions.set(key, version)
+export class VerifiedFiles {
+  readonly memory: CacheMemory
+  readonly #versions: SharedCache
+
+  constructor(memory = allocateSharedCache({ bytesMax: filesMax * entryBytes, entriesMax: 2 * filesMax })) {
+    this.memory = memory
+    this.#versions = new SharedCache(memory)
   }
-  return {
-    add(key, version, readAt) {
-      if (version.changedAt + tickMs <= readAt) add(key, version)
-    },
-    addWritten(key, path, sizeBytes) {
-      if (sizeBytes < sizeBytesMin) return
-      // The entry of a new file is in memory, so this does not wait for the disk.
-      const stats = statSync(path, { throwIfNoEntry: false })
-      if (stats?.size === sizeBytes) add(key, versionOf(stats))
-    },
-    get: key => versions.get(key),
-    delete: key => void versions.delete(key),
-    restore(key, version) {
-      if (before.get(key) === numbersOf(version)) add(key, version)
-      before.delete(key)
-    },
-    save() {
-      const lines = Array.from(versions, ([key, version]) => `${key} ${numbersOf(version)}\n`)
-      return writeWhole(listFile, `${format}\n${lines.join('')}`)
-    },
+
+  /** `readAt` is a time before the file was opened, in ms since the Unix epoch. */
+  add(key: string, version: FileVersion, readAt: number): void {
+    if (version.changedAt + tickMs <= readAt) this.#set(key, version)
+  }
+
+  /** Adds a file that this process has just written with `sizeBytes` verified bytes. */
+  addWritten(key: string, path: string, sizeBytes: number): void {
+    if (sizeBytes < sizeBytesMin) return
+    // The entry of a new file is in memory, so this does not wait for the disk.
+    const stats = statSync(path, { throwIfNoEntry: false })
+    if (stats?.size === sizeBytes) this.#set(key, versionOf(stats))
+  }
+
+  /** Adds the file if the list of an earlier process has this version of it. */
+  restore(key: string, version: FileVersion, list: ReadonlyMap<string, string>): void {
+    if (list.get(key) === numbersOf(version)) this.#set(key, version)
+  }
+
+  get(key: string): FileVersion | undefined {
+    const bytes = this.#versions.lend(key)
+    if (bytes === undefined) return undefined
+    numberBytes.set(bytes)
+    endLoan(bytes)
+    return { inode: numbers[0]!, sizeBytes: numbers[1]!, changedAt: numbers[2]! }
+  }
+
+  delete(key: string): void {
+    this.#versions.delete(key)
+  }
+
+  /** Writes the list. Throws `state/unwritten`. */
+  save(listFile: string): Promise<void> {
+    const lines = Array.from(this.#versions.keys(), key => {
+      const version = this.get(key)
+      return version === undefined ? '' : `${key} ${numbersOf(version)}\n`
+    })
+    return writeWhole(listFile, `${format}\n${lines.join('')}`)
+  }
+
+  #set(key: string, { inode, sizeBytes, changedAt }: FileVersion): void {
+    if (sizeBytes < sizeBytesMin) return
+    numbers.set([inode, sizeBytes, changedAt])
+    this.#versions.set(key, numberBytes)
   }
 }
 
@@ -71,7 +90,7 @@ function numbersOf({ inode, sizeBytes, changedAt }: FileVersion): string {
 }
 
 /** Returns nothing if this version cannot read the list. The blocks are then hashed again. */
-async function readList(file: string): Promise<Map<string, string>> {
+export async function readVerifiedList(file: string): Promise<Map<string, string>> {
   const [first, ...lines] = (await readFile(file, 'utf8').catch(() => '')).split('\n')
   if (first !== format) return new Map()
   return new Map(lines.map(line => [line.slice(0, line.indexOf(' ')), line.slice(line.indexOf(' ') + 1)]))

@@ -29,7 +29,7 @@ export interface BlockStore {
   sizeBytes(cid: CID): Promise<number | undefined>
   /** Undefined if absent. A damaged block is removed, counted, and absent. */
   get(cid: CID): Promise<Uint8Array | undefined>
-  /** Returns what `get` does if that needs no waiting, else undefined. `cid` is written as by `formatCid`. */
+  /** Lends what `get` returns (`lendBytes`), unless that needs waiting. `cid` is written as by `formatCid`. */
   getNow?(cid: string): Uint8Array | undefined
   /** The file of a verified block, which counts as a use; undefined if there is none. `get` works in any case. */
   file?(cid: CID): StoredFile | undefined

@@ -18,7 +18,8 @@ import { buildFixture, collect, noise } from '../dag/testing-dags.ts'
 import type { MismatchReport } from '../fetch/block-fetcher.ts'
 import type { Provider } from '../fetch/provider-lookup.ts'
 import { createGateway } from '../io/edge-gateway-client.ts'
-import { createBlocks, type Source } from './get-block.ts'
+import { createBlocks } from './get-block.ts'
+import type { Source } from './local-blocks.ts'
 import { createMemoryStore } from './memory-store.ts'
 
 const openGateway = (idleMs: number) => createGateway({ connectMs: 1000, idleMs, connectionsMax: 8 })
@@ -156,7 +157,6 @@ describe('blocks', () => {
     }
     const keys = [...onDisk.keys()]
     assert.deepEqual(keys.map(isKept), [...Array(10).fill(true), ...Array(30).fill(false)])
-    assert.equal(isKept(keys.at(-1)!), false, 'the request has read the size, and now reads the bytes')
     assert.equal(meter.read()['blocks.disk'], 40)
     assert.equal(isKept(keys.at(-1)!), true)
   })

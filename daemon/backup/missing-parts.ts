@@ -10,7 +10,7 @@ import { fileLimits, readBytes, readJson, readWholeFile } from '../../base/io/fi
 import type { Settings } from '../../config/all-settings.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
-import { blockPathOf } from '../../content/io/disk-store.ts'
+import { blockPathOf } from '../../content/io/block-files.ts'
 import { readObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'

@@ -1,20 +1,15 @@
 // Content of an edge: the block store, fetching from other edges, and the sites that it stores.
 
 import { join } from 'node:path'
-import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { listedMax } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
-import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { Shell } from '../../base/io/shell.ts'
 import { inSlice, runInSlices } from '../../base/io/yield.ts'
-import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
-import { createDecoder } from '../../content/dag/decode-node.ts'
-import { readParts } from '../../content/dag/read-file.ts'
-import { type GetOnPath, resolvePath, resolvePathNow } from '../../content/dag/resolve-path.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { DeniedContent } from '../../content/deny/denied-content.ts'
 import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-blocks.ts'
 import type { Gateway } from '../../content/fetch/gateway-interface.ts'
@@ -26,7 +21,7 @@ import {
 } from '../../content/fetch/reverse-connections.ts'
 import { createPeerFetch } from '../../content/fetch/serve-peers.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
-import { openDiskStore } from '../../content/io/disk-store.ts'
+import { type DiskStore, openDiskStore } from '../../content/io/disk-store.ts'
 import { createGateway } from '../../content/io/edge-gateway-client.ts'
 import { ObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
@@ -39,9 +34,8 @@ import {
 } from '../../content/replication/replication-controller.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
-import { type Blocks, createBlocks, type Source } from '../../content/store/get-block.ts'
+import { type Blocks, createBlocks } from '../../content/store/get-block.ts'
 import type { Content } from '../../edge/dependencies.ts'
-import { memoized } from '../../edge/semantics/memoized.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgeContext, StorageContext } from '../edge-context.ts'
 import { type LiveEdge, nearestStable } from '../live-edges.ts'
@@ -53,6 +47,7 @@ import { createAnnouncer, createProviders, providerOf } from './find-providers.t
 import { followVersions } from './follow-versions.ts'
 import { loadDenyList } from './load-deny-list.ts'
 import { hasEnoughOtherCopies } from './other-copies.ts'
+import { type FileSource, filesOver } from './served-content.ts'
 
 /** With this many complete providers, the nearest one is queried. With fewer, responsible edges are queried first. */
 const coldBelow = 2
@@ -64,7 +59,7 @@ const startDelayMs = 1000
 const behindMsMax = 120_000
 
 export interface ContentPart {
-  readonly store: BlockStore
+  readonly store: DiskStore
   readonly blocks: Blocks
   /** Returns the stored versions that contain a block. */
   readonly rootsWith: (cid: CID) => readonly CID[]
@@ -75,8 +70,8 @@ export interface ContentPart {
   readonly replication: ReplicationController
   readonly versions: ServedVersions
   readonly denied: DeniedContent
-  /** Calls `action` when another deny list is in force. */
-  readonly onDenyListChange: (action: () => void) => void
+  /** Calls `action` when another deny list is in force, and awaits it. */
+  readonly onDenyListChange: (action: () => unknown) => void
   /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */
   readonly isResponsible: (root: string) => boolean
 }
@@ -167,7 +162,7 @@ export async function openContent(
   prefetchNewVersions(context, network, blocks)
   log.info({ ...store.usage(), sites: pinnedSites.roots().complete.length }, 'the store is open')
   const isResponsible = (root: string): boolean => assigned.has(root)
-  const onDenyListChange = (action: () => void): void => enforcer.onChange(action)
+  const onDenyListChange = (action: () => unknown): void => enforcer.onChange(action)
   return {
     store,
     blocks,
@@ -395,111 +390,27 @@ function startReplication(
   return replication
 }
 
-/** Decoded directories with 20,000 entries fit into this memory. */
-const directoryBytesMax = 8 * 1024 * 1024
 /** Other edges may have a higher limit, and several may share an address. */
 const peerRequestsFactor = 4
-/** The source is remembered for this many files whose first block came with their path. */
-const arrivalsMax = 1000
 
-type ContentSource = Pick<ContentPart, 'isResponsible'> & {
-  readonly blocks: Pick<Blocks, 'get' | 'local' | 'file' | 'inMemory'> & Partial<Pick<Blocks, 'fromDisk'>>
-  readonly denied?: Pick<DeniedContent, 'hasPath' | 'hasBlock' | 'markPartial'> &
-    Partial<Pick<DeniedContent, 'hasRoot'>>
-  readonly replication: Pick<ReplicationController, 'siteRequested'>
+type ContentSource = FileSource & {
+  readonly blocks: Pick<Blocks, 'local'>
+  readonly isResponsible: (root: string) => boolean
 }
 
 /** Returns the content that the HTTP pipeline serves. */
 export function contentFor(
   { meter, settings }: Pick<EdgeContext, 'meter' | 'settings'>,
-  { blocks, replication, isResponsible, denied }: ContentSource,
+  source: ContentSource,
 ): Content {
+  const { blocks, isResponsible } = source
   const fetchForPeer = createPeerFetch({
     blocks,
     requestsPerPeerMax: peerRequestsFactor * settings['content.requestsPerProviderMax'],
     meter,
   })
-  const decode = createDecoder({ bytesMax: directoryBytesMax })
-  const parseRoot = memoized(parseCid)
-  const arrivals = new LRUCache<string, Source>({ max: arrivalsMax })
-  async function* readFrom(
-    [root, cid, { start, end }, signal, onSource]: Parameters<Content['read']>,
-    findFile?: Blocks['file'],
-  ): AsyncGenerator<BodyPart> {
-    const site = parseCid(root)
-    const notify = (source: Source): void => {
-      onSource?.(arrivals.get(cid) ?? source)
-      arrivals.delete(cid)
-    }
-    const get = (cid: CID, signal: AbortSignal) => blocks.get(cid, { root: site, signal, onSource: notify })
-    try {
-      yield* readParts({
-        get,
-        decode,
-        fileOf: findFile,
-        cid: parseCid(cid),
-        start,
-        end,
-        signal,
-        now: realClock.now,
-      })
-    } finally {
-      // The rest of the site is fetched after the reader has been served.
-      replication.siteRequested(root)
-    }
-  }
   return {
-    async resolve(root, path, signal) {
-      const refuse = (): never => {
-        denied?.markPartial(root)
-        throw deniedFault(`/${path}`)
-      }
-      if (denied?.hasPath(root, path)) refuse()
-      const site = parseCid(root)
-      let source: Source | undefined
-      const onSource = (from: Source): void => {
-        source = from
-      }
-      const get: GetOnPath = (cid, rest) =>
-        blocks.get(cid, {
-          root: site,
-          signal,
-          onSource,
-          ...(rest !== undefined && { position: { path, rest } }),
-        })
-      const found = await resolvePath(get, site, path, decode)
-      switch (found.kind) {
-        case 'file':
-          if (denied?.hasBlock(found.cid)) refuse()
-          if (source !== undefined && source.from !== 'memory') arrivals.set(formatCid(found.cid), source)
-          return { kind: 'file', cid: formatCid(found.cid), sizeBytes: found.sizeBytes }
-        case 'directory':
-          return { kind: 'directory', cid: formatCid(found.cid) }
-        default:
-          return found
-      }
-    },
-    resolveNow(root, path) {
-      // Refusals are left to `resolve`.
-      if (denied?.hasRoot?.(root) || denied?.hasPath(root, path)) return undefined
-      const get = (cid: CID): Uint8Array | undefined => {
-        const key = formatCid(cid)
-        return denied?.hasBlock(cid) ? undefined : (blocks.inMemory(key) ?? blocks.fromDisk?.(key, root))
-      }
-      const found = resolvePathNow(get, parseRoot(root), path, decode)
-      if (found === undefined || found.kind === 'missing') return found
-      const cid = formatCid(found.cid)
-      if (found.kind === 'directory') return { kind: 'directory', cid }
-      return denied?.hasBlock(found.cid) ? undefined : { kind: 'file', cid, sizeBytes: found.sizeBytes }
-    },
-    inMemory: cid => (isRawCid(cid) ? blocks.inMemory(cid) : undefined),
-    fromDisk(root, cid) {
-      const bytes = isRawCid(cid) ? blocks.fromDisk?.(cid, root) : undefined
-      if (bytes !== undefined) replication.siteRequested(root)
-      return bytes
-    },
-    read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,
-    readParts: (...request) => readFrom(request, blocks.file),
+    ...filesOver(source),
     async block(cid, site, asker) {
       const wanted = parseCid(cid)
       const isOurs = site !== undefined && asker !== undefined && isResponsible(site)

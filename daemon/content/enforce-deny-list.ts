@@ -20,7 +20,7 @@ export class DenyListEnforcer {
   readonly #network: Network
   readonly #serialise = createKeyedMutex()
   readonly #erasing = new Set<string>()
-  readonly #subscribers: (() => void)[] = []
+  readonly #subscribers: (() => unknown)[] = []
   #storage: (Storage & { readonly versions: ServedVersions }) | undefined
 
   constructor(context: EdgeContext, network: Network) {
@@ -64,7 +64,7 @@ export class DenyListEnforcer {
   }
 
   /** Calls `subscriber` when other rules are in force. Responses that were kept must be dropped then. */
-  onChange(subscriber: () => void): void {
+  onChange(subscriber: () => unknown): void {
     this.#subscribers.push(subscriber)
   }
 
@@ -72,7 +72,7 @@ export class DenyListEnforcer {
     if (list.size === 0 && this.denied.isEmpty) return
     const wasPartial = await runInSlices(this.denied.setList(list))
     for (const root of wasPartial) this.#storage?.pinnedSites.blockLost(parseCid(root))
-    for (const subscriber of this.#subscribers) subscriber()
+    await Promise.all(this.#subscribers.map(subscriber => subscriber()))
     await this.#sweep()
   }
 

@@ -12,9 +12,9 @@ import { errorPage } from '../../edge/error-page.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { errorJson } from '../../edge/json-response.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
+import { storedContent } from '../content/stored-content.ts'
 import { dagsOver } from '../http/gateway-dags.ts'
 import { printLine } from '../io/stdout.ts'
-import { contentOver } from './site-folder.ts'
 
 export interface CarOptions {
   readonly files: readonly string[]
@@ -34,7 +34,7 @@ export async function openCarGateway({ files, settings, meter, log, stack }: Car
   for (const root of cars.roots.slice(0, printedMax)) printLine(`root: ${root}`)
   if (cars.roots.length > printedMax) printLine(`and ${cars.roots.length - printedMax} more roots`)
   log.info({ files: files.length, blocks: cars.blocks }, 'the CAR files are indexed')
-  const content = contentOver(cars, settings['store.memoryBytesMax'])
+  const { content } = storedContent(cars, settings['store.memoryBytesMax'])
   return createIngress({
     suffixes: ['localhost'],
     ownHosts: 'others',

@@ -8,22 +8,16 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import type { Meter } from '../../base/meter.ts'
-import { createSieve } from '../../base/sieve-cache.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
-import { readFile, readParts } from '../../content/dag/read-file.ts'
-import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { formatCid } from '../../content/dag/cid.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
 import { fileStamp, scanFiles, scanFolder, skipText } from '../../content/io/scan-folder.ts'
-import type { BlockStore } from '../../content/store/block-store.ts'
-import type { Content } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
@@ -31,6 +25,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
 import type { LogLine } from '../../services/functions/io/function-process.ts'
 import { openLocalFunctions } from '../../services/functions/io/local-functions.ts'
+import { storedContent } from '../content/stored-content.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { openOrigins } from '../http/origins.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
@@ -128,7 +123,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   const reload = async (): Promise<void> => {
     site = { root: formatCid(await read()), sequence: site.sequence + 1 }
   }
-  const content = contentOver(store, settings['store.memoryBytesMax'])
+  const { content } = storedContent(store, settings['store.memoryBytesMax'])
   const rules = originRulesOf(options)
   const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
   const handler = createIngress({
@@ -159,29 +154,4 @@ function originRulesOf({ settings, reachesLocalhost }: SiteOptions): OriginRules
   const resolve: typeof guard.resolve = async host =>
     host === 'localhost' ? ['127.0.0.1', '::1'] : guard.resolve(host)
   return { guard: { ...guard, resolve }, refuses }
-}
-
-/** Content of a store that has all blocks. */
-export function contentOver(store: Pick<BlockStore, 'get' | 'file'>, memoryBytesMax: number): Content {
-  const memory = createSieve<Uint8Array>({ bytesMax: memoryBytesMax, bytesOf: ({ length }) => length })
-  const get: GetBlock = async cid => {
-    const key = formatCid(cid)
-    const bytes = memory.get(key) ?? (await store.get(cid))
-    if (bytes === undefined) throw new Fault('content/missing', `block ${key} is missing`)
-    if (!memory.has(key)) memory.set(key, bytes)
-    return bytes
-  }
-  return {
-    async resolve(root, path) {
-      const found = await resolvePath(get, parseCid(root), path)
-      if (found.kind === 'file') return { ...found, cid: formatCid(found.cid) }
-      return found.kind === 'directory' ? { ...found, cid: formatCid(found.cid) } : { kind: 'missing' }
-    },
-    inMemory: cid => (isRawCid(cid) ? memory.get(cid) : undefined),
-    read: (_root, cid, { start, end }, signal) =>
-      readFile({ get, now: realClock.now, cid: parseCid(cid), start, end, signal }),
-    readParts: (_root, cid, { start, end }, signal) =>
-      readParts({ get, fileOf: store.file, now: realClock.now, cid: parseCid(cid), start, end, signal }),
-    block: async cid => store.get(parseCid(cid)),
-  }
 }

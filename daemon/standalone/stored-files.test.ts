@@ -22,7 +22,7 @@ import { openDiskStore } from '../../content/io/disk-store.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
-import { contentOver } from './site-folder.ts'
+import { storedContent } from '../content/stored-content.ts'
 
 const address = '127.0.0.1'
 /** 13 blocks, the last of which is small. */
@@ -43,7 +43,7 @@ before(async () => {
     suffixes: ['invalid'],
     ownHosts: [],
     sites: { find: () => ({ root: formatCid(cid), sequence: 1 }), labelOfDomain: () => 'site' },
-    content: contentOver(store, 0),
+    content: storedContent(store, 0).content,
     routes: {},
     meter,
   })

@@ -7,7 +7,6 @@
 import type { Content } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
-import { exactly } from '../semantics/body.ts'
 import {
   type Answer,
   fieldValue,
@@ -16,16 +15,19 @@ import {
   type Representation,
 } from '../semantics/message.ts'
 import { acceptedCodings, type Coding } from '../sites/accept-encoding.ts'
-import { codingOfTag, type SourceFile, type Variant, type Variants } from '../sites/compressed-variants.ts'
+import { codingOfTag, type SourceFile, sourceFileOf, type Variants } from '../sites/compressed-variants.ts'
 import type { SiteFile } from '../sites/site-file.ts'
+import { failedCondition } from './preconditions.ts'
 
 export function chooseCompression(
   content: Pick<Content, 'read'>,
   variants: Variants | undefined,
 ): IngressStep {
+  const original = ({ site, cid, sizeBytes }: SiteFile): SourceFile =>
+    sourceFileOf(content, { root: site.root, cid, sizeBytes })
   return (context, next) => {
     const file = required(context, 'file')
-    const send = (representation: Representation, variant?: Variant): Answer =>
+    const send = (representation: Representation, variant?: Uint8Array): Answer =>
       next({ ...context, representation, variant })
     if (file.isEncoded) return send(file.plain)
     const accepted = acceptedCodings(fieldValue(context.request.fields, 'accept-encoding'))
@@ -36,17 +38,28 @@ export function chooseCompression(
     for (const coding of codingsToTry(context, file, accepted)) {
       if (coding === 'identity') return send(file.negotiated(coding))
       const variant = variants.get(file.cid, coding)
-      if (typeof variant === 'object') return send(file.negotiated(coding, variant), variant)
-      if (variant === undefined && isWorthIt && !isWanted) {
-        variants.schedule(sourceFileOf(content, file), coding)
+      if (typeof variant === 'object') {
+        const representation = file.negotiated(coding, variant)
+        // A revalidation needs no copy of the bytes.
+        const failed = failedCondition(context.request.fields, representation)
+        if (failed !== undefined) return failed
+        const bytes = variant.lend()
+        if (bytes !== undefined) return send(representation, bytes)
+      }
+      if (variant !== 'worthless' && isWorthIt && !isWanted) {
+        variants.schedule(original(file), coding)
         isWanted = true
       }
     }
     const [first] = accepted
     if (first === undefined || first === 'identity') return notAcceptable()
     return variants
-      .compressNow(sourceFileOf(content, file), first, context.request.client)
-      .then(made => (made === undefined ? notAcceptable() : send(file.negotiated(first, made), made)))
+      .compressNow(original(file), first, context.request.client)
+      .then(made =>
+        made === undefined
+          ? notAcceptable()
+          : send(file.negotiated(first, { tag: made.tag, sizeBytes: made.bytes.length }), made.bytes),
+      )
   }
 }
 
@@ -59,16 +72,6 @@ function codingsToTry(
   if (!hasField(fields, 'range')) return accepted
   const begun = codingOfTag(fieldValue(fields, 'if-range')?.trim() ?? '', cid) ?? 'identity'
   return accepted.includes(begun) ? [begun, ...accepted] : accepted
-}
-
-/** The variant is made for later clients too, so reading does not stop when this client disconnects. */
-function sourceFileOf(
-  content: Pick<Content, 'read'>,
-  { cid, sizeBytes, site: { root } }: SiteFile,
-): SourceFile {
-  const read = (): AsyncIterable<Uint8Array> =>
-    exactly(content.read(root, cid, { start: 0, end: sizeBytes }, new AbortController().signal), sizeBytes)
-  return { cid, sizeBytes, read }
 }
 
 function notAcceptable(): IngressResponse {

@@ -27,7 +27,7 @@ export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory
   return (context, part, acceptsFiles = context.request.acceptsFiles) => {
     const { cid, sizeBytes, site } = required(context, 'file')
     const wholeBytes = required(context, 'representation').sizeBytes
-    const cached = context.variant?.bytes ?? content.inMemory?.(cid)
+    const cached = context.variant ?? content.inMemory?.(cid)
     const bytes =
       cached ?? (context.request.method === 'HEAD' ? undefined : content.fromDisk?.(site.root, cid))
     if (bytes?.length === wholeBytes) {

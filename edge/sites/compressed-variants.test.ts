@@ -3,11 +3,13 @@ import { describe, test } from 'node:test'
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { allocateSharedCache } from '../../base/io/threads/shared-cache.ts'
 import { createMeter } from '../../base/meter.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import { codings } from './accept-encoding.ts'
 import { type Compress, compressSync } from './compress.ts'
-import { codingOfTag, createVariantMemory, createVariants, type SourceFile } from './compressed-variants.ts'
+import { codingOfTag, createVariants, type SourceFile } from './compressed-variants.ts'
+import { VariantStore } from './variant-store.ts'
 
 const text = utf8('to be or not to be, that is the question. '.repeat(100))
 const random = seededRandom(1)
@@ -29,10 +31,10 @@ function world(options: { share?: number; fileBytesMax?: number; memoryBytesMax?
   }
   let restBegun = Promise.withResolvers<void>()
   const meter = createMeter()
-  const store = createVariantMemory(options.memoryBytesMax ?? 1 << 20)
+  const store = new VariantStore(allocateSharedCache({ bytesMax: options.memoryBytesMax ?? 1 << 20 }))
   const compress: Compress = async (bytes, coding, effort) => {
     efforts.push(effort)
-    return compressSync(bytes, coding, effort)
+    return new Uint8Array(compressSync(bytes, coding, effort))
   }
   const variants = createVariants({
     store,
@@ -44,6 +46,7 @@ function world(options: { share?: number; fileBytesMax?: number; memoryBytesMax?
     ...options,
   })
   const original = (cid: string, bytes: Uint8Array): SourceFile => ({
+    root: cid,
     cid,
     sizeBytes: bytes.length,
     async *read() {
@@ -103,7 +106,7 @@ describe('background compression', () => {
   })
 
   test('remembers variants that the store has no room for', async () => {
-    const { variants, original, rest } = world({ memoryBytesMax: 1000 })
+    const { variants, original, rest } = world({ memoryBytesMax: 400 })
     variants.schedule(original('a', text), 'gzip')
     await rest()
     assert.equal(variants.get('a', 'gzip'), 'worthless')
@@ -162,12 +165,12 @@ describe('immediate compression', () => {
 })
 
 test('the memory is limited', () => {
-  const memory = createVariantMemory(10_000)
-  for (let i = 0; i < 100; i++) memory.set(`${i}`, { tag: '"a"', bytes: new Uint8Array(1000) })
-  const kept = Array.from({ length: 100 }, (_, i) => memory.get(`${i}`)).filter(Boolean)
+  const store = new VariantStore(allocateSharedCache({ bytesMax: 10_000 }))
+  for (let i = 0; i < 100; i++) store.set(`${i}`, 'br', 'best', new Uint8Array(1100))
+  const kept = Array.from({ length: 100 }, (_, i) => store.get(`${i}`, 'br')).filter(Boolean)
   assert.equal(kept.length, 8)
-  memory.set('large', { tag: '"a"', bytes: new Uint8Array(5000) })
-  assert.equal(memory.get('large'), undefined)
+  store.set('large', 'br', 'best', new Uint8Array(5000))
+  assert.equal(store.get('large', 'br'), undefined)
 })
 
 test('the coding that a tag names', () => {

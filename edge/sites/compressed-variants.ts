@@ -3,31 +3,23 @@
 // The first client gets the uncompressed file while the variant is made in the background, one at a time, with pauses
 // that limit the CPU share. Variants depend only on verified bytes, so no request can influence what another
 // client gets.
-//
-// The ETag consists of CID, coding and a hash of the compressed bytes. Without the hash, edges with different zlib
-// versions would use one strong tag for different bytes, and a download resumed at another edge would be corrupted (RFC
-// 9110 §8.8.1).
 
-import { createHash } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
-import { collect } from '../semantics/body.ts'
+import type { Content } from '../dependencies.ts'
+import { collect, exactly } from '../semantics/body.ts'
 import type { Coding } from './accept-encoding.ts'
 import type { Compress } from './compress.ts'
-
-export interface Variant {
-  /** A strong ETag with quotes. */
-  readonly tag: string
-  readonly bytes: Uint8Array
-}
+import type { CompressedFile, Variant, VariantStore } from './variant-store.ts'
 
 /** A file that may be compressed. */
 export interface SourceFile {
+  /** The version of a site that has the file. */
+  readonly root: string
   readonly cid: string
   readonly sizeBytes: number
   /** The complete content; reading starts with the first pull. */
@@ -43,11 +35,11 @@ export interface Variants {
    * Compresses quickly for a client that waits, one file at a time for each client. Later ones get the same bytes until
    * there are better ones. Returns undefined without room, and for a large file. Throws the Faults of reading.
    */
-  compressNow(original: SourceFile, coding: Coding, client: string): Promise<Variant | undefined>
+  compressNow(original: SourceFile, coding: Coding, client: string): Promise<CompressedFile | undefined>
 }
 
 export interface VariantsOptions {
-  readonly store: ReturnType<typeof createVariantMemory>
+  readonly store: VariantStore
   readonly compress: Compress
   readonly clock: Clock
   /** Share of one processor, above 0 and at most 1. */
@@ -59,7 +51,7 @@ export interface VariantsOptions {
 }
 
 const fileBytesMaxDefault = 8 * 1024 * 1024
-const waitingMax = 256
+export const waitingMax = 256
 /** A variant must save at least a tenth of the size. */
 const sizeRatioMax = 0.9
 
@@ -73,14 +65,13 @@ export function createVariants(options: VariantsOptions): Variants {
   /** The key of the variant that is being made in the background. */
   let current: string | undefined
 
-  const run = async (original: SourceFile, coding: Coding, key: string): Promise<void> => {
+  const run = async (original: SourceFile, coding: Coding): Promise<void> => {
     const bytes = await collect(original.read(), fileBytesMax)
     const made = await compress(bytes, coding, 'best')
     meter.count('variants.compressed')
-    const variant = { tag: tagOfVariant(original.cid, coding, made), bytes: made }
-    store.set(key, made.length < bytes.length * sizeRatioMax ? variant : 'worthless')
+    if (made.length < bytes.length * sizeRatioMax) store.set(original.cid, coding, 'best', made)
     // A variant that the store rejects for its size would otherwise be made again and again.
-    if (store.get(key) === undefined) store.set(key, 'worthless')
+    if (!store.has(original.cid, coding)) store.setWorthless(original.cid, coding)
   }
   const runNext = async (): Promise<void> => {
     const [first] = queue
@@ -96,14 +87,14 @@ export function createVariants(options: VariantsOptions): Variants {
   }
 
   return {
-    get: (cid, coding) => store.get(`${cid} ${coding}`),
+    get: (cid, coding) => store.get(cid, coding),
     schedule(original, coding) {
       const key = `${original.cid} ${coding}`
       if (original.sizeBytes > fileBytesMax || queue.size >= waitingMax) return
-      if (queue.has(key) || current === key) return
+      if (queue.has(key) || current === key || store.has(original.cid, coding)) return
       queue.set(key, async () => {
         try {
-          await run(original, coding, key)
+          await run(original, coding)
         } catch (error) {
           if (!isFault(error)) onBug(error)
           meter.count('variants.failed')
@@ -114,16 +105,13 @@ export function createVariants(options: VariantsOptions): Variants {
     async compressNow(original, coding, address) {
       const client = networkOf(address, 32)
       const { cid, sizeBytes } = original
-      const [key, quickKey] = [`${cid} ${coding}`, `${cid} ${coding} quick`]
-      const kept = [store.get(key), store.get(quickKey)].find(one => typeof one === 'object')
+      const kept = store.read(cid, coding)
       if (kept !== undefined) return kept
       if (sizeBytes > fileBytesMax || !immediate.acquire(client, sizeBytes)) return undefined
       try {
         return await inTurn(client, async () => {
           const bytes = await compress(await collect(original.read(), fileBytesMax), coding, 'quick')
-          const variant = { tag: tagOfVariant(cid, coding, bytes), bytes }
-          store.set(quickKey, variant)
-          return variant
+          return { tag: store.set(cid, coding, 'quick', bytes), bytes }
         })
       } finally {
         immediate.release(client, sizeBytes)
@@ -135,13 +123,14 @@ export function createVariants(options: VariantsOptions): Variants {
 /** Memory for files that are compressed while a client waits. */
 const immediateBytesMax = 32 * 1024 * 1024
 
-export function createVariantMemory(bytesMax: number): LRUCache<string, Variant | 'worthless'> {
-  return new LRUCache({
-    maxSize: bytesMax,
-    maxEntrySize: Math.ceil(bytesMax / 4),
-    sizeCalculation: (variant, key) =>
-      key.length + 200 + (typeof variant === 'object' ? variant.bytes.length : 0),
-  })
+/** The variant is made for later clients too, so reading does not stop when the first one disconnects. */
+export function sourceFileOf(
+  content: Pick<Content, 'read'>,
+  { root, cid, sizeBytes }: Omit<SourceFile, 'read'>,
+): SourceFile {
+  const read = (): AsyncIterable<Uint8Array> =>
+    exactly(content.read(root, cid, { start: 0, end: sizeBytes }, new AbortController().signal), sizeBytes)
+  return { root, cid, sizeBytes, read }
 }
 
 /** The coding that an ETag names for this CID, whichever edge made it; undefined for other files. */
@@ -150,8 +139,4 @@ export function codingOfTag(tag: string, cid: string): Coding | 'identity' | und
   const rest = tag.slice(cid.length + 1)
   if (rest === '"') return 'identity'
   return /^-(br|zstd|gzip)-[0-9a-f]{8}"$/.exec(rest)?.[1] as Coding | undefined
-}
-
-function tagOfVariant(cid: string, coding: Coding, bytes: Uint8Array): string {
-  return `"${cid}-${coding}-${createHash('sha256').update(bytes).digest('hex').slice(0, 8)}"`
 }

@@ -13,10 +13,10 @@ import { memoized } from '../semantics/memoized.ts'
 import { type Field, nothingDerived, type Representation } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { type Coding, isCompressible } from './accept-encoding.ts'
-import type { Variant } from './compressed-variants.ts'
 import { immutable, isHashed, revalidate } from './file-cache-control.ts'
 import type { FoundFile } from './find-file.ts'
 import type { FieldChanges } from './headers.ts'
+import type { Variant } from './variant-store.ts'
 
 /** A version of a site under one name. */
 export interface FileAddress {
@@ -81,7 +81,7 @@ export class SiteFile {
   }
 
   /** The result of a choice by Accept-Encoding. Every coding but `identity` has a variant. */
-  negotiated(coding: Coding | 'identity', variant?: Variant): Representation {
+  negotiated(coding: Coding | 'identity', variant?: Pick<Variant, 'tag' | 'sizeBytes'>): Representation {
     const { plain } = this
     const tag = variant?.tag ?? plain.tag
     const before = this.#negotiated?.[coding]
@@ -90,7 +90,7 @@ export class SiteFile {
     const fields = plain.fields.map((field): Field => (field[0] === 'ETag' ? ['ETag', tag] : field))
     fields.push(varyField)
     if (coding !== 'identity') fields.push(['Content-Encoding', coding])
-    const sizeBytes = variant?.bytes.length ?? plain.sizeBytes
+    const sizeBytes = variant?.sizeBytes ?? plain.sizeBytes
     const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, derived: nothingDerived() }
     return ((this.#negotiated ??= {})[coding] = made)
   }

@@ -4,10 +4,12 @@
 // zlib version.
 
 import { utf8 } from '../../base/bytes.ts'
+import { allocateSharedCache } from '../../base/io/threads/shared-cache.ts'
 import { createMeter } from '../../base/meter.ts'
 import { codings } from '../sites/accept-encoding.ts'
 import { compressSync } from '../sites/compress.ts'
-import { createVariantMemory, createVariants, type Variants } from '../sites/compressed-variants.ts'
+import { createVariants, type Variants } from '../sites/compressed-variants.ts'
+import { VariantStore } from '../sites/variant-store.ts'
 
 export const longText = 'All the world is a stage, and all the men and women merely players. '.repeat(64)
 
@@ -92,7 +94,7 @@ export async function variantsOf(cid: string, text: string): Promise<Variants> {
   }
   const variants = createVariants({
     compress: async (bytes, coding, effort) => compressSync(bytes, coding, effort),
-    store: createVariantMemory(1 << 20),
+    store: new VariantStore(allocateSharedCache({ bytesMax: 1 << 20 })),
     clock,
     share: 1,
     meter: createMeter(),
@@ -102,7 +104,7 @@ export async function variantsOf(cid: string, text: string): Promise<Variants> {
   async function* read(): AsyncGenerator<Uint8Array> {
     yield bytes
   }
-  for (const coding of codings) variants.schedule({ cid, sizeBytes: bytes.length, read }, coding)
+  for (const coding of codings) variants.schedule({ root: cid, cid, sizeBytes: bytes.length, read }, coding)
   await idle.promise
   return variants
 }

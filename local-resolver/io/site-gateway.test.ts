@@ -16,7 +16,7 @@ import { encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
-import { contentOver } from '../../daemon/standalone/site-folder.ts'
+import { storedContent } from '../../daemon/content/stored-content.ts'
 import type { SiteFunctions } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
@@ -51,7 +51,7 @@ const functions: SiteFunctions = {
 
 /** An edge that has the site. Every edge names the liar as a holder, nearest first. */
 async function startEdge(address: string, isLiar: boolean) {
-  const content = contentOver(store, 1 << 20)
+  const { content } = storedContent(store, 1 << 20)
   const ingress = createIngress({
     suffixes: ['inxt'],
     ownHosts: [address],

@@ -1,7 +1,7 @@
 // A cache of bytes in shared memory, which every thread reads and writes without a message.
 //
-// Records follow each other in a ring of fixed size. The oldest one is evicted, unless it was read since it was written:
-// then it moves to the head (CLOCK with a counter, as the main queue of S3-FIFO; Yang et al., SOSP 2023). The index is a
+// Records follow each other in a ring of fixed size. The oldest one is evicted, unless it has been read: then it moves
+// to the head (CLOCK with a counter, as the main queue of S3-FIFO; Yang et al., SOSP 2023). The index is a
 // set-associative table.
 //
 // Writers take a lock. Readers take none: they copy a value out, and then check that its slot has the same stamp as
@@ -95,6 +95,12 @@ export class SharedCache {
     return this.#find(key) === noSlot ? undefined : this.#found.sizeBytes
   }
 
+  /** Counts a use without reading. */
+  touch(key: string): void {
+    const slot = this.#find(key)
+    if (slot !== noSlot) this.#countUse(slot)
+  }
+
   /** Returns a copy of bytes [start, end). Callers in one thread share a large copy, and must not change it. */
   get(key: string, start = 0, end = int32Max): Uint8Array | undefined {
     return this.#read(key, start, end, false)
@@ -165,7 +171,7 @@ export class SharedCache {
   #read(key: string, start: number, end: number, mayLend: boolean): Uint8Array | undefined {
     for (let slot = this.#find(key); slot !== noSlot; slot = this.#find(key)) {
       const { stamp, offset, sizeBytes } = this.#found
-      if (this.#slots[slot + usesAt]! < usesMax) this.#slots[slot + usesAt]!++
+      this.#countUse(slot)
       const length = Math.max(0, Math.min(end, sizeBytes) - start)
       const isLent = mayLend && length <= lentBytesMax
       const name = isLent || length < inUseBytesMin ? undefined : `${stamp} ${start} ${length} ${key}`
@@ -178,6 +184,10 @@ export class SharedCache {
       return bytes
     }
     return undefined
+  }
+
+  #countUse(slot: number): void {
+    if (this.#slots[slot + usesAt]! < usesMax) this.#slots[slot + usesAt]!++
   }
 
   #copy(offset: number, target: Uint8Array): void {

@@ -1,0 +1,106 @@
+// Turns blocks into the paths and files that the HTTP pipeline serves, on the main thread and on reader threads.
+
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import type { BodyPart } from '../../base/file-part.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
+import { createDecoder } from '../../content/dag/decode-node.ts'
+import { readParts } from '../../content/dag/read-file.ts'
+import { type GetOnPath, resolvePath } from '../../content/dag/resolve-path.ts'
+import type { DenyChecks } from '../../content/deny/deny-checks.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
+import type { ReplicationController } from '../../content/replication/replication-controller.ts'
+import type { Blocks } from '../../content/store/get-block.ts'
+import type { Source } from '../../content/store/local-blocks.ts'
+import type { Content } from '../../edge/dependencies.ts'
+import { ImmediateReads } from './immediate-reads.ts'
+
+/** Decoded directories with 20,000 entries fit into this memory. */
+const directoryBytesMax = 8 * 1024 * 1024
+/** The source is remembered for this many files whose first block came with their path. */
+const arrivalsMax = 1000
+
+export type FileSource = {
+  readonly blocks: Pick<Blocks, 'get' | 'file' | 'inMemory'> & Partial<Pick<Blocks, 'fromDisk'>>
+  readonly denied?: Pick<DenyChecks, 'hasPath' | 'hasBlock' | 'markPartial'> &
+    Partial<Pick<DenyChecks, 'hasRoot'>>
+  readonly replication: Pick<ReplicationController, 'siteRequested'>
+}
+
+export function filesOver({ blocks, replication, denied }: FileSource): Omit<Content, 'block'> {
+  const decode = createDecoder({ bytesMax: directoryBytesMax })
+  const now = new ImmediateReads({ blocks, denied }, decode)
+  const arrivals = new LRUCache<string, Source>({ max: arrivalsMax })
+  /** `read` reports the source of a file that has just arrived. */
+  const mayLend = (cid: string): boolean => isRawCid(cid) && !arrivals.has(cid)
+  async function* readFrom(
+    [root, cid, { start, end }, signal, onSource]: Parameters<Content['read']>,
+    findFile?: Blocks['file'],
+  ): AsyncGenerator<BodyPart> {
+    const site = parseCid(root)
+    const notify = (source: Source): void => {
+      if (onSource === undefined) return
+      onSource(arrivals.get(cid) ?? source)
+      arrivals.delete(cid)
+    }
+    const get = (cid: CID, signal: AbortSignal) => blocks.get(cid, { root: site, signal, onSource: notify })
+    try {
+      yield* readParts({
+        get,
+        decode,
+        fileOf: findFile,
+        cid: parseCid(cid),
+        start,
+        end,
+        signal,
+        now: realClock.now,
+      })
+    } finally {
+      // The rest of the site is fetched after the reader has been served.
+      replication.siteRequested(root)
+    }
+  }
+  return {
+    async resolve(root, path, signal) {
+      const refuse = (): never => {
+        denied?.markPartial(root)
+        throw deniedFault(`/${path}`)
+      }
+      if (denied?.hasPath(root, path)) refuse()
+      const site = parseCid(root)
+      let source: Source | undefined
+      const onSource = (from: Source): void => {
+        // The later blocks of a path arrive with the first, and are then found in memory.
+        if (source?.from !== 'peer') source = from
+      }
+      const get: GetOnPath = (cid, rest) =>
+        blocks.get(cid, {
+          root: site,
+          signal,
+          onSource,
+          ...(rest !== undefined && { position: { path, rest } }),
+        })
+      const found = await resolvePath(get, site, path, decode)
+      switch (found.kind) {
+        case 'file':
+          if (denied?.hasBlock(found.cid)) refuse()
+          if (source !== undefined && source.from !== 'memory') arrivals.set(formatCid(found.cid), source)
+          return { kind: 'file', cid: formatCid(found.cid), sizeBytes: found.sizeBytes }
+        case 'directory':
+          return { kind: 'directory', cid: formatCid(found.cid) }
+        default:
+          return found
+      }
+    },
+    resolveNow: (root, path) => now.resolve(root, path),
+    inMemory: cid => (mayLend(cid) ? now.inMemory(cid) : undefined),
+    fromDisk(root, cid) {
+      const bytes = mayLend(cid) ? now.fromDisk(root, cid) : undefined
+      if (bytes !== undefined) replication.siteRequested(root)
+      return bytes
+    },
+    read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,
+    readParts: (...request) => readFrom(request, blocks.file),
+  }
+}

@@ -1,0 +1,104 @@
+// The content of a reader thread. It reads memory and disk itself, and asks the main thread for the rest
+// (share-content.ts).
+
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { realClock } from '../../base/io/clock.ts'
+import type { Link } from '../../base/io/threads/link.ts'
+import { formatCid } from '../../content/dag/cid.ts'
+import type { DenyChecks } from '../../content/deny/deny-checks.ts'
+import { guardFiles } from '../../content/deny/guard-blocks.ts'
+import { readBlockFiles } from '../../content/io/block-files.ts'
+import type { Blocks } from '../../content/store/get-block.ts'
+import { type Found, LocalBlocks } from '../../content/store/local-blocks.ts'
+import type { Content, Sites } from '../../edge/dependencies.ts'
+import { type Variants, waitingMax } from '../../edge/sites/compressed-variants.ts'
+import { VariantStore } from '../../edge/sites/variant-store.ts'
+import { filesOver } from '../content/served-content.ts'
+import { contentTopics as topics } from './content-topics.ts'
+import type { ReaderContext } from './reader-context.ts'
+import { ReaderDenyList } from './reader-deny-list.ts'
+
+export interface ReaderContent extends Required<Pick<Sites, 'refusesPath'>> {
+  readonly content: Content
+  readonly variants: Variants
+  readonly denied: DenyChecks['has']
+  readonly onDenyListChange: (action: () => void) => void
+}
+
+/** A report of this many blocks or sites is sent early. */
+const reportedMax = 4096
+/** The main thread's queue may have been full, so a compression is requested again after this time. */
+const rescheduleMs = 1000
+
+export async function openReaderContent({
+  link,
+  meter,
+  onReport,
+}: Pick<ReaderContext, 'link' | 'meter' | 'onReport'>): Promise<ReaderContent> {
+  const denied = new ReaderDenyList(link)
+  const shared = await link.call(topics.open, undefined)
+  const [blocks, roots] = [new Set<string>(), new Set<string>()]
+  const report = (): void => {
+    if (blocks.size + roots.size === 0) return
+    link.send(topics.used, { blocks: [...blocks], roots: [...roots] })
+    blocks.clear()
+    roots.clear()
+  }
+  const addTo = (used: Set<string>) => (key: string) => {
+    if (used.add(key).size >= reportedMax) report()
+  }
+  onReport(report)
+  const local = new LocalBlocks(readBlockFiles(shared.files, addTo(blocks)), shared.blocks, meter)
+  const files = filesOver({
+    blocks: { get: createGet(link, local, denied), inMemory: local.inMemory, ...guardFiles(local, denied) },
+    replication: { siteRequested: addTo(roots) },
+    denied,
+  })
+  return {
+    content: {
+      ...files,
+      block: (cid, site, asker) =>
+        link.call(topics.block, { cid, site, client: asker?.client }, { signal: asker?.signal }),
+    },
+    variants: readerVariants(link, new VariantStore(shared.variants)),
+    refusesPath: (label, root, segments) => denied.refusesRequest(label, root, segments),
+    denied: (cid, path) => denied.has(cid, path),
+    onDenyListChange: action => denied.onChange(action),
+  }
+}
+
+function createGet(link: Link, local: LocalBlocks, denied: DenyChecks): Blocks['get'] {
+  const loads = createSingleFlight<Found>()
+  return async (cid, { root = cid, position, signal, onSource } = {}) => {
+    const question = { cid: formatCid(cid), root: formatCid(root), position }
+    const fetch = (signal?: AbortSignal) => link.call(topics.fetch, question, { signal })
+    const load = async (signal: AbortSignal) => (await local.find(cid)) ?? fetch(signal)
+    // The main thread refuses a denied block, and deletes it.
+    const { bytes, source } =
+      denied.hasRoot(question.root) || denied.hasBlock(cid)
+        ? await fetch(signal)
+        : (local.cached(cid) ?? (await loads.join(`${question.cid} ${question.root}`, load, signal)))
+    onSource?.(source)
+    return bytes
+  }
+}
+
+function readerVariants(link: Link, store: VariantStore): Variants {
+  const scheduled = new Set<string>()
+  let forgetAt = 0
+  return {
+    get: (cid, coding) => store.get(cid, coding),
+    schedule({ root, cid, sizeBytes }, coding) {
+      if (realClock.now() >= forgetAt) {
+        scheduled.clear()
+        forgetAt = realClock.now() + rescheduleMs
+      }
+      const key = `${cid} ${coding}`
+      if (scheduled.size >= waitingMax || scheduled.has(key)) return
+      scheduled.add(key)
+      link.send(topics.schedule, { root, cid, sizeBytes, coding })
+    },
+    compressNow: async ({ root, cid, sizeBytes }, coding, client) =>
+      store.read(cid, coding) ?? link.call(topics.compressNow, { root, cid, sizeBytes, coding, client }),
+  }
+}
