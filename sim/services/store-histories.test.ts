@@ -260,3 +260,13 @@ test('a slow SQL write after a pause is confirmed, also if the same edge leads a
       await world.clock.wait(100_000)
     }
   }))
+
+test('writes that begin after an unnoticed death of the leader wait for the next one', () =>
+  inWorld(3, async world => {
+    for (const edge of [0, 1, 2]) await put(world, edge, 'before')
+    await world.clock.wait(1000)
+    const others = [0, 1, 2].filter(edge => edge !== world.leader)
+    world.hasStaleConnections = true
+    world.kill(world.leader)
+    assert.deepEqual(await Promise.all(others.map(edge => put(world, edge, 'after'))), [true, true])
+  }))

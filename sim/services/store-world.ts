@@ -94,6 +94,8 @@ export class StoreWorld {
   startMs = 0
   /** Duration of a request with SQL, which has no other effect here. */
   sqlMs = 0
+  /** Whether connections to a dead edge still look open, as after a power cut. */
+  hasStaleConnections = false
 
   private constructor(seed: number, edges: readonly StoreEdge[], lossShare: number) {
     this.random = seededRandom(seed)
@@ -234,7 +236,7 @@ export class StoreWorld {
       hasFullDisk: () => this.edges[number]!.isFull,
       isClockRight: () => true,
       readEarlierKeys: async () => [],
-      isReachable: async peer => isReachable(Number(peer)),
+      isReachable: async peer => this.hasStaleConnections || isReachable(Number(peer)),
       send: (peer, _, id, message) => {
         if (isRunning())
           this.#deliver(number, Number(peer), ({ local }) => local.receive(self, space, id, message))

@@ -21,6 +21,8 @@ const retryMs = 200
 /** A failure is repeated for this time without asking again, so that clients do not wait one after the other. */
 const failureMs = 500
 const checkMs = 1000
+/** A leader that has replied within this time gets a write without a check. */
+const aliveMs = 100
 const sitesMax = 10_000
 /** At most this many stores are woken in one round after edges have changed. */
 const wokenMax = 20
@@ -44,6 +46,8 @@ export class SiteStores {
   readonly #context: StoreContext
   readonly #known = new LRUCache<string, Known>({ max: sitesMax })
   readonly #searches = createSingleFlight<Known>()
+  readonly #repliedAt = new WeakMap<Location, number>()
+  readonly #pings = createSingleFlight<StoreReply>()
 
   /** `context.ask` is used for other edges only. */
   constructor(context: StoreContext) {
@@ -96,11 +100,14 @@ export class SiteStores {
     }
     return this.atLeader(space, async leader => {
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
+      if (leader.peer !== self && !isRead && !(await this.#isAlive(space, leader))) return undefined
       try {
         const asking = ask(leader.peer, space, request)
         if ((request.kind === 'sql' || isLargeRequest(request)) && leader.peer !== self)
           await this.#whileLeading(space, leader, asking)
-        return (await asking).result
+        const { result } = await asking
+        this.#repliedAt.set(leader, clock.now())
+        return result
       } catch (error) {
         if (!isFault(error) || error.code === 'store/full') throw error
         if (isRead || error.code === 'access/denied') return undefined
@@ -179,6 +186,14 @@ export class SiteStores {
     return pointers.length > 0 || damagedEdges !== undefined
   }
 
+  /** The connection to a dead edge can look open, and a write that was sent into it must not be repeated. */
+  async #isAlive(space: string, leader: Location): Promise<boolean> {
+    const { clock, ask } = this.#context
+    if (clock.now() - (this.#repliedAt.get(leader) ?? -Infinity) < aliveMs) return true
+    const ping = () => ask(leader.peer, space, { kind: 'find', wakes: false })
+    return (await this.#pings.join(`${leader.peer} ${space}`, ping).catch(withoutFault)) !== undefined
+  }
+
   /** Waits for a reply that may take long. Fault net/unreachable. */
   async #whileLeading(space: string, leader: Location, asking: Promise<unknown>): Promise<void> {
     const settled = Promise.allSettled([asking])
@@ -203,6 +218,7 @@ export class SiteStores {
     const remember = (outcome: Known['outcome'], forMs: number): Known => {
       const known = { outcome, untilAt: clock.now() + forMs }
       this.#known.set(space, known)
+      if (!(outcome instanceof Fault)) this.#repliedAt.set(outcome, clock.now())
       return known
     }
     let why = ''
