@@ -276,13 +276,9 @@ export class HttpRows {
 const run = promisify(execFile)
 
 async function h2load({ address }: Target, words: readonly string[]): Promise<number> {
-  const { stdout } = await run('taskset', [
-    '-c',
-    '1',
-    'h2load',
-    `--connect-to=${address}:${ports.https}`,
-    ...words,
-  ])
+  const program = ['-c', '1', 'h2load', `--connect-to=${address}:${ports.https}`]
+  // On an overloaded machine, h2load can miss the end of its duration.
+  const { stdout } = await run('taskset', [...program, ...words], { timeout: 120_000 })
   const answers = /(\d+) succeeded, 0 failed, 0 errored.*\n.* 0 3xx, 0 4xx, 0 5xx/.exec(stdout)?.[1]
   if (answers === undefined) throw new Error(`${address} gave wrong responses:\n${stdout}`)
   return Number(answers)
