@@ -33,3 +33,25 @@ test('every version of a sorted map keeps its entries while the map grows and em
     }
   }
 })
+
+test('a copy follows a map by patches, and a small change has a small patch', () => {
+  const random = seededRandom(2)
+  let [map, copy] = [new SortedMap<number>(), new SortedMap<number>()]
+  const follow = (next: SortedMap<number>): number => {
+    const patch = structuredClone(next.patchFrom(map))
+    map = next
+    copy = copy.patched(patch)
+    assert.deepEqual([...copy.values()], [...map.values()])
+    return JSON.stringify(patch).length
+  }
+  for (const removedShare of [0, 0.3, 1, 0]) {
+    for (const count of [1, 40, 9000, 0, 3]) {
+      let next = map
+      for (let i = 0; i < count; i++)
+        next = next.with(`${Math.floor(random.next() * 3000)}`, random.next() < removedShare ? undefined : i)
+      follow(next)
+    }
+  }
+  assert.ok(follow(map.with('15', -1)) < JSON.stringify(map.patchFrom(undefined)).length / 20)
+  follow(new SortedMap<number>().with('unrelated', 1))
+})

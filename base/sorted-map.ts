@@ -7,6 +7,12 @@ interface Node {
   readonly isLeaf: boolean
 }
 
+/** A leaf as JSON, an inner node, or the path to a node of the earlier version. */
+export type MapPatch =
+  | string
+  | { readonly keys: readonly string[]; readonly children: readonly MapPatch[] }
+  | { readonly path: readonly number[] }
+
 const widthMax = 32
 const emptyLeaf: Node = { keys: [], items: [], isLeaf: true }
 
@@ -61,6 +67,58 @@ export class SortedMap<Value> {
       nodes.length > 1 ? { keys: nodes.map(firstKey), items: nodes, isLeaf: false } : nodes[0],
     )
   }
+
+  /** Encodes the nodes that `earlier` lacks, for another thread. `plain` returns a value as JSON can hold it. */
+  patchFrom(earlier: SortedMap<Value> | undefined, plain = (value: Value): Value => value): MapPatch {
+    const encode = (node: Node): MapPatch => {
+      const { keys, items } = node
+      const path = earlier && pathTo(node, earlier.#root)
+      if (path !== undefined) return { path }
+      if (node.isLeaf) return JSON.stringify({ keys, items: (items as Value[]).map(plain) })
+      return { keys, children: (items as Node[]).map(encode) }
+    }
+    return encode(this.#root)
+  }
+
+  /** Applies a patch to the copy of its earlier version. A leaf is parsed when it is first read. */
+  patched(patch: MapPatch): SortedMap<Value> {
+    const decode = (part: MapPatch): Node => {
+      if (typeof part === 'string') return new EncodedLeaf(part)
+      if ('path' in part) return part.path.reduce((node, at) => node.items[at] as Node, this.#root)
+      return { keys: part.keys, items: part.children.map(decode), isLeaf: false }
+    }
+    return new SortedMap(decode(patch))
+  }
+}
+
+class EncodedLeaf implements Node {
+  readonly isLeaf = true
+  #content: string | Omit<Node, 'isLeaf'>
+
+  constructor(json: string) {
+    this.#content = json
+  }
+
+  get keys(): Node['keys'] {
+    return this.#parsed().keys
+  }
+
+  get items(): Node['items'] {
+    return this.#parsed().items
+  }
+
+  #parsed(): Omit<Node, 'isLeaf'> {
+    return typeof this.#content === 'string' ? (this.#content = JSON.parse(this.#content)) : this.#content
+  }
+}
+
+function pathTo(wanted: Node, root: Node): number[] | undefined {
+  const path: number[] = []
+  for (let node = root; node !== wanted; node = node.items[path.at(-1)!] as Node) {
+    if (node.isLeaf) return undefined
+    path.push(Math.max(0, indexOf(node, firstKey(wanted))))
+  }
+  return path
 }
 
 const firstKey = ({ keys }: Node): string => keys[0]!

@@ -48,8 +48,9 @@ import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
 import { createBaseHost, createHost } from './create-host.ts'
-import { createDnsResponder, createNames, openDns } from './dns/dns.ts'
+import { openDns } from './dns/dns.ts'
 import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
+import { createNames } from './dns/site-names.ts'
 import { type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
@@ -469,7 +470,7 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
 async function openListeners(context: ServiceContext, parts: Parts, routes?: Routes): Promise<void> {
   const { core, early, naming, reports, sites } = parts
   const { chain, network, content, clients } = core
-  const { domains, domainZones } = naming
+  const { domains } = naming
   const { services, admission } = sites
   const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
   const gateway =
@@ -477,20 +478,15 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       ? undefined
       : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
   const zones = gateway ? memoize(naming.zones, others => [...others, ...gateway.zones]) : naming.zones
-  const own = await createDnsResponder(context, {
+  // DNS opens first, so that it answers until the last HTTP response has ended.
+  const dns = await openDns(context, {
+    ...naming,
     network,
     clients,
-    names: naming.names,
-    named: admission.named,
+    admission,
     zones,
-    withRefusalHook: domains.withRefusalHook,
-    isElsewhere: domains.isElsewhere,
-    logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
-    keysOf: log => domainZones.secrets.zoneKeys(log),
+    discovery: early.discovery.dns,
   })
-  const respond = services.dns?.wrap(own) ?? own
-  // DNS answers until the last HTTP response has ended.
-  const dnsStack = context.stack.use(new AsyncDisposableStack())
   await openHttp(context, {
     network,
     content,
@@ -512,7 +508,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,
     routes: {
-      selection: selectionRoutes(context, core, admission, respond),
+      selection: selectionRoutes(context, core, admission, dns.respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes,
       witness: core.witnessRoutes,
@@ -529,7 +525,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     changeBlocks: chain.changeBlocks,
     sign: signerFor(context, chain, network.overlay),
   })
-  await openDns({ ...context, stack: dnsStack }, respond, clients, domainZones.protocols)
+  await dns.listen()
   gateway?.start()
   const isMapped = await openPortMapping(context)
   openReverseConnections(

@@ -27,6 +27,7 @@ const entryPoints = [
   'cli/main.ts',
   'client/inxt.ts',
   'content/io/block-writer-thread.ts',
+  'daemon/dns/thread/main.ts',
   'resolver/zone/io/zone-reader-worker.ts',
   'edge/io/workers/http-thread.ts',
   'edge/sites/io/compression-worker.ts',

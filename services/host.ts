@@ -135,7 +135,7 @@ export interface Service {
       names: Names,
       labelOf: HostedSites['labelOf'],
     ): () => readonly Zone[]
-    /** Sees every query before the edge does. */
+    /** Sees the queries that reach the main thread, among them all dynamic updates. */
     wrap(respond: Respond): Respond
   }
 }

@@ -44,6 +44,11 @@ export function takeSockets(
   return []
 }
 
+/** Gives up the sockets at these ports, for `inheritSockets` in another thread. */
+export function passSockets(ports: readonly number[]): OpenSocket[] {
+  return [...waiting].filter(socket => ports.includes(socket.port) && waiting.delete(socket))
+}
+
 /** Closes sockets that no listener has taken, so that their clients are refused and do not wait. */
 export function closeInheritedSockets(matches: (socket: OpenSocket) => boolean = () => true): void {
   for (const socket of [...waiting].filter(matches)) {

@@ -1,11 +1,8 @@
 // Decides which sites have a DNSLink record. A browser with IPFS Companion hands every host with such a record to its
 // IPFS node, so a record for content that no node can find makes the site unreachable there.
 
-import { equalBytes, utf8 } from '../../base/bytes.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
-import type { Respond } from '../../resolver/authoritative/responder.ts'
-import type { Names } from '../../resolver/zone/registered-names.ts'
 
 type LinkSettings = Pick<Settings, 'ipfs.dnslink' | 'ipfs.indexers'>
 
@@ -19,35 +16,4 @@ export function hasDnslink(
   name: { readonly contenthash: string | undefined },
 ): boolean {
   return linksAllSites(settings) || followedSource(name.contenthash) !== undefined
-}
-
-const label = utf8('\x08_dnslink')
-const labelAt = 12
-/** This OPT record has a size of 1232, no flag and no option. */
-const plainOpt = Uint8Array.of(0, 0, 41, 4, 208, 0, 0, 0, 0, 0, 0)
-
-/**
- * `inxt publish` of release 0.3.0 fails unless every edge gives it the record. It asks the edges directly, without any
- * flag or option, and so gets an answer of its own. Resolvers set the flag DO, and other clients set RD.
- */
-export function withLinksForOldCommands(
-  respond: Respond,
-  names: Names,
-  respondFrom: (names: Names) => Respond,
-): Respond {
-  const respondLinked = respondFrom({
-    ...names,
-    site(label) {
-      const site = names.site(label)
-      return site && { ...site, hasDnslink: true }
-    },
-  })
-  return (packet, client, transport) => {
-    const isOfCommand =
-      packet[labelAt + 1] === label[1] &&
-      (packet[2]! | packet[3]!) === 0 &&
-      equalBytes(packet.subarray(labelAt, labelAt + label.length), label) &&
-      equalBytes(packet.subarray(-plainOpt.length), plainOpt)
-    return (isOfCommand ? respondLinked : respond)(packet, client, transport)
-  }
 }

@@ -7,7 +7,7 @@ import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ResponderOptions } from '../../resolver/authoritative/responder.ts'
-import type { LimitOptions } from '../../resolver/authoritative/response-rate-limit.ts'
+import { allocateLimitTables, type LimitOptions } from '../../resolver/authoritative/response-rate-limit.ts'
 import { createLimitLog } from '../../resolver/io/rate-limit-log.ts'
 
 type Answering = Pick<
@@ -26,23 +26,40 @@ export function ratesOf(
   }
 }
 
-/**
- * Part of the options of a responder. Cookies go by the wall clock, which servers that share a secret have in common;
- * a secret that is not set is drawn, and lives as long as the process.
- */
-export function answeringFrom(settings: Settings, log: Log): Answering {
+/** The cookie secret and the rate limit, which all responders of a server have in common. */
+export interface SharedProtection extends Required<Pick<LimitOptions, 'buckets' | 'tables' | 'seed'>> {
+  readonly secret: Uint8Array
+}
+
+/** A secret that is not set is random, and lives as long as the process. */
+export function createProtection(settings: Settings): SharedProtection {
   const secret = settings['dns.cookieSecret']
+  const buckets = 2 ** settings['dns.rrl.bucketsLog2']
+  return {
+    secret: secret === '' ? randomBytes(16) : fromHex(secret)!,
+    buckets,
+    tables: allocateLimitTables(buckets),
+    seed: randomInt(2 ** 32),
+  }
+}
+
+/** Returns part of the options of a responder. Cookies use the wall clock, which servers with one secret share. */
+export function answeringFrom(
+  settings: Settings,
+  log: Log,
+  protection = createProtection(settings),
+): Answering {
+  const { secret, ...tables } = protection
   const nsid = settings['dns.nsid']
   return {
     addressesMax: settings['dns.addressesMax'],
     udpBytesMax: settings['dns.udpBytesMax'],
     cacheMax: settings['dns.answerCacheMax'],
     usesSubnets: settings['dns.clientSubnet'] === 'use',
-    cookies: { secret: secret === '' ? randomBytes(16) : fromHex(secret)!, now: Date.now },
+    cookies: { secret, now: Date.now },
     limit: {
       ...ratesOf(settings),
-      buckets: 2 ** settings['dns.rrl.bucketsLog2'],
-      seed: randomInt(2 ** 32),
+      ...tables,
       now: realClock.now,
       onLimited: createLimitLog(log),
     },

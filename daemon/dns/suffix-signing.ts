@@ -3,7 +3,6 @@
 import { Fault } from '../../base/fault.ts'
 import { memoize } from '../../base/memoize.ts'
 import { withDelegations } from '../../resolver/dnssec/child-delegations.ts'
-import { openOnlineSigning } from '../../resolver/dnssec/io/online-signing.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, parseName } from '../../resolver/wire/name.ts'
 import type { Servers } from '../../resolver/zone/edge-name-servers.ts'
@@ -22,10 +21,11 @@ export async function openOnlineSuffix({
   settings,
   log,
   stack,
-}: EdgeContext): Promise<OnlineSuffix | undefined> {
+}: Pick<EdgeContext, 'settings' | 'log' | 'stack'>): Promise<OnlineSuffix | undefined> {
   const folder = settings['dns.signingKeysFolder']
   const suffix = settings['edge.suffix']
   if (folder === '') return undefined
+  const { openOnlineSigning } = await import('../../resolver/dnssec/io/online-signing.ts')
   const signing = await openOnlineSigning(folder, foldCase(parseName(suffix)), log)
   if (signing === undefined) {
     throw new Fault('config/unreadable', `dns.signingKeysFolder: ${folder} has no keys of ${suffix}`, {

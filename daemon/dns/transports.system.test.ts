@@ -44,7 +44,7 @@ async function open(
 ): Promise<void> {
   const settings = settingsFrom([assignmentLayer([`edge.address=${address}`, 'dns.port=0', ...assignments])])
   const log = pino({ level: 'info' }, { write: onLine })
-  await openTransports({ settings, meter, log, stack, onReload() {} }, respond)
+  await openTransports({ settings, meter, log, stack, onReload() {} }, { respond })
 }
 
 async function nameAt(port: number, host = address): Promise<string> {

@@ -6,11 +6,9 @@
 import { Fault } from '../../base/fault.ts'
 import type { Listener } from '../../base/io/listen.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import type { Respond } from '../../resolver/authoritative/responder.ts'
-import { serveTcp } from '../../resolver/io/tcp.ts'
+import { type ServeTcpOptions, serveTcp } from '../../resolver/io/tcp.ts'
 import { type ServeTlsOptions, serveTls, type TlsListener } from '../../resolver/io/tls.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
-import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import {
   type CertificateFiles,
   followCertificate,
@@ -18,7 +16,6 @@ import {
 } from '../certificates/certificate-files.ts'
 import { type EdgeContext, listenAddresses } from '../edge-context.ts'
 import { listenOnAll } from '../io/wildcard-listeners.ts'
-import { serveDoh } from './doh-server.ts'
 import { workersFrom } from './responder-options.ts'
 
 type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload'>
@@ -26,10 +23,8 @@ type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack'
 /** Throws Fault `net/port-taken`; `config/invalid` or `config/unreadable` for the certificate. */
 export async function openTransports(
   context: TransportContext,
-  respond: Respond,
+  { respond, transfer }: Pick<ServeTcpOptions, 'respond' | 'transfer'>,
   onHandshake?: ServeTlsOptions['onHandshake'],
-  /** These replace `respond` over UDP and TCP. */
-  plain?: DnsHandlers,
 ): Promise<void> {
   const { settings, meter, log, stack, onReload } = context
   const limits = {
@@ -48,11 +43,8 @@ export async function openTransports(
     const listeners = new AsyncDisposableStack()
     const options = { address, respond, meter, log, ...limits, ...(onHandshake && { onHandshake }) }
     try {
-      const { port } = listeners.adopt(
-        await serveUdp({ ...options, ...plain, port: settings['dns.port'] }),
-        closing,
-      )
-      listeners.adopt(await serveTcp({ ...options, ...plain, port }), closing)
+      const { port } = listeners.adopt(await serveUdp({ ...options, port: settings['dns.port'] }), closing)
+      listeners.adopt(await serveTcp({ ...options, ...(transfer && { transfer }), port }), closing)
       const certificate = files && (await readCertificate(files))
       for (const { port, serve } of certificate ? encrypted : []) {
         const listener = listeners.adopt(
@@ -73,6 +65,9 @@ export async function openTransports(
   const followed = stack.use(await followCertificate(() => pathsOf(settings), withCertificate, log))
   onReload(() => followed.renew())
 }
+
+/** Few edges need an HTTP server in their DNS thread. */
+const serveDoh: typeof serveTls = async options => (await import('./doh-server.ts')).serveDoh(options)
 
 const closing = (listener: Listener): Promise<void> => listener.close()
 

@@ -4,30 +4,30 @@
 import { LRUCache } from 'lru-cache'
 import { poll } from '../../base/io/poll.ts'
 import { memoize } from '../../base/memoize.ts'
-import { admittedEdges, type EdgePolicy } from '../../resolver/selection/edge-policy.ts'
+import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Reputation } from '../reputation/reputation.ts'
-import { createSitePolicies } from './edge-policies.ts'
+import { createSitePolicies, type SitePolicies } from './edge-policies.ts'
 import { NamedEdges } from './named-edges.ts'
+import { type EdgePrices, policyFilter } from './policy-filter.ts'
 
 /** The edges of this many sites are remembered. Each list takes 32 KiB with 4,096 edges. */
 const sitesMax = 200
 
-const noPrices: ReturnType<EdgePrices> = new Map()
-
 /** Returns the edges of a site by its label, or undefined if all edges serve it. */
 export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 
-/** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
-export type EdgePrices = () => ReadonlyMap<string, Readonly<Partial<Record<string, bigint>>>>
-
-export interface Admission {
+export interface Admission extends Pick<Reputation, 'standings'>, Pick<Parts, 'countries'> {
   /** The edges that may run the programs of a site. Unlike `named`, they do not depend on probes of the site. */
   readonly admittedTo: AdmittedTo
   readonly named: NamedEdges
+  readonly prices: EdgePrices
+  readonly policies: Pick<SitePolicies, 'known' | 'onRead'>
+  /** Begins to read the `_edges` of the site's present version, unless it is known. */
+  readonly readPolicy: (label: string) => void
   /** Waits up to a second until the `_edges` of the site's present version is read. */
   readonly awaitPolicy: (label: string) => Promise<void>
 }
@@ -58,6 +58,11 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
   const admission = policyFilter(countries, prices)
   return {
     admittedTo,
+    standings: reputation.standings,
+    countries,
+    prices,
+    policies,
+    readPolicy: policyOf,
     named: new NamedEdges({
       ...network,
       liveEdges: network.readyEdges,
@@ -72,21 +77,11 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
   }
 }
 
-/** The filter is the same function until countries or prices change. */
-export function policyFilter(countries: Parts['countries'], prices: EdgePrices = () => noPrices) {
-  const countryOf = ({ peer }: LiveEdge) => countries().get(peer)
-  const pricesOf = ({ peerKey }: LiveEdge) => prices().get(peerKey)
-  const create = () => (policy: EdgePolicy, edges: readonly LiveEdge[]) =>
-    admittedEdges(policy, edges, countryOf, pricesOf)
-  const filters = memoize(prices, () => memoize(countries, create))
-  return () => filters()()
-}
-
 /** The admitted edges are the same array until the edges, their countries or their prices change. */
 export function createAdmission(
   liveEdges: () => readonly LiveEdge[],
   countries: () => ReadonlyMap<string, string>,
-  prices: EdgePrices = () => noPrices,
+  prices?: EdgePrices,
 ): (policy: EdgePolicy) => readonly LiveEdge[] {
   const empty = () => new LRUCache<EdgePolicy, readonly LiveEdge[]>({ max: sitesMax })
   const filter = policyFilter(countries, prices)

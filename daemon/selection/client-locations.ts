@@ -1,7 +1,7 @@
 // Locations of client networks: looked up in the P-Grid, estimated from the round trips that edges measured.
 
 import { isFault } from '../../base/fault.ts'
-import { type Clock, realClock } from '../../base/io/clock.ts'
+import type { Clock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
@@ -21,18 +21,20 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { decodeClient } from '../../overlay/records/value-formats.ts'
-import type { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
-export interface ClientSources {
+export interface Distances {
   /** Returns the edges that serve now, as the same array until they change. */
   readonly serving: () => readonly LiveEdge[]
   /** Returns the measured or predicted round trip from this edge, or undefined if it is unknown. */
   readonly rttMs: (peer: PeerId) => number | undefined
   /** Returns the latest coordinate of an edge, this one included, or undefined if none is recent. */
   readonly coordinateOf: (peer: PeerId) => Coordinate | undefined
+}
+
+export interface ClientSources extends Distances {
   readonly self: PeerId
   readonly records: Pick<Records, 'get' | 'publish' | 'withdraw'>
   readonly clock?: Clock
@@ -43,6 +45,7 @@ export interface ClientSources {
  * estimate.
  */
 export interface ClientLocation {
+  readonly prefix: ClientPrefix
   readonly point: Point
   readonly seenMs: ReadonlyMap<PeerId, number>
 }
@@ -70,25 +73,22 @@ export function betweenMs(a: Coordinate | undefined, b: Coordinate | undefined):
   return a && b && isPlaced(a.base) && isPlaced(b.base) ? distanceMs(a.base.point, b.base.point) : undefined
 }
 
+export interface LookupQueue {
+  takeUnknown(countMax: number): Promise<readonly ClientPrefix[]>
+  setLocation(prefix: ClientPrefix, location: ClientLocation | undefined): void
+}
+
 /** Looks up queued networks in the P-Grid, a limited number per second. */
-export function startLookups(
-  context: EdgeContext,
-  options: ClientSources,
-  locations: ClientLocationCache<ClientLocation>,
-): void {
+export function startLookups(context: EdgeContext, options: ClientSources, queue: LookupQueue): void {
   const perInterval = context.settings['clients.lookupsPerS']
-  const { clock = realClock } = options
   if (perInterval === 0) return
   const lookUp = async (prefix: ClientPrefix): Promise<void> => {
     const location = locationFrom(await options.records.get(clientKey(prefix)), options)
     context.meter.count(location === undefined ? 'clients.unknown' : 'clients.known')
-    locations.set(prefix, location, clock.now())
+    queue.setLocation(prefix, location && { ...location, prefix })
   }
   repeatUntilStopped(context, options, lookupIntervalMs, async () => {
-    const prefixes: ClientPrefix[] = []
-    for (let next = locations.nextUnknown(); next !== undefined; next = locations.nextUnknown()) {
-      if (prefixes.push(next) === perInterval) break
-    }
+    const prefixes = await queue.takeUnknown(perInterval)
     await Promise.all(prefixes.map(lookUp))
   })
 }
@@ -97,7 +97,7 @@ export function startLookups(
 function locationFrom(
   records: readonly SignedRecord[],
   { serving, coordinateOf }: ClientSources,
-): ClientLocation | undefined {
+): Omit<ClientLocation, 'prefix'> | undefined {
   const edges = serving()
   const reports: (RttSample & { readonly peer: PeerId })[] = []
   for (const { publisher: peer, value } of records) {

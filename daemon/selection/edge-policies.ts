@@ -18,24 +18,29 @@ const sitesMax = 10_000
 const readingMax = 16
 const timeoutMs = 10_000
 
-interface Known {
+export interface KnownPolicy {
   readonly root: string
   readonly policy: EdgePolicy | undefined
 }
 
-interface SitePolicies {
+export interface SitePolicies {
   /** Returns undefined for a site without a policy. */
   policyOf(label: string, root: string): EdgePolicy | undefined
   /** Whether `policyOf` has begun to read a file for the site. */
   isReading(label: string): boolean
+  /** Returns the policy that was read last, and reads nothing. */
+  known(label: string): KnownPolicy | undefined
+  /** Calls `action` after each attempt to read a file. */
+  onRead(action: (label: string) => void): void
 }
 
 export function createSitePolicies(
   { log }: Pick<EdgeContext, 'log'>,
   content: Pick<Content, 'resolve' | 'read'>,
 ): SitePolicies {
-  const sites = new LRUCache<string, Known>({ max: sitesMax })
+  const sites = new LRUCache<string, KnownPolicy>({ max: sitesMax })
   const reading = new Set<string>()
+  const actions: ((label: string) => void)[] = []
   const read = async (root: string): Promise<EdgePolicy | undefined> => {
     const signal = AbortSignal.timeout(timeoutMs)
     const found = await content.resolve(root, policyFile, signal)
@@ -56,6 +61,7 @@ export function createSitePolicies(
       else if (!isFault(error)) log.warn({ err: error, label }, 'reading the edges of a site failed')
     } finally {
       reading.delete(label)
+      for (const action of actions) action(label)
     }
   }
   const policyOf: SitePolicies['policyOf'] = (label, root) => {
@@ -64,5 +70,10 @@ export function createSitePolicies(
     if (known?.root !== root) void load(label, root)
     return known?.policy
   }
-  return { policyOf, isReading: label => reading.has(label) }
+  return {
+    policyOf,
+    isReading: label => reading.has(label),
+    known: label => sites.peek(label),
+    onRead: action => void actions.push(action),
+  }
 }

@@ -20,7 +20,8 @@ import { parseName } from '../../resolver/wire/name.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { shareOf } from '../reputation/edge-scores.ts'
 import type { EdgeReputation } from '../reputation/reputation.ts'
-import type { ClientDescription, EdgeSelector } from './select-edges.ts'
+import type { ClientDescription } from './choose-edges.ts'
+import type { EdgeSelector } from './select-edges.ts'
 
 /** Why an edge was chosen or left out. */
 type SelectionReason =

@@ -40,6 +40,8 @@ interface ExchangeOptions<Client> {
   /** The nearest edges, which could take over clients. */
   readonly nearest: (countMax: number) => readonly LiveEdge[]
   readonly plan: LoadPlan<PeerId, Client>
+  /** Adds the answers of other threads to the plan. */
+  readonly collectAnswers: () => Promise<void> | undefined
   readonly costMs: (client: Client, peer: PeerId) => number | undefined
   readonly clock?: Clock
   readonly openRequests: OpenLoadRequests
@@ -86,6 +88,7 @@ export function startLoadExchange<Client>(
     }
   }
   const endRound = async (): Promise<void> => {
+    await options.collectAnswers()
     const edges = new Map(serving().map(edge => [edge.peer, edge]))
     const wanted = new Set([self, ...plan.named(), ...nearest(nearMax).map(({ peer }) => peer)])
     const asked = [...wanted].flatMap(peer => edges.get(peer) ?? []).slice(0, edgesMax)

@@ -5,8 +5,8 @@ import { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import { parseEdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { scoreWith, standingsOf } from '../reputation/edge-scores.ts'
-import { policyFilter } from './admitted-edges.ts'
 import { NamedEdges } from './named-edges.ts'
+import { policyFilter } from './policy-filter.ts'
 import { regionCount } from './rank-edges.ts'
 
 const edges = [...'abc'].map(peer => ({ peer, address: peer, ipv6: peer === 'a' ? '::1' : '' }) as LiveEdge)

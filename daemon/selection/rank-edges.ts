@@ -11,7 +11,7 @@ import { type LoadPlan, type Share, twoInProportion } from '../../resolver/selec
 import { SteadyDistances } from '../../resolver/selection/steady-distances.ts'
 import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { betweenMs, type ClientLocation, type ClientSources, expectedMs } from './client-locations.ts'
+import { betweenMs, type ClientLocation, type Distances, expectedMs } from './client-locations.ts'
 
 /** Clients without a known location all get the edges near this one. */
 export const unplaced = Symbol('clients without a location')
@@ -38,13 +38,13 @@ const nearMax = 16
 const trialsAmongMax = 64
 
 export class EdgeRanker {
-  readonly #sources: ClientSources
+  readonly #sources: Distances
   readonly #plan: LoadPlan<PeerId, ClientKey>
   readonly #now: () => number
   readonly #steady = new SteadyDistances<PeerId>()
   readonly #rankings: () => Rankings
 
-  constructor(sources: ClientSources, plan: LoadPlan<PeerId, ClientKey>, now: () => number) {
+  constructor(sources: Distances, plan: LoadPlan<PeerId, ClientKey>, now: () => number) {
     this.#sources = sources
     this.#plan = plan
     this.#now = now
@@ -91,12 +91,12 @@ type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
  */
 class Rankings {
   here: { readonly bands: Bands<LiveEdge>; readonly untilAt: number } = { bands: [], untilAt: -Infinity }
-  readonly #sources: ClientSources
+  readonly #sources: Distances
   /** An edge is found by each of its addresses and by its peer id. */
   readonly #edges: ReadonlyMap<string, LiveEdge>
   readonly #known = new WeakMap<object, ByFamily>()
 
-  constructor(serving: readonly LiveEdge[], sources: ClientSources) {
+  constructor(serving: readonly LiveEdge[], sources: Distances) {
     this.#sources = sources
     this.#edges = new Map(
       serving.flatMap(edge => [edge.ipv6, edge.address, edge.peer].map(key => [key, edge])),
@@ -170,7 +170,7 @@ class Rankings {
 }
 
 /** Returns how many edges a client without a location gets. All count until one is known to be in another region. */
-export function regionCount(bands: Bands<LiveEdge>, rttMs: ClientSources['rttMs']): number {
+export function regionCount(bands: Bands<LiveEdge>, rttMs: Distances['rttMs']): number {
   const distances = bands.flat().map(({ peer }) => rttMs(peer))
   const limitMs = (distances[0] ?? 0) + regionMs
   const nearCount = distances.findIndex(distance => distance !== undefined && distance > limitMs)
@@ -199,7 +199,7 @@ export function nearestBands(all: Bands<LiveEdge>): Bands<LiveEdge> {
 }
 
 /** If one edge is nearest, the next band has those that could be nearer and were not measured yet. */
-function bandsFor(location: ClientLocation, { serving, coordinateOf }: ClientSources): Bands<LiveEdge> {
+function bandsFor(location: ClientLocation, { serving, coordinateOf }: Distances): Bands<LiveEdge> {
   const bands = nearestBands(bandsOf(serving(), ({ peer }) => expectedMs(location, peer, coordinateOf(peer))))
   const [first = []] = bands
   if (first.length !== 1) return bands

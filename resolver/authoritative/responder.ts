@@ -6,9 +6,10 @@
 import { isFault } from '../../base/fault.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
+import { notReplicated } from '../replica/not-replicated.ts'
 import { rcodes } from '../wire/codes.ts'
 import { flagBits } from '../wire/header.ts'
-import { foldCase } from '../wire/name.ts'
+import { foldCase, type Name } from '../wire/name.ts'
 import type { Servers } from '../zone/edge-name-servers.ts'
 import { lookUpIn } from '../zone/look-up-name.ts'
 import type { Names } from '../zone/registered-names.ts'
@@ -57,11 +58,13 @@ export interface ResponderOptions {
   readonly idleTimeoutMs?: number
   /** Returns a precise time in ms, with which a sample of the answers is measured (`dns.long.…us`). */
   readonly now?: () => number
+  /** Called with a name in no zone, before it is refused. */
+  readonly onNoZone?: (name: Name) => void
   /** Receives every exception that is a bug. */
   readonly onBug?: (error: unknown) => void
 }
 
-/** Returns the answer to `packet`, or undefined if nothing is sent. It never throws and never waits. */
+/** Returns the answer to `packet`, or undefined if nothing is sent. Never waits; throws only `notReplicated`. */
 export type Respond = (
   packet: Uint8Array,
   client: ClientAddress,
@@ -127,6 +130,10 @@ class Responder {
     try {
       return this.#answer(readQuery(packet, client, transport), packet.length)
     } catch (error) {
+      if (error === notReplicated) {
+        this.#counters.queries[transport].value--
+        throw error
+      }
       if (isFault(error, 'bytes/malformed')) return this.#reject(packet, rcodes.FORMERR)
       // One packet must not stop the server.
       this.#counters.bugs.value++
@@ -141,6 +148,7 @@ class Responder {
 
     const name = foldCase(question.name)
     const zone = query.hasQuestion ? this.#zones().find(name, question.type) : undefined
+    if (zone === undefined) this.#options.onNoZone?.(name)
     const found = checkQuery(query) ?? lookUpIn(zone, question, name, asksDnssec(query))
 
     const usesSubnets = this.#options.usesSubnets !== false

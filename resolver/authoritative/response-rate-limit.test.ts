@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import { type LimitOptions, type LimitResult, limitKeyOf, ResponseRateLimit } from './response-rate-limit.ts'
+import {
+  allocateLimitTables,
+  type LimitOptions,
+  type LimitResult,
+  limitKeyOf,
+  ResponseRateLimit,
+} from './response-rate-limit.ts'
 
 const address = parseIpv4('192.0.2.1')!
 const name = limitKeyOf(0, '\x01a\x07example')
@@ -156,4 +162,17 @@ test('a large resolver may ask for many names, and a flood gets only small answe
   assert.ok(send < 700 && send + small === 30_000, `${send} large answers`)
   nowMs += 1500
   assert.deepEqual(query(1500, 1), { send: 1500, slip: 0, drop: 0 })
+})
+
+test('limiters with the same tables have one limit, whenever they were created', () => {
+  let nowMs = 5000
+  const tables = allocateLimitTables(1024)
+  const first = limiter(() => nowMs, { tables })
+  nowMs += 60_000
+  const both = [first, limiter(() => nowMs, { tables })]
+  let turn = 0
+  const sent = () => countResults(100, () => both[turn++ % 2]!.check(address, name))['send']
+  assert.equal(sent(), 10)
+  nowMs += 500
+  assert.equal(sent(), 5)
 })

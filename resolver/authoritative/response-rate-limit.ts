@@ -28,6 +28,8 @@ export interface LimitOptions {
   readonly slip: number
   /** Each table has this many buckets of 16 octets. The number must be a power of two. */
   readonly buckets: number
+  /** Tables from `allocateLimitTables`. Limiters that share them need the same seed and monotonic clock. */
+  readonly tables?: SharedArrayBuffer
   /** The random seed hides which prefixes share a bucket. */
   readonly seed: number
   /** Returns milliseconds from any origin. The limiter ignores steps backwards. */
@@ -46,6 +48,7 @@ export const amplificationMax = 1.5
 const prefixBytes = { ipv4: 3, ipv6: 7 }
 /** A bucket can lie in one of this many adjacent slots. */
 const slotsPerKey = 4
+const slotBytes = 16
 
 /** `burstS` is the size of a full bucket and `debtS` that of an overdrawn one, in seconds of the rate. */
 interface BucketShape {
@@ -57,6 +60,11 @@ interface BucketShape {
 const usual: BucketShape = { burstS: 1, debtS: 0 }
 /** A flood is noticed after a quarter of a second's worth of queries, and over a second after it ended. */
 const flood: BucketShape = { burstS: 0.25, debtS: 1 }
+
+/** Threads use the tables without a lock: a lost update costs one token. */
+export function allocateLimitTables(buckets: number): SharedArrayBuffer {
+  return new SharedArrayBuffer(3 * slotBytes * buckets)
+}
 
 export class ResponseRateLimit {
   readonly #options: LimitOptions
@@ -70,16 +78,17 @@ export class ResponseRateLimit {
   #nowMs = 1
 
   constructor(options: LimitOptions) {
-    const { buckets } = options
+    const { buckets, tables = allocateLimitTables(buckets) } = options
     assert(
       buckets >= slotsPerKey && (buckets & (buckets - 1)) === 0,
       'the number of buckets is a power of two',
     )
     this.#options = options
-    this.#names = new Buckets(buckets, usual)
-    this.#prefixes = new Buckets(buckets, usual)
-    this.#floods = new Buckets(buckets, flood)
+    this.#names = new Buckets(tables, 0, buckets, usual)
+    this.#prefixes = new Buckets(tables, 1, buckets, usual)
+    this.#floods = new Buckets(tables, 2, buckets, flood)
     this.#clockMs = options.now()
+    if (options.tables !== undefined) this.#nowMs += this.#clockMs
   }
 
   /** Counts an answer to `address` (4 or 16 octets) with the key of `limitKeyOf`. */
@@ -156,13 +165,13 @@ class Buckets {
   readonly #keys: Int32Array
   readonly #tokens: Float32Array
 
-  constructor(count: number, shape: BucketShape) {
-    const memory = new ArrayBuffer(16 * count)
+  constructor(memory: SharedArrayBuffer, table: number, count: number, shape: BucketShape) {
+    const at = table * slotBytes * count
     this.#shape = shape
     this.#mask = (count - 1) & ~(slotsPerKey - 1)
-    this.#seenAt = new Float64Array(memory)
-    this.#keys = new Int32Array(memory, 8)
-    this.#tokens = new Float32Array(memory, 12)
+    this.#seenAt = new Float64Array(memory, at)
+    this.#keys = new Int32Array(memory, at + 8)
+    this.#tokens = new Float32Array(memory, at + 12)
   }
 
   /** Takes a token from the bucket of `key`, which refills at `perS`. Returns false if it is empty. */

@@ -9,7 +9,7 @@ import { withChallenges } from '../zone/acme-challenges.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import type { Names } from '../zone/registered-names.ts'
 import { createUnavailableZone, type Zone, type ZoneNode } from '../zone/zone.ts'
-import type { ChangeLog } from './change-log.ts'
+import type { ChangeLog, LogContent } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { recordsOfSet } from './record-sets.ts'
 import { withSignedServices } from './signed-services.ts'
@@ -52,7 +52,7 @@ export function buildServedZone(
   try {
     if (isPresigned(log)) return { ...bare, zone: presignedView(log) }
     const content = new ZoneRecords(log, around, options.signerFor !== undefined, earlier)
-    const zone = zoneOf(log, content, around, options)
+    const zone = zoneOfRecords(log, content, around, options)
     return { zone, content, sites: content.sites, checked: content.checked(), problems: content.problems() }
   } catch (error) {
     if (!isFault(error)) throw error
@@ -64,7 +64,12 @@ export function buildServedZone(
   }
 }
 
-function zoneOf(log: ChangeLog, content: ZoneRecords, around: Surroundings, options: BuildOptions): Zone {
+export function zoneOfRecords(
+  log: LogContent,
+  content: ZoneRecords,
+  around: Surroundings,
+  options: BuildOptions,
+): Zone {
   const { settings } = log
   const { names, knowledge, signerFor, nowS } = options
   const admitted = Array.isArray(settings.edges) ? new Set<string>(settings.edges) : undefined
@@ -93,7 +98,7 @@ function zoneOf(log: ChangeLog, content: ZoneRecords, around: Surroundings, opti
 }
 
 /** Returns the DNSKEY set with the signatures of the owner. Throws a Fault for invalid data. */
-export function keyRecords({ apex, settings }: ChangeLog): ResourceRecord[] {
+export function keyRecords({ apex, settings }: LogContent): ResourceRecord[] {
   if (!settings.signing) return []
   const { ttlS, keys, otherKeys, signatures } = settings.signing
   const records = (type: string, texts: readonly string[]): ResourceRecord[] =>

@@ -4,7 +4,7 @@
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
 import { isSupported } from '../dnssec/algorithms.ts'
-import { type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
+import { type KeyPair, type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
 import { type TsigKey, tsigAlgorithms } from '../transfer/tsig.ts'
 import { foldCase, type Name, parseName } from '../wire/name.ts'
 import type { Grant } from './change.ts'
@@ -76,7 +76,7 @@ export function dnskeyText({ flags, algorithm, bytes }: PublicKey): string {
 }
 
 /** Returns undefined unless `secret` is the private part of the zone-signing key `id`. */
-export function zoneKeyOf(id: string, apex: Name, secret: Uint8Array): SigningKey | undefined {
+export function zoneKeyOf(id: string, apex: Name, secret: Uint8Array): (SigningKey & KeyPair) | undefined {
   const algorithm = Number(id.split(' ')[2])
   try {
     const key = isSupported(algorithm) ? signingKey(apex, false, algorithm, secret) : undefined

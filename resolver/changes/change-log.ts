@@ -44,6 +44,9 @@ const exclusiveTypes = ['CNAME', 'SITE']
 /** Finding a signer takes a millisecond, and the makers of keys are needed for each TSIG. */
 const accounts = new WeakMap<Change, string | undefined>()
 
+/** The part of a log that answers are made from. */
+export type LogContent = Pick<ChangeLog, 'apex' | 'names' | 'settings' | 'count' | 'entriesOf'>
+
 export class ChangeLog {
   readonly id: LogId
   readonly apex: Name

@@ -3,7 +3,7 @@
 // It also marks the few names that matter beyond their own answers, so that nobody has to search the zone for them.
 
 import { toHex } from '../../base/bytes.ts'
-import { SortedMap } from '../../base/sorted-map.ts'
+import { type MapPatch, SortedMap } from '../../base/sorted-map.ts'
 import { canonicalKey, foldCase, isWithin, type Name, rootName } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
@@ -15,6 +15,12 @@ export type Mark = 'SITE' | 'ALIAS' | 'check' | 'clash' | 'NSEC' | `NSEC3 ${stri
 
 /** A name has at least one set, and its sets are sorted by type. */
 export type NamedSets = readonly RecordSet[]
+
+export interface IndexPatch {
+  readonly all: MapPatch
+  readonly marks: MapPatch
+  readonly recordCount: number
+}
 
 export class NameIndex {
   /** The keys are those of `nameKey`. */
@@ -47,6 +53,20 @@ export class NameIndex {
   markedBefore(mark: Mark, key: string): string | undefined {
     const found = this.#marks.atOrBefore(`${mark}\n${key}`)
     return found?.[0].startsWith(`${mark}\n`) ? found[1] : undefined
+  }
+
+  /** Encodes the difference for another thread, without the history of the sets. */
+  patchFrom(earlier: NameIndex | undefined): IndexPatch {
+    const plain = (sets: NamedSets) => sets.map(({ name, type, entries }) => ({ name, type, entries }))
+    return {
+      all: this.all.patchFrom(earlier?.all, plain),
+      marks: this.#marks.patchFrom(earlier === undefined ? undefined : earlier.#marks),
+      recordCount: this.recordCount,
+    }
+  }
+
+  patched({ all, marks, recordCount }: IndexPatch): NameIndex {
+    return new NameIndex(this.#apex, this.all.patched(all), this.#marks.patched(marks), recordCount)
   }
 
   /** A set without entries is removed. Throws a Fault for invalid data. */

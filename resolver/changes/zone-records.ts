@@ -15,7 +15,7 @@ import { challengeLabel } from '../zone/acme-challenges.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { addressData, linkSet } from '../zone/suffix-zone.ts'
 import type { Entry } from './change.ts'
-import type { ChangeLog } from './change-log.ts'
+import type { ChangeLog, LogContent } from './change-log.ts'
 import { nameKey, targetOf } from './name-index.ts'
 import {
   addressKinds,
@@ -93,7 +93,7 @@ export function aliasTargets(log: ChangeLog): string[] {
 }
 
 /** Returns the name in the zone that an ALIAS or CNAME points to, if that name has addresses here. */
-function targetIn(log: ChangeLog, entry: Entry): string | undefined {
+function targetIn(log: LogContent, entry: Entry): string | undefined {
   const name = targetOf(entry, log.apex)
   return name !== undefined && (hasAddresses(log, name) || showsClaimedSite(log, name)) ? name : undefined
 }
@@ -114,9 +114,12 @@ export function showsClaimedSite(
 }
 
 /** Whether a primary server has signed the zone, so that nothing may be added. */
-export function isPresigned(log: ChangeLog): boolean {
+export function isPresigned(log: LogContent): boolean {
   return Boolean(log.settings.primary) && log.entriesOf('@', 'RRSIG').length > 0
 }
+
+/** The results that take a pass over all hosts of sites. */
+export type SiteHosts = Pick<ZoneRecords, 'sites' | 'generated'>
 
 export class ZoneRecords {
   /** These hosts show a site, also through a CNAME. */
@@ -124,20 +127,23 @@ export class ZoneRecords {
   /** These names exist although the log may lack them. The keys are those of `nameKey`. */
   readonly generated: SortedMap<string>
   readonly #found = new Map<string, HostAddresses | undefined>()
-  readonly #log: ChangeLog
+  readonly #log: ChangeLog | LogContent
   readonly #around: Surroundings
   readonly #interim: ReadonlyMap<string, HostAddresses>
   readonly #isSigned: boolean
 
-  /** `log` must have a zone that is not presigned. `earlier` is an earlier version with the same surroundings. */
-  constructor(log: ChangeLog, around: Surroundings, isSigned: boolean, earlier?: ZoneRecords) {
+  /**
+   * `log` must have a zone that is not presigned. `known` is an earlier version with the same surroundings, or the
+   * hosts of this version as another thread has found them.
+   */
+  constructor(log: LogContent, around: Surroundings, isSigned: boolean, known?: ZoneRecords | SiteHosts) {
     this.#log = log
     this.#around = around
     this.#interim = new Map(around.interim)
     this.#isSigned = isSigned
-    const isSame = earlier !== undefined && this.#hasSitesOf(earlier)
-    this.sites = isSame ? earlier.sites : this.#findSites()
-    this.generated = isSame ? earlier.generated : this.#findGenerated()
+    const hosts = known instanceof ZoneRecords && !this.#hasSitesOf(known) ? undefined : known
+    this.sites = hosts?.sites ?? this.#findSites()
+    this.generated = hosts?.generated ?? this.#findGenerated()
   }
 
   at(name: string): NameContent {
@@ -217,6 +223,7 @@ export class ZoneRecords {
   #hasSitesOf(earlier: ZoneRecords): boolean {
     const log = this.#log
     if (log.settings !== earlier.#log.settings || this.#isSigned !== earlier.#isSigned) return false
+    if (!('since' in log && 'since' in earlier.#log)) return false
     const { added, forgotten } = log.since(earlier.#log)
     const changes = [...added, ...forgotten]
     if (added.some(({ isComplete }) => isComplete)) return false

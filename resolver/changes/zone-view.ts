@@ -14,7 +14,7 @@ import { servedHashing } from '../zone/build-zone.ts'
 import { type Denial, nsec3Denial, nsec3Key, nsecDenial } from '../zone/denial-proofs.ts'
 import { type Rrset, rrsetsOf } from '../zone/rrset.ts'
 import type { Cut, Zone, ZoneNode } from '../zone/zone.ts'
-import type { ChangeLog } from './change-log.ts'
+import type { LogContent } from './change-log.ts'
 import { chainMark, type Mark } from './name-index.ts'
 import { recordsOfSet } from './record-sets.ts'
 
@@ -34,12 +34,12 @@ const nodesMax = 32_768
 const lastKey = '\x01'
 
 /** Returns a zone without proofs. All functions of this file throw a Fault if the records of the apex are invalid. */
-export function plainView(log: ChangeLog, source: ViewSource): Zone {
+export function plainView(log: LogContent, source: ViewSource): Zone {
   return new View(log, source, false).zone(undefined)
 }
 
 /** Returns a zone with an NSEC chain that has no signatures. */
-export function chainedView(log: ChangeLog, source: ViewSource): Zone {
+export function chainedView(log: LogContent, source: ViewSource): Zone {
   const view = new View(log, source, true)
   const at = (key: string): Rrset => {
     const node = view.nodeOfSet(view.nameBefore(key))
@@ -49,7 +49,7 @@ export function chainedView(log: ChangeLog, source: ViewSource): Zone {
 }
 
 /** Returns the records of a primary server as they are, with its NSEC or NSEC3 chain. */
-export function presignedView(log: ChangeLog): Zone {
+export function presignedView(log: LogContent): Zone {
   const { apex, names } = log
   const at = (name: string) => ({ records: names.setsAt(name).flatMap(set => recordsOfSet(set, apex)) })
   const view = new View(log, { generated: new SortedMap(), at }, false)
@@ -73,7 +73,7 @@ export function presignedView(log: ChangeLog): Zone {
 
 class View {
   readonly top: Node
-  readonly #log: ChangeLog
+  readonly #log: LogContent
   readonly #source: ViewSource
   readonly #isChained: boolean
   readonly #apexKeyBytes: number
@@ -81,7 +81,7 @@ class View {
   /** Of the missing names, only wildcards are kept, because each query for a random name asks for one. */
   readonly #nodes = new Map<Name, Node | null>()
 
-  constructor(log: ChangeLog, source: ViewSource, isChained: boolean) {
+  constructor(log: LogContent, source: ViewSource, isChained: boolean) {
     this.#log = log
     this.#source = source
     this.#isChained = isChained

@@ -49,6 +49,11 @@ export interface SigningKey extends PublicKey {
   sign(data: Uint8Array): Uint8Array
 }
 
+/** A signing key in a form that can be sent to another thread. */
+export interface KeyPair extends PublicKey {
+  readonly privateKey: KeyObject
+}
+
 export function flagsOf(entryPoint: boolean): number {
   return zoneBit | (entryPoint ? entryPointBit : 0)
 }
@@ -108,7 +113,7 @@ export function signingKey(
   entryPoint: boolean,
   algorithm: Algorithm,
   secret: Uint8Array,
-): SigningKey {
+): SigningKey & KeyPair {
   if (!canSign(algorithm)) {
     const what = `${algorithmText(algorithm)} must not be used for new signatures (RFC 9905)`
     throw new Fault('config/invalid', what, {
@@ -119,14 +124,12 @@ export function signingKey(
   const bytes = publicKeyBytes(privateKey)
   const flags = flagsOf(entryPoint)
   const tag = keyTag(dnskeyBytes({ flags, algorithm, bytes }))
-  return {
-    zone: foldCase(zone),
-    flags,
-    algorithm,
-    bytes,
-    tag,
-    sign: data => dnssecSignature(algorithm, signBytes(hashOf(algorithm), data, privateKey)),
-  }
+  return signingKeyOf({ zone: foldCase(zone), flags, algorithm, bytes, tag, privateKey })
+}
+
+export function signingKeyOf(pair: KeyPair): SigningKey & KeyPair {
+  const { algorithm, privateKey } = pair
+  return { ...pair, sign: data => dnssecSignature(algorithm, signBytes(hashOf(algorithm), data, privateKey)) }
 }
 
 function privateObject(algorithm: Algorithm, secret: Uint8Array): KeyObject {

@@ -8,12 +8,14 @@
 //
 // The log of a domain may name a zone too. The label of such an entry is the key of that log.
 
+import { sharedBytes } from '../../base/cross-thread-arrays.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { ValidateZone } from '../dnssec/io/validation-workers.ts'
 import { type PublishedFiles, publishedApex, type Refusal } from '../dnssec/validate-publication.ts'
+import { withSource } from '../replica/zone-sources.ts'
 import { type Name, nameText } from '../wire/name.ts'
 import type { Zone } from '../zone/zone.ts'
 import { evictionsFor, NameCounts } from './owner-limits.ts'
@@ -325,8 +327,11 @@ export class OwnerZones {
     const why = isBehind(validated, claim, before, this.#nowS())
     if (why !== undefined) return refuse('older', why)
     const site = entry.claim.site ?? label
-    const bare = openValidated(validated, files, site)
-    const zone = validated.isSigned ? bare : withSite(bare, site)
+    const { packed, isSigned } = validated
+    const addresses = files.addresses && sharedBytes(files.addresses)
+    const bare = openValidated(validated, { addresses }, site)
+    const source = { kind: 'file', packed, addresses, site, isSigned } as const
+    const zone = withSource(isSigned ? bare : withSite(bare, site), source)
     // The name may have lost its zone in the meantime, and other zones may have taken the room.
     if (this.#entries.get(label) !== entry) return
     const evicted = this.#evictions(entry, claim.owner, bytes)

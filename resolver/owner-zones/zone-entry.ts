@@ -61,7 +61,11 @@ export interface ZoneEntry {
 }
 
 /** The cost does not depend on the size of the zone, only on the number of presigned sets. */
-export function openValidated({ packed }: ValidatedZone, { addresses }: PublishedFiles, label: string): Zone {
+export function openValidated(
+  { packed }: Pick<ValidatedZone, 'packed'>,
+  { addresses }: Pick<PublishedFiles, 'addresses'>,
+  label: string,
+): Zone {
   const zone = openZone(packed)
   if (addresses === undefined) return zone
   const sets = viewPresignedAddresses(addresses)

@@ -59,6 +59,10 @@ export class ClientLocationCache<Location> {
     return undefined
   }
 
+  takeUnknown(countMax: number): ClientPrefix[] {
+    return Array.from({ length: Math.min(countMax, this.#waiting.size) }, () => this.nextUnknown()!)
+  }
+
   /** `prefix` as `nextUnknown` returned it; undefined if no location was found. */
   set(prefix: ClientPrefix, location: Location | undefined, now: number): void {
     const key = keyOf(prefix)

@@ -18,6 +18,11 @@ export interface Share<Edge> {
   readonly share: number
 }
 
+export interface AnswerCounts<Edge, Client> {
+  readonly answers: readonly (readonly [Client, Counter])[]
+  readonly named: readonly (readonly [Edge, Counter])[]
+}
+
 /** This many clients have a demand of their own. All others count as `rest`. */
 const clientsMax = 256
 const addresses = 2
@@ -34,7 +39,8 @@ export class LoadPlan<Edge, Client> {
   #answers = new Map<Client, Counter>()
   #named = new Map<Edge, Counter>()
   #traffic: ReadonlyMap<Edge, number> = new Map()
-  #shares: ReadonlyMap<Client, readonly Share<Edge>[]> = new Map()
+  /** The plan of this round. */
+  shares: ReadonlyMap<Client, readonly Share<Edge>[]> = new Map()
 
   constructor(rest: Client) {
     this.#rest = rest
@@ -46,6 +52,19 @@ export class LoadPlan<Edge, Client> {
     const counter = answers.get(client) ?? counterIn(answers, answers.size < clientsMax ? client : this.#rest)
     counter.value++
     for (let i = 0; i < edges.length; i++) counterIn(this.#named, edges[i]!).value += 1 / edges.length
+  }
+
+  /** Returns and resets the counts, for the plan of another thread. */
+  takeCounts(): AnswerCounts<Edge, Client> {
+    const counts = { answers: [...this.#answers], named: [...this.#named] }
+    this.#answers = new Map()
+    this.#named = new Map()
+    return counts
+  }
+
+  addCounts({ answers, named }: AnswerCounts<Edge, Client>): void {
+    for (const [client, { value }] of answers) counterIn(this.#answers, client).value += value
+    for (const [edge, { value }] of named) counterIn(this.#named, edge).value += value
   }
 
   /** Returns the edges named in this round, most often first. */
@@ -60,7 +79,7 @@ export class LoadPlan<Edge, Client> {
 
   /** Returns undefined if there is no plan for the client. */
   sharesOf(client: Client): readonly Share<Edge>[] | undefined {
-    return this.#shares.get(client)
+    return this.shares.get(client)
   }
 
   /**
@@ -75,7 +94,7 @@ export class LoadPlan<Edge, Client> {
     const [answers, named, before] = [this.#answers, this.#named, this.#traffic]
     this.#answers = new Map()
     this.#named = new Map()
-    this.#shares = new Map()
+    this.shares = new Map()
     this.#traffic = new Map([...named].map(([edge, { value }]) => [edge, value / seconds]))
     const edges = [...loads.keys()]
     const states = [...loads.values()]
@@ -88,7 +107,7 @@ export class LoadPlan<Edge, Client> {
     const node = new SelectionNode(groups, edges.length, addresses)
     node.respond(new Float64Array(edges.length), prices)
     this.#traffic = new Map(edges.map((edge, i) => [edge, node.traffic[i]!]))
-    this.#shares = new Map(
+    this.shares = new Map(
       [...answers.keys()].map((client, group) => {
         const { demand } = groups[group]!
         const split = [...node.splitOf(group)].map((traffic, i) => ({

@@ -23,6 +23,14 @@ const ipv6Root = 1
 const shortcutBits = 16
 const shortcutNodesMin = 65_536
 
+/** A map in a form that can be sent to another thread. */
+export interface PrefixMapData<Value> {
+  readonly children: Int32Array<ArrayBuffer>
+  readonly nodes: number
+  readonly free: number
+  readonly values: (Value | undefined)[]
+}
+
 export class PrefixMap<Value> {
   /** The children of node n for bit 0 and 1 are at 2n and 2n + 1. For a free node, 2n holds the next free node. */
   #children = new Int32Array(256)
@@ -31,6 +39,19 @@ export class PrefixMap<Value> {
   readonly #values: (Value | undefined)[] = [undefined, undefined]
   /** A large map keeps the node of each /16 of IPv4, which saves most memory accesses of a search. */
   #shortcuts: Int32Array | undefined
+
+  constructor(data?: PrefixMapData<Value>) {
+    if (data === undefined) return
+    this.#children = data.children
+    this.#nodes = data.nodes
+    this.#free = data.free
+    this.#values = data.values
+    if (this.#nodes > shortcutNodesMin) this.#createShortcuts()
+  }
+
+  data(): PrefixMapData<Value> {
+    return { children: this.#children, nodes: this.#nodes, free: this.#free, values: this.#values }
+  }
 
   set({ octets, bits }: ClientPrefix, value: Value): void {
     let node = rootOf(octets)

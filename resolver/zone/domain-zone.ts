@@ -17,12 +17,14 @@ import {
   isWithin,
   type Name,
   nameBytesMax,
+  nameText,
   parentOf,
   parseName,
   rootName,
 } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import { wildcardOf } from './denial-proofs.ts'
+import { withServices } from './dns-sd-zones.ts'
 import type { Names } from './registered-names.ts'
 import type { Rrset } from './rrset.ts'
 import { createSuffixZone, emptyNode, linkSet, siteTypes, soaTimes, type Ttls } from './suffix-zone.ts'
@@ -161,6 +163,12 @@ export function withSite(zone: Zone, { site, owners, names, contentTtlS }: Shown
       return siteNode(node ?? emptyNode, site)
     },
   }
+}
+
+/** Adds a site to an owner's unsigned zone, at its apex and `www`. */
+export function withSiteAndServices(zone: Zone, site: string, names: Names, ttls: Ttls): Zone {
+  const owners = [zone.apex, parseName(`www.${nameText(zone.apex)}`)]
+  return withServices(withSite(zone, { site, owners, names, contentTtlS: ttls.contentS }), site, names)
 }
 
 /**

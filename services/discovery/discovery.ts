@@ -55,7 +55,21 @@ const firstRepairMs = 1000
 const readerMs = 300_000
 const verify = createVerify()
 
-export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>>
+export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>> & {
+  readonly dns: {
+    /** Returns the same object until something changes. */
+    scope(): DnsScope
+    /** Calls `action` when the zones or the scope may have changed. */
+    onChange(action: () => void): void
+  }
+}
+
+/** What the DNS thread must know of services. */
+export interface DnsScope {
+  /** Sites that may have services. */
+  readonly sites: ReadonlySet<string>
+  readonly closed: readonly ClosedDomain[]
+}
 
 export async function openDiscovery(
   host: BaseHost,
@@ -79,6 +93,11 @@ export async function openDiscovery(
         (parentOf(siteName) === suffix ? answers : publicAnswers)(site, siteName, name),
       withZones: (zones, names, labelOf) => discovery.withZones(zones, names, labelOf),
       wrap: respond => withSrpRegistrar(withAccessLists(respond, () => discovery.closedDomains())),
+      scope: memoize(
+        () => changes.total,
+        () => ({ sites: discovery.sites(), closed: discovery.closedDomains() }),
+      ),
+      onChange: action => changes.onChange(action),
     },
     routes: {
       ...routes,
@@ -227,6 +246,11 @@ export class Discovery {
     // The admission of the key lasts at least until the record expires.
     const isFresh = Math.abs(date() - entry.sequence) < readerMs && entry.expiresAt >= entry.sequence
     return isFresh && sites.may(entry.signer, 'services', site) && hasGoodSignature(record, verify)
+  }
+
+  /** Returns the sites that may have services. */
+  sites(): ReadonlySet<string> {
+    return this.#table.sites()
   }
 
   /** Returns the domains with a service that only some clients may find. */

@@ -68,6 +68,10 @@ export class ServiceTable<Kept extends Instance = Instance> {
     return [...this.#sites.values()].flatMap(site => [...site.values()].filter(isInstance))
   }
 
+  sites(): Set<string> {
+    return new Set(this.#sites.keys())
+  }
+
   get size(): number {
     return this.#count
   }

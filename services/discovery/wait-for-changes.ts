@@ -5,6 +5,7 @@ export class Changes {
   #common: number
   readonly #sites = new Map<string, number>()
   readonly #waiting = new Map<string, Set<() => void>>()
+  readonly #subscribers: (() => void)[] = []
 
   /** `start` must differ between runs, such as the time in ms: clients may still have a number of the last run. */
   constructor(start: number) {
@@ -19,13 +20,13 @@ export class Changes {
   }
 
   siteChanged(site: string): void {
-    this.total++
+    this.#count()
     this.#sites.set(site, (this.#sites.get(site) ?? 0) + 1)
     this.#wake(site)
   }
 
   allChanged(): void {
-    this.total++
+    this.#count()
     this.#common++
     for (const site of [...this.#waiting.keys()]) this.#wake(site)
   }
@@ -42,6 +43,16 @@ export class Changes {
 
   get waiting(): number {
     return [...this.#waiting.values()].reduce((sum, actions) => sum + actions.size, 0)
+  }
+
+  /** Calls `action` with every change. */
+  onChange(action: () => void): void {
+    this.#subscribers.push(action)
+  }
+
+  #count(): void {
+    this.total++
+    for (const action of this.#subscribers) action()
   }
 
   #wake(site: string): void {

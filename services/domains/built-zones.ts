@@ -10,11 +10,12 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
 import { checkedMax } from '../../resolver/changes/draft.ts'
 import { aliasTargets, isPresigned, type Surroundings } from '../../resolver/changes/zone-records.ts'
+import { ZoneSigner } from '../../resolver/changes/zone-signer.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
-import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
-import { createOnlineSigner, type OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
+import type { KeyPair } from '../../resolver/dnssec/dnskey.ts'
 import type { Validity } from '../../resolver/dnssec/rrsig.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
@@ -53,11 +54,9 @@ interface Kept extends Built {
   /** This text stands for all that the zone depends on beside its log. */
   readonly fingerprint: string
   readonly spans: readonly Validity[]
-  readonly signing: { keys: string; signer: OnlineSigner; cacheMax: number } | undefined
+  readonly signer: ZoneSigner
 }
 
-/** Secondaries keep working for this long without their primaries. */
-const signatureLifetimeS = 21 * 86_400
 const fixedEdgesMax = 4
 /** The serial of a zone with secondaries counts the hours since 2026, so that they fetch new signatures and edges. */
 const hoursFrom = Date.UTC(2026, 0)
@@ -105,10 +104,16 @@ export class BuiltZones {
     const fingerprint = JSON.stringify([around, keys?.length, isRefused])
     const same = before?.fingerprint === fingerprint ? before : undefined
     if (same?.log === log) return false
-    const built = this.#build(log, around, keys, isRefused, {
-      signing: before?.signing,
-      content: same?.content,
-    })
+    const built = this.#build(
+      log,
+      around,
+      keys?.map(({ sign, ...pair }) => pair),
+      isRefused,
+      {
+        signer: before?.signer ?? new ZoneSigner(),
+        content: same?.content,
+      },
+    )
     this.#zones.set(domain, { ...built, fingerprint })
     return true
   }
@@ -148,19 +153,12 @@ export class BuiltZones {
   #build(
     log: ChangeLog,
     around: Surroundings,
-    keys: readonly SigningKey[] | undefined,
+    keys: readonly KeyPair[] | undefined,
     isRefused: boolean,
-    before: Pick<Kept, 'signing' | 'content'>,
+    before: Pick<Kept, 'signer' | 'content'>,
   ): Omit<Kept, 'fingerprint'> {
     const { names, knowledge } = this.#options
-    let { signing } = before
-    const signerFor = (records: number): OnlineSigner => {
-      const ids = log.settings.signing!.secrets.map(({ id }) => id).join()
-      if (signing?.keys === ids && signing.cacheMax >= 3 * records) return signing.signer
-      const options = { keys: keys!, lifetimeS: signatureLifetimeS, leadS: 3600, cacheMax: 256 + 4 * records }
-      signing = { keys: ids, signer: createOnlineSigner(options), cacheMax: options.cacheMax }
-      return signing.signer
-    }
+    const { signer } = before
     const built = buildServedZone(
       log,
       around,
@@ -168,16 +166,17 @@ export class BuiltZones {
         names,
         knowledge,
         nowS: () => this.#nowS(),
-        signerFor: keys?.length ? signerFor : undefined,
+        signerFor: keys?.length ? records => signer.for(keys, records) : undefined,
       },
       before.content,
     )
     const isSigned = !built.zone.isUnavailable && built.zone.denial !== undefined
     const soa = isSigned && isPresigned(log) ? built.zone.soa(log.apex).signatures : []
     const signatures = isSigned && !isPresigned(log) ? keyRecords(log) : []
+    const source = { kind: 'log', log, around, hosts: built.content, keys: keys ?? [] } as const
     return {
       ...built,
-      zone: isRefused ? createUnavailableZone(log.apex) : built.zone,
+      zone: isRefused ? createUnavailableZone(log.apex) : withSource(built.zone, source),
       log,
       targets: needs.get(log)!.targets,
       checked: built.checked.slice(0, 4 * checkedMax),
@@ -187,7 +186,7 @@ export class BuiltZones {
         ...signatures,
         ...soa.map(data => ({ name: log.apex, type: types.RRSIG, class: classes.IN, ttlS: 0, data })),
       ]),
-      signing,
+      signer,
     }
   }
 

@@ -50,6 +50,7 @@ export class DomainZones implements Service {
   readonly #aliases: AliasTargets
   readonly #health: ServerHealth
   readonly #permits: (address: string) => boolean
+  readonly #actions: (() => void)[] = []
   #unavailable = new Map<Name, Zone>()
   #zones: readonly Zone[] = []
   #isStale = true
@@ -149,8 +150,14 @@ export class DomainZones implements Service {
     return this.#built.signatureEnds()
   }
 
+  /** Calls `action` when `zones` is about to change. */
+  onChange(action: () => void): void {
+    this.#actions.push(action)
+  }
+
   #invalidate(): void {
     this.#isStale = true
+    for (const action of this.#actions) action()
   }
 
   /** The next round updates all domains. */

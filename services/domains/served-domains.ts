@@ -5,11 +5,16 @@ import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { Change, ClaimStatus, ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import { type Security, securityOf } from '../../resolver/delegation/evaluate-claims.ts'
+import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { withServices } from '../../resolver/zone/dns-sd-zones.ts'
-import { createDomainZone, type DomainZoneOptions, withSite } from '../../resolver/zone/domain-zone.ts'
+import {
+  createDomainZone,
+  type DomainZoneOptions,
+  withSiteAndServices,
+} from '../../resolver/zone/domain-zone.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -30,9 +35,10 @@ interface Served {
 }
 
 /** Returns undefined if the domain is so long that names of a site do not fit below it. */
-function zoneOf(options: DomainZoneOptions): Zone | undefined {
+function zoneOf({ names, ttls, ...source }: DomainZoneOptions): Zone | undefined {
   try {
-    return withServices(createDomainZone(options), options.site, options.names)
+    const zone = withServices(createDomainZone({ ...source, names, ttls }), source.site, names)
+    return withSource(zone, { kind: 'generated', ...source })
   } catch (error) {
     if (isFault(error, 'name/invalid')) return undefined
     throw error
@@ -127,11 +133,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
         .filter(({ apex }) => !ownByApex.has(apex))
       return (all = [...ownZones, ...generated])
     },
-    /** Adds edge addresses and the content of the site to an owner's unsigned zone, at its apex and `www`. */
-    withSite(zone: Zone, site: string): Zone {
-      const owners = [zone.apex, parseName(`www.${nameText(zone.apex)}`)]
-      return withServices(withSite(zone, { site, owners, names, contentTtlS: ttls.contentS }), site, names)
-    },
+    withSite: (zone: Zone, site: string) => withSiteAndServices(zone, site, names, ttls),
     /** Calls `action` after each change of the served domains. */
     onChange: (action: () => void) => void actions.add(action),
     confirmed: () => Array.from(served.values(), ({ confirmed }) => confirmed),

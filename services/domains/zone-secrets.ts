@@ -13,7 +13,7 @@ import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
 import { keyAuthor, tsigIdentityOf, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
-import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import type { KeyPair, SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import type { BaseHost } from '../host.ts'
 import { type EncryptedFiles, openEncryptedFiles } from '../io/encrypted-files.ts'
@@ -70,7 +70,7 @@ export class ZoneSecrets {
   }
 
   /** Returns the zone-signing keys, or undefined unless this edge has all of them. */
-  zoneKeys(log: ChangeLog): SigningKey[] | undefined {
+  zoneKeys(log: ChangeLog): (SigningKey & KeyPair)[] | undefined {
     const keys = (log.settings.signing?.secrets ?? []).map(wanted => {
       const secret = this.#get(log, wanted)
       return secret && zoneKeyOf(wanted.id, log.apex, secret)

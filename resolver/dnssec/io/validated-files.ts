@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
+import { sharedBytes, sharedWords } from '../../../base/cross-thread-arrays.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { versionText } from '../../../base/io/version.ts'
@@ -44,7 +45,19 @@ async function read(file: string): Promise<ValidatedZone | undefined> {
   if (bytes === undefined || bytes.length < sumBytes) return undefined
   const body = bytes.subarray(sumBytes)
   const sum = createHash('sha256').update(body).digest()
-  return sum.equals(bytes.subarray(0, sumBytes)) ? (deserialize(body) as ValidatedZone) : undefined
+  return sum.equals(bytes.subarray(0, sumBytes)) ? inSharedMemory(deserialize(body)) : undefined
+}
+
+/** Deserialized arrays are views of the whole file, which the DNS thread would get as a copy. */
+function inSharedMemory(zone: ValidatedZone): ValidatedZone {
+  const { octets, slots, links, hashing } = zone.packed
+  const arrays = {
+    octets: sharedBytes(octets),
+    slots: sharedWords(slots),
+    links: sharedWords(links),
+    hashing: hashing && { ...hashing, salt: sharedBytes(hashing.salt) },
+  }
+  return { ...zone, packed: { ...zone.packed, ...arrays } }
 }
 
 /** Never rejects: without the file, the zone is validated again. */

@@ -1,0 +1,111 @@
+// The responder of an edge. The DNS thread runs it on its replica, and the main thread on the original data.
+
+import { memoize } from '../../base/memoize.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import {
+  createResponder,
+  type Respond,
+  type ResponderOptions,
+} from '../../resolver/authoritative/responder.ts'
+import type { EdgeSelection } from '../../resolver/authoritative/site-addresses.ts'
+import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/edge-name-servers.ts'
+import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
+import { createSuffixZone, defaultTtls, type Ttls } from '../../resolver/zone/suffix-zone.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import type { Network } from '../live-network.ts'
+import type { EdgeChooser } from '../selection/choose-edges.ts'
+import type { NamedEdges } from '../selection/named-edges.ts'
+import { withLinksForOldCommands } from './links-for-old-commands.ts'
+import { answeringFrom, ratesOf, type SharedProtection } from './responder-options.ts'
+import { openOnlineSuffix } from './suffix-signing.ts'
+
+export interface AnswerSources extends Pick<ResponderOptions, 'names' | 'onNoZone'> {
+  readonly network: Pick<Network, 'liveEdges' | 'readyEdges' | 'withdrawals'>
+  readonly clients: EdgeChooser
+  readonly named: NamedEdges
+  readonly zones: () => readonly Zone[]
+}
+
+interface EdgeResponder {
+  readonly respond: Respond
+  /** Creates a responder for other zones, with the same limits. */
+  readonly respondWith: (zones: () => readonly Zone[]) => Respond
+}
+
+export function ttlsOf(settings: Settings): Ttls {
+  return { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
+}
+
+/** Throws the Faults of `openOnlineSuffix`. */
+export async function createEdgeResponder(
+  context: Omit<EdgeContext, 'folder'>,
+  sources: AnswerSources,
+  protection: SharedProtection,
+): Promise<EdgeResponder> {
+  const { settings, meter, log } = context
+  const { names, zones, onNoZone } = sources
+  const suffix = settings['edge.suffix']
+  const edges = edgesOf(sources)
+  const ttls = ttlsOf(settings)
+  const online = await openOnlineSuffix(context)
+  const signed = online?.sign(createSuffixZone({ suffix, names, servers: edges, ttls }), edges, zones)
+  const common = {
+    ...answeringFrom(settings, log, protection),
+    names,
+    edges,
+    alpn: siteAlpn,
+    meter,
+    ttls,
+    ...(onNoZone && { onNoZone }),
+    onBug: (error: unknown) => log.error({ err: error }, 'a DNS query failed because of a bug'),
+  }
+  context.onReload(() => Object.assign(common.limit, ratesOf(settings)))
+  const usual = createResponder({
+    ...common,
+    suffixes: signed === undefined ? [suffix] : [],
+    zones: joined(zones, signed),
+  })
+  const respond = withLinksForOldCommands(usual, names, linked =>
+    createResponder({ ...common, names: linked, suffixes: [suffix], zones }),
+  )
+  return { respond, respondWith: others => createResponder({ ...common, suffixes: [], zones: others }) }
+}
+
+function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Servers {
+  // An edge has one address object until the edges change, so that the responder finds its encoded records.
+  const addresses = memoize(network.liveEdges, live => {
+    const httpsPort = tlsPortOf(live)
+    const known = new Map<LiveEdge, EdgeAddress>()
+    return (edge: LiveEdge): EdgeAddress => {
+      let address = known.get(edge)
+      if (address === undefined) {
+        const hasHttp3 = network.withdrawals.of(edge.peer)?.hasHttp3
+        known.set(edge, (address = { ipv4: edge.address, ipv6: edge.ipv6 || undefined, httpsPort, hasHttp3 }))
+      }
+      return address
+    }
+  })
+  const isIpv4Only = memoize(network.liveEdges, live => live.every(({ ipv6 }) => !ipv6))
+  return {
+    near(site, client, countMax, hasIpv6, only) {
+      if (hasIpv6 && isIpv4Only()) return []
+      const among = named.forAnswer(site, only, hasIpv6)
+      const near =
+        among === network.readyEdges()
+          ? clients.nearestEdges(client, countMax, hasIpv6)
+          : clients.nearestOf(among, client, countMax, hasIpv6)
+      return near.map(addresses())
+    },
+    scopeBits: clients.scopeBits,
+    servers: memoize(network.liveEdges, live =>
+      live.map(edge => ({ name: serverName(edge.peerKey), address: addresses()(edge) })),
+    ),
+  }
+}
+
+/** `others` and the zone that is always there. */
+function joined(others: () => readonly Zone[], own: Zone | undefined): () => readonly Zone[] {
+  return own === undefined ? others : memoize(others, zones => [own, ...zones])
+}

@@ -1,0 +1,33 @@
+// The names of the registry, as zones see them.
+
+import type { Settings } from '../../config/all-settings.ts'
+import type { NameEntry } from '../../registry-contract/names/name-entry.ts'
+import type { Names, Site } from '../../resolver/zone/registered-names.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
+import type { Network } from '../live-network.ts'
+import { hasDnslink } from './dnslink.ts'
+
+export function createNames(
+  { settings }: EdgeContext,
+  network: Network,
+  pages: CidSubdomains | undefined,
+  { service, challenges, hasStartPage }: Required<Pick<Names, 'service' | 'challenges' | 'hasStartPage'>>,
+): Names {
+  return {
+    service,
+    challenges,
+    hasStartPage,
+    ...(pages && { isRoot: pages.isRoot }),
+    site(label) {
+      const name = network.name(label)
+      return name && siteOfName(settings, network, name)
+    },
+    isStale: () => !network.standing.isCurrent,
+    serial: () => network.follower.registry.head()?.number ?? 0,
+  }
+}
+
+export function siteOfName(settings: Settings, network: Network, name: NameEntry): Site {
+  return { contentCid: network.rootOf(name), hasDnslink: hasDnslink(settings, name), sequence: name.sequence }
+}

@@ -1,0 +1,47 @@
+// The DNS thread of an edge. It owns the sockets of all transports, and answers from its replica.
+
+import { parentPort, workerData } from 'node:worker_threads'
+import { closeInheritedSockets, inheritSockets } from '../../../base/io/inherited-sockets.ts'
+import { Link } from '../../../base/io/threads/link.ts'
+import { openThreadLog } from '../../../base/io/threads/thread-log.ts'
+import { openThreadMeter } from '../../../base/io/threads/thread-meter.ts'
+import { withQueryLog } from '../../../resolver/io/query-log.ts'
+import { withAccessLists } from '../../../services/discovery/access-lists.ts'
+import { createEdgeResponder } from '../edge-responder.ts'
+import { openTransports } from '../transports.ts'
+import { type ThreadData, toMain, toThread } from './messages.ts'
+import { withMainThread } from './passed-queries.ts'
+import { Replica } from './replica.ts'
+
+const data = workerData as ThreadData
+const { settings } = data
+const link = new Link(parentPort!)
+const log = openThreadLog(link)
+const { meter, report } = openThreadMeter(link)
+const stack = new AsyncDisposableStack()
+const reloaded: (() => void)[] = []
+const context = { settings, log, meter, stack, onReload: (apply: () => void) => void reloaded.push(apply) }
+const replica = new Replica(link, data, meter)
+
+link.handle(toThread.settings, given => {
+  Object.assign(settings, given)
+  for (const apply of reloaded) apply()
+})
+
+link.handle(toThread.listen, async sockets => {
+  inheritSockets(sockets)
+  try {
+    const own = await createEdgeResponder(context, replica.sources, data.protection)
+    const guarded = withAccessLists(own.respond, () => replica.snapshot.services.closed)
+    const respond = withQueryLog(guarded, () => settings['dns.logPer1000'], log)
+    const handlers = withMainThread(link, { respond, catchUp: () => replica.catchUp(), meter })
+    await openTransports(context, handlers, (address, rttMs) => link.send(toMain.handshake, [address, rttMs]))
+  } finally {
+    closeInheritedSockets()
+  }
+})
+
+link.handle(toThread.close, async () => {
+  await stack.disposeAsync()
+  report()
+})

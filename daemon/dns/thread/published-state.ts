@@ -1,0 +1,96 @@
+// Reads what the DNS thread needs from the parts of an edge.
+
+import { realClock } from '../../../base/io/clock.ts'
+import { memoize } from '../../../base/memoize.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import type { Names } from '../../../resolver/zone/registered-names.ts'
+import type { Zone } from '../../../resolver/zone/zone.ts'
+import type { DiscoveryService } from '../../../services/discovery/discovery.ts'
+import type { Network } from '../../live-network.ts'
+import type { Admission } from '../../selection/admitted-edges.ts'
+import { unplaced } from '../../selection/rank-edges.ts'
+import type { EdgeSelector } from '../../selection/select-edges.ts'
+import { siteOfName } from '../site-names.ts'
+import type { Snapshot } from './messages.ts'
+import type { PublishedState } from './publisher.ts'
+
+export interface DnsParts {
+  readonly network: Network
+  readonly clients: EdgeSelector
+  readonly admission: Admission
+  readonly names: Names
+  /** Returns the zones of owners and of domains, as the same array until one changes. */
+  readonly zones: () => readonly Zone[]
+  readonly discovery: DiscoveryService['dns']
+}
+
+export function publishedState(settings: Settings, parts: DnsParts): PublishedState {
+  const { network, admission, zones } = parts
+  const { registry } = network.follower
+  return {
+    zones,
+    snapshot: snapshotOf(parts),
+    *labels() {
+      for (const { label } of registry.names()) yield label
+    },
+    siteOf(label) {
+      // The thread compares the term with the clock, which may be corrected later.
+      const name = registry.lookup(label, 0)
+      if (name === undefined) return undefined
+      const edgePolicy = admission.policies.known(label)
+      return { ...siteOfName(settings, network, name), expiresAt: name.expiresAt, edgePolicy }
+    },
+  }
+}
+
+function snapshotOf({ network, clients, admission, names, discovery }: DnsParts): () => Snapshot {
+  const edges = memoize(network.liveEdges, live => ({
+    live,
+    ready: network.readyEdges(),
+    members: network.members(),
+    registered: network.registered(),
+    withdrawals: new Map(network.members().map(({ peer }) => [peer, network.withdrawals.of(peer)])),
+  }))
+  const distances = distancesOf(network)
+  const clientMap = memoize(clients.map, map => map.data())
+  const shares = memoize(
+    () => clients.plan.shares,
+    (all): Snapshot['shares'] =>
+      Array.from(all, ([key, own]) => [key === unplaced ? undefined : key.prefix, own]),
+  )
+  const claimed = memoize(network.follower.registry.claims, claims => new Set(claims.map(({ name }) => name)))
+  return () => ({
+    edges: edges(),
+    distances: distances(),
+    standings: admission.standings(),
+    countries: admission.countries(),
+    prices: admission.prices(),
+    clientMap: clientMap(),
+    shares: shares(),
+    claimedDomains: claimed(),
+    services: discovery.scope(),
+    serial: names.serial(),
+    isStale: names.isStale?.() === true,
+    takenAt: 1000 * Math.floor(realClock.now() / 1000),
+  })
+}
+
+/** Distances are read once a second, and less often in a large network. */
+const distancesPerS = 200
+
+function distancesOf({ members, overlay }: Network): () => Snapshot['distances'] {
+  const ofMembers = memoize(members, edges => {
+    const periodMs = 1000 * Math.max(1, edges.length / distancesPerS)
+    return memoize(
+      () => Math.floor(realClock.now() / periodMs),
+      () =>
+        new Map(
+          edges.map(({ peer }) => [
+            peer,
+            { rttMs: overlay.rttMs(peer), coordinate: overlay.coordinateOf(peer) },
+          ]),
+        ),
+    )
+  })
+  return () => ofMembers()()
+}
