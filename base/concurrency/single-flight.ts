@@ -8,6 +8,7 @@ import { TransientMap } from '../transient-map.ts'
 export type SingleFlight<Value> = {
   /** Runs `work` once for a key. `signal` rejects for this caller only, with its reason. */
   join(key: string, work: (signal: AbortSignal) => Promise<Value>, signal?: AbortSignal): Promise<Value>
+  has(key: string): boolean
   size(): number
 }
 
@@ -47,6 +48,7 @@ export function createSingleFlight<Value>(): SingleFlight<Value> {
         }
       }
     },
+    has: key => runs.get(key) !== undefined,
     size: () => runs.size,
   }
 }

@@ -11,7 +11,7 @@ import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { decode as decodeMultihash } from 'multiformats/hashes/digest'
 import { assert, Fault } from '../../base/fault.ts'
-import { type MapMemory, packMap, SharedMap } from '../../base/io/threads/shared-map.ts'
+import { type MapMemory, packMap, SharedMap } from '../../base/io/threads/packed-map.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 
 /** An edge reads this file of its data folder after all other lists. */

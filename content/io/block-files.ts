@@ -3,7 +3,7 @@
 // Such a thread has no index. A block is renamed into place and named by its hash, so any file that verifies is the
 // block. Missing and damaged files are left to the thread that owns the store.
 
-import type { CacheMemory } from '../../base/io/threads/shared-cache.ts'
+import type { CacheMemory } from '../../base/io/threads/byte-cache.ts'
 import { formatCid } from '../dag/cid.ts'
 import type { ReadableStore } from '../store/local-blocks.ts'
 import { BlockFileReader } from './read-block-file.ts'

@@ -14,7 +14,7 @@ import { readFile } from 'node:fs/promises'
 import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
 import { writeWhole } from '../../base/io/file.ts'
-import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/shared-cache.ts'
+import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 
 /** Small blocks are hashed faster than they are remembered. */
 const sizeBytesMin = 32 * 1024

@@ -3,7 +3,7 @@
 import type { CID } from 'multiformats/cid'
 import { BytesInUse } from '../../base/bytes-in-use.ts'
 import type { StoredFile } from '../../base/file-part.ts'
-import { type CacheMemory, SharedCache } from '../../base/io/threads/shared-cache.ts'
+import { type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import type { Meter } from '../../base/meter.ts'
 import { formatCid, inlineBytes } from '../dag/cid.ts'
 import type { BlockStore } from './block-store.ts'

@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
@@ -13,7 +14,7 @@ import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Source } from '../../content/store/local-blocks.ts'
-import type { Content } from '../../edge/dependencies.ts'
+import type { Content, Resolved } from '../../edge/dependencies.ts'
 import { ImmediateReads } from './immediate-reads.ts'
 
 /** Decoded directories with 20,000 entries fit into this memory. */
@@ -61,39 +62,48 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
       replication.siteRequested(root)
     }
   }
+  const resolve: Content['resolve'] = async (root, path, signal) => {
+    const refuse = (): never => {
+      denied?.markPartial(root)
+      throw deniedFault(`/${path}`)
+    }
+    if (denied?.hasPath(root, path)) refuse()
+    const site = parseCid(root)
+    let source: Source | undefined
+    const onSource = (from: Source): void => {
+      // The later blocks of a path arrive with the first, and are then found in memory.
+      if (source?.from !== 'peer') source = from
+    }
+    const visited: CID[] = []
+    const get: GetOnPath = (cid, rest) => {
+      visited.push(cid)
+      return blocks.get(cid, {
+        root: site,
+        signal,
+        onSource,
+        ...(rest !== undefined && { position: { path, rest } }),
+      })
+    }
+    const found = await resolvePath(get, site, path, decode)
+    // A request may have joined this look-up after the list changed.
+    if (denied?.hasPath(root, path) || visited.some(cid => denied?.hasBlock(cid))) refuse()
+    switch (found.kind) {
+      case 'file':
+        if (denied?.hasBlock(found.cid)) refuse()
+        if (source !== undefined && source.from !== 'memory') arrivals.set(formatCid(found.cid), source)
+        return { kind: 'file', cid: formatCid(found.cid), sizeBytes: found.sizeBytes }
+      case 'directory':
+        return { kind: 'directory', cid: formatCid(found.cid) }
+      default:
+        return found
+    }
+  }
+  // A second look-up would find the blocks of the first in memory, and report a hit.
+  const lookUps = createSingleFlight<Resolved>()
   return {
-    async resolve(root, path, signal) {
-      const refuse = (): never => {
-        denied?.markPartial(root)
-        throw deniedFault(`/${path}`)
-      }
-      if (denied?.hasPath(root, path)) refuse()
-      const site = parseCid(root)
-      let source: Source | undefined
-      const onSource = (from: Source): void => {
-        // The later blocks of a path arrive with the first, and are then found in memory.
-        if (source?.from !== 'peer') source = from
-      }
-      const get: GetOnPath = (cid, rest) =>
-        blocks.get(cid, {
-          root: site,
-          signal,
-          onSource,
-          ...(rest !== undefined && { position: { path, rest } }),
-        })
-      const found = await resolvePath(get, site, path, decode)
-      switch (found.kind) {
-        case 'file':
-          if (denied?.hasBlock(found.cid)) refuse()
-          if (source !== undefined && source.from !== 'memory') arrivals.set(formatCid(found.cid), source)
-          return { kind: 'file', cid: formatCid(found.cid), sizeBytes: found.sizeBytes }
-        case 'directory':
-          return { kind: 'directory', cid: formatCid(found.cid) }
-        default:
-          return found
-      }
-    },
-    resolveNow: (root, path) => now.resolve(root, path),
+    resolve: (root, path, signal) => lookUps.join(`${root}/${path}`, all => resolve(root, path, all), signal),
+    resolveNow: (root, path) =>
+      lookUps.size() > 0 && lookUps.has(`${root}/${path}`) ? undefined : now.resolve(root, path),
     inMemory: cid => (mayLend(cid) ? now.inMemory(cid) : undefined),
     fromDisk(root, cid) {
       const bytes = mayLend(cid) ? now.fromDisk(root, cid) : undefined

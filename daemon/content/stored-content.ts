@@ -1,7 +1,7 @@
 // Content of a store that has all blocks, for servers without a network.
 
 import { Fault } from '../../base/fault.ts'
-import { allocateSharedCache } from '../../base/io/threads/shared-cache.ts'
+import { allocateSharedCache } from '../../base/io/threads/byte-cache.ts'
 import { createMeter } from '../../base/meter.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Blocks } from '../../content/store/get-block.ts'

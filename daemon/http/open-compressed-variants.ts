@@ -1,7 +1,7 @@
 // Creates the store of compressed variants, for an edge and for `--standalone`.
 
 import { realClock } from '../../base/io/clock.ts'
-import { allocateSharedCache, type CacheMemory } from '../../base/io/threads/shared-cache.ts'
+import { allocateSharedCache, type CacheMemory } from '../../base/io/threads/byte-cache.ts'
 import { createVariants, type Variants } from '../../edge/sites/compressed-variants.ts'
 import { createCompressor } from '../../edge/sites/io/compression-threads.ts'
 import { VariantStore } from '../../edge/sites/variant-store.ts'

@@ -1,7 +1,7 @@
 // The messages about content between the main thread and reader threads. CIDs are in their canonical form.
 
+import type { CacheMemory } from '../../base/io/threads/byte-cache.ts'
 import { topic } from '../../base/io/threads/link.ts'
-import type { CacheMemory } from '../../base/io/threads/shared-cache.ts'
 import type { PathRules } from '../../content/deny/deny-checks.ts'
 import type { PackedList } from '../../content/deny/deny-list.ts'
 import type { PathPosition } from '../../content/fetch/prefetch.ts'

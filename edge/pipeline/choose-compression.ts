@@ -43,7 +43,8 @@ export function chooseCompression(
         // A revalidation needs no copy of the bytes.
         const failed = failedCondition(context.request.fields, representation)
         if (failed !== undefined) return failed
-        const bytes = variant.lend()
+        // Several ranges read the bytes several times.
+        const bytes = variant.read(hasField(context.request.fields, 'range') ? 'get' : 'lend')
         if (bytes !== undefined) return send(representation, bytes)
       }
       if (variant !== 'worthless' && isWorthIt && !isWanted) {

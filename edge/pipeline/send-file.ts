@@ -3,6 +3,7 @@
 // A file in memory, or a small one on the disk, needs no promise, so its response leaves in the turn of the event loop
 // that brought the request. Other bodies are lazy streams, so HEAD and disconnected clients cause no fetch.
 
+import { endLoan } from '../../base/buffer-pool.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import type { Content } from '../dependencies.ts'
 import { type RequestContext, required } from '../request-context.ts'
@@ -31,7 +32,7 @@ export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory
     const bytes =
       cached ?? (context.request.method === 'HEAD' ? undefined : content.fromDisk?.(site.root, cid))
     if (bytes?.length === wholeBytes) {
-      const body = part === undefined ? bytes : bytes.subarray(part.start, part.end)
+      const body = part === undefined ? bytes : rangeOf(bytes, part)
       return { body, source: cached === undefined ? fromDisk : fromMemory }
     }
     const range = part ?? { start: 0, end: wholeBytes }
@@ -48,6 +49,15 @@ export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory
     }
     return { body: stream(), source: () => source }
   }
+}
+
+/** A view of a lent body would keep all of it for a slow client, who is charged for the range only. */
+function rangeOf(bytes: Uint8Array, { start, end }: ByteRange): Uint8Array {
+  const view = bytes.subarray(start, end)
+  if (bytes.length > smallFileBytesMax) return view
+  const copy = new Uint8Array(view)
+  endLoan(bytes)
+  return copy
 }
 
 const memory: Source = { from: 'memory' }

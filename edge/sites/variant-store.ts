@@ -8,7 +8,7 @@
 // 9110 §8.8.1).
 
 import { hash } from 'node:crypto'
-import { type CacheMemory, SharedCache } from '../../base/io/threads/shared-cache.ts'
+import { type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import type { Coding } from './accept-encoding.ts'
@@ -18,8 +18,8 @@ export interface Variant {
   /** A strong ETag with quotes. */
   readonly tag: string
   readonly sizeBytes: number
-  /** Returns the body for one response (`lendBytes`); undefined if it has been evicted. */
-  lend(): Uint8Array | undefined
+  /** Returns the bytes by this method of `SharedCache`; undefined if they have been evicted. */
+  read(method: 'get' | 'lend'): Uint8Array | undefined
 }
 
 export interface CompressedFile {
@@ -82,11 +82,11 @@ export class VariantStore {
     const digits = this.#cache.get(key, 0, hashLength)
     if (!digits?.length) return undefined
     const sizeBytes = valueBytes - hashLength
-    const lend = (): Uint8Array | undefined => {
-      const bytes = this.#cache.lend(key, hashLength)
+    const read: Variant['read'] = method => {
+      const bytes = this.#cache[method](key, hashLength)
       return bytes?.length === sizeBytes ? bytes : (known[coding] = undefined)
     }
-    return (known[coding] = { tag: tagOf(cid, coding, digits), sizeBytes, lend })
+    return (known[coding] = { tag: tagOf(cid, coding, digits), sizeBytes, read })
   }
 }
 

@@ -4,7 +4,7 @@
 // zlib version.
 
 import { utf8 } from '../../base/bytes.ts'
-import { allocateSharedCache } from '../../base/io/threads/shared-cache.ts'
+import { allocateSharedCache } from '../../base/io/threads/byte-cache.ts'
 import { createMeter } from '../../base/meter.ts'
 import { codings } from '../sites/accept-encoding.ts'
 import { compressSync } from '../sites/compress.ts'

@@ -8,7 +8,7 @@
 import { randomInt } from 'node:crypto'
 import { assert } from '../../fault.ts'
 import { seededHash } from '../../seeded-hash.ts'
-import { allocateMutex, type MutexMemory, SharedMutex } from './shared-mutex.ts'
+import { allocateMutex, type MutexMemory, SharedMutex } from './robust-mutex.ts'
 
 interface Shape {
   readonly variables: number

@@ -4,14 +4,14 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { endLoan } from '../../buffer-pool.ts'
 import { integerBelow, seededRandom } from '../../random.ts'
-import { allocateSharedCache, SharedCache } from './shared-cache.ts'
+import { allocateSharedCache, SharedCache } from './byte-cache.ts'
 
 const filled = (sizeBytes: number, byte: number) => new Uint8Array(sizeBytes).fill(byte)
 const createCache = (bytesMax: number) => new SharedCache(allocateSharedCache({ bytesMax }))
 
 function runInThread(cache: SharedCache, source: string): Worker {
   const start = `const { parentPort, workerData } = require('node:worker_threads')
-    const { SharedCache } = require(${JSON.stringify(`${import.meta.dirname}/shared-cache.ts`)})
+    const { SharedCache } = require(${JSON.stringify(`${import.meta.dirname}/byte-cache.ts`)})
     const cache = new SharedCache(workerData);`
   return new Worker(start + source, { eval: true, workerData: cache.memory })
 }

@@ -14,7 +14,7 @@ import { totalmem } from 'node:os'
 import { lendBytes } from '../../buffer-pool.ts'
 import { BytesInUse, inUseBytesMin } from '../../bytes-in-use.ts'
 import { seededHash } from '../../seeded-hash.ts'
-import { allocateMutex, type MutexMemory, SharedMutex } from './shared-mutex.ts'
+import { allocateMutex, type MutexMemory, SharedMutex } from './robust-mutex.ts'
 
 export interface CacheMemory {
   readonly ring: SharedArrayBuffer
