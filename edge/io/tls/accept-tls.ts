@@ -66,11 +66,13 @@ export class TlsAcceptor {
       return
     }
     let received: Buffer = Buffer.alloc(0)
+    // Port checks connect and leave.
+    const onEnd = (): void => void socket.destroy()
     const onData = (bytes: Buffer): void => {
       received = received.length === 0 ? bytes : Buffer.concat([received, bytes])
       const hello = readHello(received)
       if (hello === 'more' && received.length <= helloBytesMax) return
-      socket.off('data', onData).pause()
+      socket.off('data', onData).off('end', onEnd).pause()
       if (hello === 'more' || hello === 'other') {
         this.#reject(socket, 'decodeError')
         return
@@ -84,7 +86,7 @@ export class TlsAcceptor {
         accepted(secured)
       })
     }
-    socket.on('data', onData)
+    socket.on('data', onData).once('end', onEnd)
   }
 
   /** Never rejects. */
@@ -127,6 +129,9 @@ export class TlsAcceptor {
     secured.once('secure', () => {
       done = true
       accepted(secured, clock.now() - flightAt)
+    })
+    secured.once('end', () => {
+      if (!done) secured.destroy()
     })
     secured.once('close', () => {
       if (!done) meter.count('http.tls.failed')
