@@ -15,6 +15,7 @@ import type { Client, ServerContext } from './client-limits.ts'
 import type { ClientSocket, Receiver } from './connections/client-socket.ts'
 import { ConnectionTimeouts, counterOf, type Phase } from './connections/connection-timeouts.ts'
 import { linger } from './connections/lingering-close.ts'
+import { addToBatch, type BatchedConnection } from './connections/request-batch.ts'
 import { partBytes, WriteBuffer } from './connections/write-buffer.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
 import { connectionFields, endsConnection, endText, hasNoContent, headText } from './http1-head.ts'
@@ -33,7 +34,7 @@ interface Request {
   invalid: InvalidRequest | undefined
 }
 
-export class Http1Connection implements Receiver {
+export class Http1Connection implements Receiver, BatchedConnection {
   readonly #context: ServerContext
   readonly #socket: ClientSocket
   readonly #client: Client
@@ -42,6 +43,8 @@ export class Http1Connection implements Receiver {
   readonly #writer: ResponseWriter
   readonly #timeouts: ConnectionTimeouts
   #current: Request | undefined
+  /** Received bytes that wait for their batch. Any later event handles them first. */
+  #batched: Buffer | undefined
   /** Whether the header of the current response is sent. */
   #isHeadSent = false
   #version: Head['version'] = '1.1'
@@ -68,11 +71,12 @@ export class Http1Connection implements Receiver {
   }
 
   drain(): void {
+    this.leaveBatch()
     if (this.#current === undefined && this.#state === 'open') void this.#close()
   }
 
   get idleSince(): number | undefined {
-    const isIdle = this.#current === undefined && this.#state === 'open'
+    const isIdle = this.#current === undefined && this.#batched === undefined && this.#state === 'open'
     return isIdle || this.#timeouts.isSlowUpload ? this.#timeouts.since : undefined
   }
 
@@ -104,12 +108,37 @@ export class Http1Connection implements Receiver {
   }
 
   received(bytes: Buffer): void {
-    try {
-      this.#handle(this.#parser.receive(bytes))
-      this.#nextRequests()
-    } finally {
-      this.#buffer.flush()
+    if (this.#batched !== undefined) {
+      this.leaveBatch()
+      // That request may have ended the connection, which then has another receiver.
+      if (this.#socket.receiver !== this) return
+    } else if (this.#current === undefined) {
+      this.#batched = bytes
+      addToBatch(this)
+      return
     }
+    this.#parse(bytes)
+    this.flush()
+  }
+
+  answerBatched(): void {
+    const bytes = this.#batched
+    this.#batched = undefined
+    if (bytes !== undefined && !this.#socket.isClosed) this.#parse(bytes)
+  }
+
+  flush(): void {
+    this.#buffer.flush()
+  }
+
+  leaveBatch(): void {
+    this.answerBatched()
+    this.flush()
+  }
+
+  #parse(bytes: Buffer): void {
+    this.#handle(this.#parser.receive(bytes))
+    this.#nextRequests()
   }
 
   /** A client that has ended its side may still read responses, but most have left. */

@@ -18,6 +18,8 @@ export interface HttpConnection {
 /** A receiver gets the events of a connection. */
 export interface Receiver extends HttpConnection {
   received(bytes: Buffer): void
+  /** Handles the bytes that wait in a batch (request-batch.ts). */
+  leaveBatch?(): void
   /** The client has ended its side. */
   ended(): void
   /** The connection accepts more, after `isFull`. */
@@ -48,6 +50,7 @@ export class ClientSocket implements HttpConnection {
     stream.on('data', (bytes: Buffer) => this.receiver.received(bytes))
     stream.on('drain', () => this.receiver.drained())
     stream.on('end', () => {
+      this.receiver.leaveBatch?.()
       this.#hasEnded = true
       this.receiver.ended()
     })
