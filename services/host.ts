@@ -118,6 +118,7 @@ export interface Service {
     /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
     connect(pipeline: Handler): void
     readonly requestLog: RequestLog
+    share(group: ThreadGroup): void
   }
   readonly tunnels?: {
     readonly find: FindTunnelledService

@@ -1,19 +1,19 @@
 // HTTP origins of sites: one shared cache, one address guard, and one client for each site and origin.
 
+import { totalmem } from 'node:os'
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
-import { createStore } from '../../edge/cache/response-store.ts'
-import { createSiteStores } from '../../edge/cache/site-stores.ts'
 import { createBodyFiles } from '../../edge/io/body-files.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { createOriginPull, type OriginPull, type OriginPullOptions } from '../../edge/proxy/origin-pull.ts'
-import { queueSlots, withSlots } from '../../edge/proxy/request-slots.ts'
+import { allocateOriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
+import { withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
+import { queueSlots } from '../../edge/proxy/slot-queue.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn } from '../../edge/sites/redirects.ts'
-import type { Service } from '../../services/host.ts'
+import type { OpenApplication } from '../../services/host.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
@@ -26,37 +26,45 @@ const sliceBytes = 4 * 1024 * 1024
 const loggedSitesMax = 20
 
 /** Without a data folder, large responses are in that of the system for temporary files. */
-type Part = Omit<EdgeContext, 'folder' | 'onReload'> & { readonly folder?: string }
+export type Part = Omit<EdgeContext, 'folder' | 'onReload'> & { readonly folder?: string }
+
+/** The address space is reserved at once, which the kernel refuses for more than the machine has. */
+const memoryBytesOf = (settings: Part['settings']): number =>
+  Math.floor(Math.min(settings['cache.bytesMax'], totalmem() * 0.75))
+
+/** The first thread allocates the memory, and the others get it from that one. */
+export function openOriginState(
+  { settings, folder }: Part,
+  memory = allocateOriginMemory(memoryBytesOf(settings)),
+): OriginState {
+  const diskBytesMax = settings['cache.diskBytesMax']
+  const files = diskBytesMax === 0 ? undefined : createBodyFiles(diskBytesMax, folder)
+  return new OriginState(memory, { ...realClock, files })
+}
 
 /** A reverse proxy for one origin chosen by the operator: any address, and the whole cache. */
-export function openProxy(url: string, context: Part): Handler {
+export function openProxy(url: string, context: Part, shared = openOriginState(context)): Handler {
   const { settings, stack } = context
   const client = createOrigin({ url, ...originTimeouts(settings) })
   stack.defer(() => client.close())
-  const { arrivingBytesMax, storedBytesMax, ...options } = proxyOptions(context)
-  const acquire = queueSlots(settings['origin.connectionsMax'])
-  const origin = withSlots(client, acquire, {
-    after: realClock.after,
-    what: 'too many requests are in progress',
-  })
-  const store = createStore(storedBytesMax)
+  const options = { ...proxyOptions(context), ...shared.of('', url) }
+  const acquire = queueSlots(options, settings['origin.connectionsMax'])
+  const origin = withSlots(client, acquire, { ...options, what: 'too many requests are in progress' })
   const passesHost = settings['origin.passHost'] === 'on'
-  const arriving = new FairShare(arrivingBytesMax).shareOf(url)
-  return createProxy({ ...options, arriving, origin, store, passesHost })
+  return createProxy({ ...options, origin, passesHost })
 }
 
-/** Applications of the network, as origins of sites. */
-type OpenApplication = NonNullable<Service['application']>
-
-interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
+export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
   readonly openApplication?: OpenApplication | undefined
+  /** Without it, this thread has a cache of its own. */
+  readonly shared?: OriginState
 }
 
 /** Undefined if the operator switched origins off and there are no applications. */
 export function openOrigins(
   context: Part,
   { guard, refuses }: OriginRules,
-  { openApplication, ...sources }: OriginSources = {},
+  { openApplication, shared, ...sources }: OriginSources = {},
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
@@ -68,7 +76,6 @@ export function openOrigins(
   stack.defer(() => {
     for (const one of opened) void one.deref()?.close()
   })
-  const { storedBytesMax, ...common } = proxyOptions(context)
   /** Counts each site's refused requests since the last log line. */
   const refused = new Map<string, number>()
   const note = throttleReport(() => {
@@ -82,10 +89,9 @@ export function openOrigins(
     refused.clear()
   })
   return createOriginPull({
-    ...common,
+    ...proxyOptions(context),
     ...sources,
-    storeOf: createSiteStores(storedBytesMax),
-    compressedBytesMax: Math.floor(settings['cache.bytesMax'] / 8),
+    state: shared ?? openOriginState(context),
     connectionsMax: settings['origin.connectionsMax'],
     streamsPerSiteMax: settings['origin.streamsPerSiteMax'],
     requestsPerSiteMax: settings['origin.requestsPerSiteMax'],
@@ -112,8 +118,8 @@ export function openOrigins(
   })
 }
 
-function proxyOptions({ settings, meter, log, folder }: Part) {
-  const bytesMax = settings['cache.bytesMax']
+function proxyOptions({ settings, meter, log }: Part) {
+  const bytesMax = memoryBytesOf(settings)
   const diskBytesMax = settings['cache.diskBytesMax']
   return {
     name: proxyName,
@@ -124,10 +130,6 @@ function proxyOptions({ settings, meter, log, folder }: Part) {
     backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),
     sliceBytes: diskBytesMax >= 4 * sliceBytes ? sliceBytes : Math.min(sliceBytes, Math.floor(bytesMax / 16)),
     bodyBytesMax: Math.floor(bytesMax / 8),
-    files: diskBytesMax === 0 ? undefined : createBodyFiles(diskBytesMax, folder),
-    /** Together they are the memory that the operator allows. */
-    storedBytesMax: Math.floor(bytesMax * 0.75),
-    arrivingBytesMax: Math.floor(bytesMax / 4),
     heuristic: {
       share: settings['cache.heuristicPercent'] / 100,
       lifetimeMaxMs: settings['cache.heuristicMaxS'] * 1000,

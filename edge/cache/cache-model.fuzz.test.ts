@@ -47,14 +47,14 @@ interface Version {
  * The oracle: however requests arrive, a client gets a version that matches its request and that the origin allowed
  * at this moment, within the permitted staleness, and an error only if there is none.
  */
-test('no client gets a response that the origin does not allow', async () => {
+test('no client gets a response that the origin does not allow, in either of two threads', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(act, { minLength: 5, maxLength: 60 }), async acts => {
+    fc.asyncProperty(fc.array(fc.tuple(act, fc.nat(1)), { minLength: 5, maxLength: 60 }), async acts => {
       const versions: Version[] = [
         { control: '', tagged: false, vary: false, replacedAt: Number.POSITIVE_INFINITY },
       ]
       let up = true
-      const { get, send, forwarded, clock } = createTestCache(({ fields, method }): IngressResponse => {
+      const { addThread, forwarded, clock } = createTestCache(({ fields, method }): IngressResponse => {
         if (!up) return { status: 503, fields: [], body: stream('down'), sizeBytes: 4 }
         const number = versions.length - 1
         const { control, tagged, vary } = versions[number]!
@@ -73,7 +73,9 @@ test('no client gets a response that the origin does not allow', async () => {
         }
       })
       let postedAt = startedAt
-      for (const one of acts) {
+      const threads = [addThread(), addThread()]
+      for (const [one, thread] of acts) {
+        const { get, send } = threads[thread]!
         if (one.do === 'publish') {
           versions.at(-1)!.replacedAt = clock.now
           versions.push({ ...one, replacedAt: Number.POSITIVE_INFINITY })

@@ -1,8 +1,9 @@
 // Learns below which first path segments an origin forbids all storing, such as /api.
 //
 // Most of these URLs are requested once. So the knowledge about a single URL never helps, and each request would be
-// prepared for sharing. One response that may be stored ends this for its segment.
+// prepared for sharing. One response that may be stored ends this for its segment, in all threads.
 
+import type { Notes } from '../../base/io/threads/shared-notes.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { firstSegment } from '../semantics/request-target.ts'
 
@@ -12,9 +13,18 @@ const charactersMax = 64
 
 export class PrivatePaths {
   readonly #counts = new Map<string, number | 'mixed'>()
+  readonly #hints: Notes
+
+  constructor(hints: Notes) {
+    this.#hints = hints
+  }
 
   has(target: string): boolean {
-    return this.#counts.get(firstSegment(target)) === privateResponsesMin
+    const segment = firstSegment(target)
+    if (this.#counts.get(segment) !== privateResponsesMin) return false
+    if (this.#hints.get(`/${segment}`) === 0) return true
+    this.#set(segment, 'mixed')
+    return false
   }
 
   noteForbidden(target: string): void {
@@ -24,7 +34,10 @@ export class PrivatePaths {
   }
 
   noteStorable(target: string): void {
-    this.#set(firstSegment(target), 'mixed')
+    const segment = firstSegment(target)
+    this.#set(segment, 'mixed')
+    if (segment.length <= charactersMax && this.#hints.get(`/${segment}`) === 0)
+      this.#hints.set(`/${segment}`, 1)
   }
 
   #set(segment: string, count: number | 'mixed'): void {

@@ -6,14 +6,9 @@
 import type { Purge } from '../../base/api/proxy.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
-import type { Stored } from './response-store.ts'
+import type { Head } from './stored-response.ts'
 
-export function purgeMatcher({
-  all,
-  urls = [],
-  prefixes = [],
-  tags = [],
-}: Purge): (stored: Stored) => boolean {
+export function purgeMatcher({ all, urls = [], prefixes = [], tags = [] }: Purge): (stored: Head) => boolean {
   if (all) return () => true
   const byPath = Map.groupBy(urls.map(partsOf), ({ path }) => withoutSlash(path))
   const starts = prefixes.map(prefix => textOf(partsOf(prefix)))
@@ -31,7 +26,7 @@ export function purgeMatcher({
 }
 
 /** Cloudflare separates the values of Cache-Tag by commas, and Fastly those of Surrogate-Key by spaces. */
-function tagsOf({ fields }: Stored): string[] {
+function tagsOf({ fields }: Head): string[] {
   const text = `${fieldValue(fields, 'cache-tag') ?? ''},${fieldValue(fields, 'surrogate-key') ?? ''}`
   return text.toLowerCase().split(/[ \t,]+/)
 }

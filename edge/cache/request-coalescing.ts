@@ -5,33 +5,43 @@
 // cacheable, and either complete or of known length: such a body stays in memory as a whole, so a slow reader does not
 // hold up the others. Errors are never shared. After a response that could not be shared, requests for the same
 // resource are forwarded at once for a while.
+//
+// The fetches are entries of the store, so it makes no difference in which thread a request waits.
 
-import type { Clock } from '../../base/io/clock.ts'
-import { createSieve } from '../../base/sieve-cache.ts'
+import type { Notes } from '../../base/io/threads/shared-notes.ts'
+import type { Share } from '../../base/limits/fair-share.ts'
+import type { Meter } from '../../base/meter.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
-import { detachedString } from '../semantics/detached-string.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { isNamed } from '../semantics/message.ts'
-import { fileBytesMin } from './body-on-disk.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
 import { PrivatePaths } from './private-paths.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
-import { isSameOrSlice, matches, type Stored, variantNames } from './response-store.ts'
+import type { Store } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { forbidsStoring, isCookie, storable } from './storable.ts'
-import { type Resource, type StorageOptions, storeArriving } from './store-arriving.ts'
+import { fileBytesMin } from './store/body-files.ts'
+import { JoinedFlight, type OwnFlight } from './store/flights.ts'
+import { storeArriving } from './store-arriving.ts'
+import { type Head, matches, type Readable, type Stored, variantNames } from './stored-response.ts'
+import type { StorageOptions } from './unsized-body.ts'
 
 export interface CoalescerOptions extends StorageOptions {
+  readonly store: Store
+  /** What all threads have learned about the origin's responses. */
+  readonly hints: Notes
+  /** Limit on the complete resources that are fetched after range requests. */
+  readonly completing: Share
+  readonly meter: Meter
   readonly heuristic: Heuristic
   /** Whether responses that set a cookie may be stored. Every client then gets the same cookie. */
   readonly sharesCookies: boolean
   /** Maximum staleness of a response that replaces an error, if the origin does not state it. */
   readonly staleOnErrorMs: number
   readonly now: () => number
-  readonly after: Clock['after']
 }
 
 /** Forwards the request to the origin, with the given changes. Others may wait for a shared one. */
@@ -45,7 +55,9 @@ export type Outcome = StoredOutcome | PassedOutcome
 
 interface StoredOutcome {
   readonly kind: 'stored'
-  readonly stored: Stored
+  readonly stored: Readable
+  /** Set for a new body. Resolves to whether all of it has reached the store. */
+  readonly kept?: Promise<boolean>
   /** Status that the origin returned. */
   readonly status: number
   /** Cookies for the client whose request was forwarded. */
@@ -62,17 +74,6 @@ interface PassedOutcome {
   readonly isTemporary: boolean
 }
 
-interface Flight {
-  readonly key: string
-  readonly outcome: Promise<Outcome>
-  readonly canceller: Canceller
-  /** Clients that need the response; background requests count as one. */
-  clients: number
-  isStored: boolean
-  /** Set if the resource was invalidated in the meantime. */
-  outdated: boolean
-}
-
 /**
  * How long a request waits for the response to another one. Longer if the resource is known to be shareable, because it
  * was stored before.
@@ -80,79 +81,76 @@ interface Flight {
 const waitMs = { known: 2000, unknown: 500 }
 /** How long requests are not coalesced after a response could not be shared. */
 const unsharedMs = 10_000
-const unsharedBytesMax = 1024 * 1024
-
-/**
- * Complete resources fetched at once after range requests, for one site and origin. One requested byte can cause
- * the transfer of a whole file, and these fetches use connections that readers need.
- */
-const completingMax = 4
 
 export class RequestCoalescer {
   readonly #options: CoalescerOptions
-  /** Others may wait for these requests. */
-  readonly #flights = new Map<string, Flight>()
-  /** Flights stay here until their responses are complete. */
-  readonly #running = new Set<Flight>()
-  /** Requests with one of these flight keys are not coalesced until its time. */
-  readonly #unshared = createSieve<{ until: number; flightKey: string }>({
-    bytesMax: unsharedBytesMax,
-    bytesOf: ({ flightKey }) => 2 * flightKey.length,
-  })
-  readonly #privatePaths = new PrivatePaths()
-  readonly #invalidations = { count: 0 }
-  #completing = 0
+  readonly #privatePaths: PrivatePaths
 
   constructor(options: CoalescerOptions) {
     this.#options = options
+    this.#privatePaths = new PrivatePaths(options.hints)
   }
 
-  /** Rejects with the reason of the request's signal. */
-  async fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome> {
-    const { store, meter, now } = this.#options
+  /** `seen` is the stored response that the caller could not use. Rejects with the reason of the request's signal. */
+  async fetch(
+    key: string,
+    request: IngressRequest,
+    fetchOrigin: FetchFromOrigin,
+    seen?: Stored,
+  ): Promise<Outcome> {
+    const { store, now } = this.#options
     const flightKey = store.flightKey(key, request.fields)
     const until = now() + (store.has(key) ? waitMs.known : waitMs.unknown)
-    let previous: Flight | undefined
-    // After an error the first waiting request is forwarded, and the others wait for that one. So nothing may be
-    // awaited between this look-up and the start of the request.
+    let previous: number | undefined
+    // After an error the first waiting request is forwarded, and the others wait for that one.
     while (!this.#isUnshared(flightKey)) {
-      const flight = this.#flights.get(flightKey)
-      if (flight === undefined || flight === previous) break
-      const shared = await this.#waitFor(flight, request, until - now())
-      if (shared === 'late') this.#markUnshared(flightKey)
-      else if (shared !== undefined) {
-        meter.count('cache.collapsed')
-        return { ...shared, cookies: [], collapsed: true }
+      const flight = store.join(key, flightKey)
+      if (!(flight instanceof JoinedFlight))
+        return (
+          this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, flightKey)
+        )
+      try {
+        if (flight.id === previous) break
+        previous = flight.id
+        const shared = await this.#waitFor(flight, key, flightKey, request, until - now())
+        if (shared !== undefined) return shared
+        if (now() >= until) break
+      } finally {
+        flight.leave()
       }
-      previous = flight
     }
-    const started = this.#start(key, request, fetchOrigin)
-    const cancellation = cancellationOf(request)
-    cancellation.watch({ cancelled: reason => leaveFlight(started, reason) })
-    return orCancelled(started.outcome, cancellation)
+    return this.#forward(store.beginAlone(key), request, fetchOrigin)
   }
 
   /** For a request that nobody can wait for. The result takes its response, and stores it if that is allowed. */
   beginAlone(key: string, request: IngressRequest): (response: IngressResponse) => Outcome {
     const requestedAt = this.#options.now()
-    const resource = new LoneFetch(key, this.#invalidations)
-    return response => this.#evaluate(resource, request, undefined, response, requestedAt)
+    const flight = this.#options.store.beginAlone(key)
+    return response => this.#land(flight, this.#evaluate(flight, request, undefined, response, requestedAt))
   }
 
-  /** Fetches in the background, unless a request is in progress already. Returns the response if it is stored. */
+  /** Replaces `seen` in the background, unless another request does or did. Resolves when the body has arrived. */
   async refresh(
     key: string,
     request: IngressRequest,
     fetchOrigin: FetchFromOrigin,
-  ): Promise<Stored | undefined> {
+    seen?: Stored,
+  ): Promise<void> {
     const { store } = this.#options
-    if (this.#flights.has(store.flightKey(key, request.fields))) return undefined
-    const result = await this.#start(key, request, fetchOrigin).outcome
-    if (result.kind === 'stored') return result.stored
-    discard(result.response.body)
+    const flightKey = store.flightKey(key, request.fields)
+    const flight = store.join(key, flightKey)
+    if (flight instanceof JoinedFlight) return flight.leave()
+    if (this.#newerThan(seen, key, request) !== undefined) return flight.end()
+    const sharedAs = this.#isUnshared(flightKey) ? undefined : flightKey
+    const outcome = await this.#run(flight, request, fetchOrigin, new Canceller(), sharedAs)
+    if (outcome.kind === 'stored') {
+      // The next range request must not try again.
+      if ((await outcome.kept) === false) this.#markUnshared(flightKey)
+      return
+    }
+    discard(outcome.response.body)
     // The resource is no longer cacheable.
-    if (result.response.status < 500 && !result.isTemporary) store.remove(key)
-    return undefined
+    if (outcome.response.status < 500 && !outcome.isTemporary) store.invalidate(key)
   }
 
   /**
@@ -165,19 +163,12 @@ export class RequestCoalescer {
     bytes: number,
     fetchOrigin: FetchFromOrigin,
   ): Promise<void> {
-    const { store, meter } = this.#options
-    const flightKey = store.flightKey(key, request.fields)
-    if (!this.#hasRoom(bytes) || this.#isUnshared(flightKey)) return
+    const { store, meter, completing, now } = this.#options
+    const seen = store.find(key, request.fields)
+    if (seen !== undefined && useOf(seen.freshness, request.fields, now()) === 'fresh') return
+    if (!this.#hasRoom(bytes) || this.isUnshared(key, request.fields) || !completing.acquire(1)) return
     meter.count('cache.completed')
-    this.#completing++
-    try {
-      const stored = await this.refresh(key, request, fetchOrigin)
-      await stored?.body.done
-      // The next range request must not try again.
-      if (stored !== undefined && !(await stored.body.kept)) this.#markUnshared(flightKey)
-    } finally {
-      this.#completing--
-    }
+    await this.refresh(key, request, fetchOrigin, seen).finally(() => completing.release(1))
   }
 
   /** Whether recent responses for such requests could not be shared. */
@@ -190,109 +181,145 @@ export class RequestCoalescer {
     return this.#privatePaths.has(target)
   }
 
-  /** Removes the resource; responses in progress are not stored either. */
-  invalidate(key: string): void {
-    this.#options.store.remove(key)
-    this.#outdate(flight => isSameOrSlice(flight.key, key))
-  }
-
-  /** No response in progress is stored, or shared with later requests. */
-  outdateAll(): void {
-    this.#outdate(() => true)
-  }
-
-  #outdate(isAffected: (flight: Flight) => boolean): void {
-    this.#invalidations.count++
-    for (const flight of this.#running) if (isAffected(flight)) flight.outdated = true
-    for (const [flightKey, flight] of this.#flights) if (flight.outdated) this.#flights.delete(flightKey)
-  }
-
   #hasRoom(bytes: number): boolean {
-    const { arriving, bodyBytesMax, files } = this.#options
-    if (this.#completing >= completingMax) return false
-    if (files !== undefined && bytes >= fileBytesMin) return true
+    const { arriving, bodyBytesMax, store } = this.#options
+    if (store.hasFiles && bytes >= fileBytesMin) return true
     if (bytes > bodyBytesMax || !arriving.acquire(bytes)) return false
     arriving.release(bytes)
     return true
   }
 
-  #markUnshared(flightKey: string): void {
-    this.#unshared.set(flightKey, { until: this.#options.now() + unsharedMs, flightKey })
+  #markUnshared(flightKey: number): void {
+    this.#options.hints.set(String(flightKey), this.#options.now() + unsharedMs)
   }
 
-  #isUnshared(flightKey: string): boolean {
-    return (this.#unshared.get(flightKey)?.until ?? 0) > this.#options.now()
-  }
-
-  /** Returns the response to another client's request, or undefined if it cannot be shared. */
-  async #waitFor(
-    flight: Flight,
-    request: IngressRequest,
-    ms: number,
-  ): Promise<StoredOutcome | 'late' | undefined> {
-    flight.clients++
-    const cancellation = cancellationOf(request)
-    const late = Promise.withResolvers<'late'>()
-    const cancel = this.#options.after(ms, () => late.resolve('late'))
-    try {
-      return await orCancelled(
-        Promise.race([this.#sharedOutcome(flight, request), late.promise]),
-        cancellation,
-      )
-    } finally {
-      cancel()
-      leaveFlight(flight, cancellation.reason)
-    }
-  }
-
-  async #sharedOutcome(flight: Flight, request: IngressRequest): Promise<StoredOutcome | undefined> {
-    const outcome = await flight.outcome.catch(() => undefined)
-    if (outcome === undefined || !this.#isShared(outcome, request)) return undefined
-    const { body, sizeBytes } = outcome.stored
-    return sizeBytes !== undefined || (await body.kept) ? outcome : undefined
+  #isUnshared(flightKey: number): boolean {
+    return this.#options.hints.get(String(flightKey)) > this.#options.now()
   }
 
   /** Whether the response may be used for other requests at this moment. */
-  #isShared(outcome: Outcome, request: IngressRequest): outcome is StoredOutcome {
-    if (outcome.kind !== 'stored') return false
-    const { stored } = outcome
-    return matches(stored, request.fields) && useOf(stored.freshness, [], this.#options.now()) !== 'validate'
+  #isShared(head: Head, request: IngressRequest): boolean {
+    return matches(head, request.fields) && useOf(head.freshness, [], this.#options.now()) !== 'validate'
   }
 
-  #start(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Flight {
+  #collapsed(stored: Stored, status: number): StoredOutcome {
+    this.#options.meter.count('cache.collapsed')
+    return { kind: 'stored', stored, status, cookies: [], collapsed: true }
+  }
+
+  #newerThan(seen: Stored | undefined, key: string, request: IngressRequest): Stored | undefined {
+    const stored = this.#options.store.find(key, request.fields)
+    return stored && stored.version > (seen?.version ?? 0) && this.#isShared(stored, request)
+      ? stored
+      : undefined
+  }
+
+  /** Another thread may have finished the same fetch between the caller's look-up and the start of this flight. */
+  #overtaken(
+    flight: OwnFlight,
+    request: IngressRequest,
+    seen: Stored | undefined,
+  ): StoredOutcome | undefined {
+    const stored = this.#newerThan(seen, flight.key, request)
+    if (stored === undefined) return undefined
+    const status = stored.bodyId === seen?.bodyId ? 304 : stored.status
+    flight.end(status)
+    return this.#collapsed(stored, status)
+  }
+
+  /** Returns the response to another client's request, or undefined if it is late or cannot be shared. */
+  async #waitFor(
+    flight: JoinedFlight,
+    key: string,
+    flightKey: number,
+    request: IngressRequest,
+    ms: number,
+  ): Promise<StoredOutcome | undefined> {
+    const { store, after } = this.#options
+    const late = Promise.withResolvers<'late'>()
+    const cancel = after(ms, () => late.resolve('late'))
+    const ended = orCancelled(late.promise, cancellationOf(request))
+    ended.catch(() => {})
+    const share = (stored: Stored | undefined, status: number) =>
+      stored?.key === key && this.#isShared(stored, request) ? this.#collapsed(stored, status) : undefined
+    try {
+      for (;;) {
+        const changed = flight.nextChange()
+        const result = flight.result()
+        if (result === 'failed') return undefined
+        if (typeof result === 'number') return share(store.find(key, request.fields), result)
+        if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
+        if (result !== 'pending' && !this.#isShared(result.announced, request)) return undefined
+        if ((await Promise.race([changed, ended])) === 'late') return void this.#markUnshared(flightKey)
+      }
+    } finally {
+      cancel()
+    }
+  }
+
+  /** When the client leaves, the request goes on as long as others wait for it or its response is being stored. */
+  #forward(
+    flight: OwnFlight,
+    request: IngressRequest,
+    fetchOrigin: FetchFromOrigin,
+    sharedAs?: number,
+  ): Promise<Outcome> {
+    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    const outcome = this.#run(flight, request, fetchOrigin, canceller, sharedAs)
+    const cancelled = (reason: unknown): void => void flight.whenUnwanted(() => canceller.cancel(reason!))
+    if (cancellation.reason === undefined) cancellation.watch({ cancelled })
+    else {
+      outcome.catch(() => {})
+      cancelled(cancellation.reason)
+    }
+    return orCancelled(outcome, cancellation)
+  }
+
+  /** `sharedAs` is the flight key, if others may wait for this request. */
+  async #run(
+    flight: OwnFlight,
+    request: IngressRequest,
+    fetchOrigin: FetchFromOrigin,
+    canceller: Canceller,
+    sharedAs: number | undefined,
+  ): Promise<Outcome> {
     const { store, now } = this.#options
-    const flightKey = store.flightKey(key, request.fields)
-    const old = store.find(key, request.fields)
+    const old = store.find(flight.key, request.fields)
     const conditions = old && conditionsFor(old.fields)
-    const canceller = new Canceller()
     const requestedAt = now()
     const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
-    const isJoinable = !this.#isUnshared(flightKey) && !this.#flights.has(flightKey)
     // The body of a GET is not part of the key, so it is not forwarded.
-    const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody }
-    const outcome = fetchOrigin(changes, isJoinable, canceller).then(response =>
-      this.#evaluate(flight, request, old, response, requestedAt),
-    )
-    const flight: Flight = { key, outcome, canceller, clients: 1, isStored: false, outdated: false }
-    this.#running.add(flight)
-    if (isJoinable) this.#flights.set(flightKey, flight)
-    const finish = (): void => {
-      this.#running.delete(flight)
-      if (this.#flights.get(flightKey) === flight) this.#flights.delete(flightKey)
+    const send = (fields: Field[]) => fetchOrigin({ fields, body: noBody }, sharedAs !== undefined, canceller)
+    try {
+      let response = await send([...kept, ...(conditions ?? [])])
+      const isGone = old?.body.keep() === false
+      if (isGone && response.status === 304) response = await send(kept)
+      const outcome = this.#evaluate(flight, request, isGone ? undefined : old, response, requestedAt)
+      const isUnshared =
+        outcome.kind === 'stored' ? !this.#isShared(outcome.stored, request) : !outcome.isTemporary
+      if (isUnshared && sharedAs !== undefined) this.#markUnshared(sharedAs)
+      return this.#land(flight, outcome)
+    } catch (error) {
+      flight.end()
+      throw error
     }
-    outcome.then(result => {
-      flight.isStored = result.kind === 'stored'
-      const isConclusive = result.kind === 'stored' || !result.isTemporary
-      if (isJoinable && isConclusive && !this.#isShared(result, request)) this.#markUnshared(flightKey)
-      if (result.kind === 'stored') void result.stored.body.kept.then(finish)
-      else finish()
-    }, finish)
-    return flight
+  }
+
+  /** Ends the flight as soon as the others can do without it. */
+  #land(flight: OwnFlight, outcome: Outcome): Outcome {
+    if (outcome.kind === 'passed') flight.end()
+    else if (outcome.kept === undefined) flight.end(outcome.status)
+    else
+      void outcome.kept.then(isWhole => {
+        flight.end()
+        if (isWhole) this.#options.meter.count('cache.stored')
+      })
+    return outcome
   }
 
   /** Evaluates a response: stores it, shares it, or passes it to one client. */
   #evaluate(
-    resource: Resource,
+    flight: OwnFlight,
     request: IngressRequest,
     old: Stored | undefined,
     response: IngressResponse,
@@ -311,8 +338,8 @@ export class RequestCoalescer {
       const stored = { ...old, fields: updatedFields(old.fields, confirmed) }
       const freshness = freshnessOf(stored, times, heuristic)
       const renewed = { ...stored, freshness }
-      if (!storable({ request, response: stored, freshness, sharesCookies })) store.remove(resource.key)
-      else if (!resource.outdated) store.put(resource.key, renewed)
+      if (storable({ request, response: stored, freshness, sharesCookies })) flight.renew(renewed)
+      else store.invalidate(flight.key)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
     if (old !== undefined && isError(status) && mayReplaceError(old.freshness, staleOnErrorMs, receivedAt)) {
@@ -333,35 +360,12 @@ export class RequestCoalescer {
     this.#privatePaths.noteStorable(request.target)
     const names = variantNames(fields, request.fields)
     const variant = variantOf(names, request.fields)
-    const publicTarget = request.proxied && detachedString(request.proxied.publicTarget)
-    const head = { status, fields, freshness, names, variant, sizeBytes: response.sizeBytes, publicTarget }
-    const stored = storeArriving(this.#options, resource, response, head)
-    if (typeof stored === 'string') return { kind: 'passed', response, isTemporary: stored === 'no memory' }
-    return { kind: 'stored', stored, status, cookies: [] }
+    const head = { status, fields, freshness, names, variant, publicTarget: request.proxied?.publicTarget }
+    const arriving = storeArriving(this.#options, flight, response, head)
+    if (typeof arriving === 'string')
+      return { kind: 'passed', response, isTemporary: arriving === 'no memory' }
+    return { kind: 'stored', ...arriving, status, cookies: [] }
   }
-}
-
-/** Nobody keeps a list of these fetches, so each counts as outdated after any invalidation. */
-class LoneFetch implements Resource {
-  readonly key: string
-  readonly #invalidations: { readonly count: number }
-  readonly #countAtStart: number
-
-  constructor(key: string, invalidations: { readonly count: number }) {
-    this.key = key
-    this.#invalidations = invalidations
-    this.#countAtStart = invalidations.count
-  }
-
-  get outdated(): boolean {
-    return this.#invalidations.count !== this.#countAtStart
-  }
-}
-
-/** Aborts a request that no client needs any more, unless its response is being stored. */
-function leaveFlight(flight: Flight, reason: unknown): void {
-  if (--flight.clients === 0 && !flight.isStored)
-    flight.canceller.cancel(reason ?? new DOMException('Nobody waits for the response.', 'AbortError'))
 }
 
 /** RFC 5861 §4 */

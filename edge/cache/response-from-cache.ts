@@ -15,8 +15,8 @@ import {
 import { byteranges } from '../semantics/multipart-ranges.ts'
 import { type ByteRange, contentRange, parseRange, unsatisfiable } from '../semantics/parse-range.ts'
 import { ageMs, freshForMs } from './response-age.ts'
-import type { Stored } from './response-store.ts'
 import { notModifiedFields, rangeApplies, unmodified } from './revalidation.ts'
+import type { Readable } from './stored-response.ts'
 
 /** How the response came about, for Cache-Status (RFC 9211 §2). */
 export type CacheOutcome =
@@ -43,11 +43,6 @@ const statusField = memoized((value): Field => ['Cache-Status', value])
 /** RFC 9211 §2: the cache nearest to the origin comes first. */
 export function withCacheStatus(fields: readonly Field[], value: string): Field[] {
   return [...fields, statusField(value)]
-}
-
-/** A response needs this much of a stored one. The body may consist of several stored slices. */
-export interface Readable extends Omit<Stored, 'body'> {
-  readonly body: Pick<Stored['body'], 'read' | 'singleChunk' | 'wholeBytes'>
 }
 
 export function responseFromStored(

@@ -4,7 +4,6 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { Field } from '../semantics/message.ts'
-import { createStore } from './response-store.ts'
 import { createTestCache } from './testing-cache.ts'
 
 setFlagsFromString('--expose-gc')
@@ -21,9 +20,8 @@ async function memory(): Promise<{ heap: number; buffers: number }> {
 }
 
 test('the store counts what small responses really cost', async () => {
-  const store = createStore(1 << 30)
   const copy = (text: string): string => Buffer.from(text).toString()
-  const { get, forwarded } = createTestCache(
+  const { get, forwarded, state } = createTestCache(
     () => ({
       status: 200,
       fields: [
@@ -38,8 +36,9 @@ test('the store counts what small responses really cost', async () => {
       })(),
       sizeBytes: 10,
     }),
-    { store },
+    { bytesMax: 1 << 27 },
   )
+  const store = state.storeOf('shop')
   const fill = async (from: number, to: number): Promise<void> => {
     for (let i = from; i < to; i++) await get(`/item?id=${i}`)
     forwarded.length = 0

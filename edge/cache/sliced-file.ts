@@ -20,8 +20,9 @@ import { type ByteRange, formatRange } from '../semantics/parse-range.ts'
 import { useOf } from './fresh-or-stale.ts'
 import { contentRangeOf } from './partial-responses.ts'
 import type { FetchFromOrigin, Outcome, RequestCoalescer } from './request-coalescing.ts'
-import type { CacheOutcome, Readable } from './response-from-cache.ts'
-import { type Store, type Stored, sliceKey } from './response-store.ts'
+import type { CacheOutcome } from './response-from-cache.ts'
+import { type Store, sliceKey } from './response-store.ts'
+import type { Head, Readable, Stored } from './stored-response.ts'
 
 export interface SliceCache {
   readonly store: Store
@@ -57,11 +58,12 @@ export class SlicedFile {
     const start = this.#firstByte()
     if (start === undefined) return undefined
     const index = this.#indexOf(start)
-    const hit = this.#usable(index)
-    if (hit !== undefined) return { whole: this.#wholeOf(hit), how: { hit: true } }
-    const known = this.#stored(index) ?? this.#stored(index - 1) ?? this.#stored(0)
+    const stored = this.#stored(index)
+    if (stored !== undefined && this.#isUsable(index, stored))
+      return { whole: this.#wholeOf(stored), how: { hit: true } }
+    const known = stored ?? this.#stored(index - 1) ?? this.#stored(0)
     if (known === undefined || start >= totalOf(known) || !this.#isNearStart(start)) return undefined
-    const outcome = await this.#fetch(index)
+    const outcome = await this.#fetch(index, stored)
     if (outcome.kind === 'passed') return void discard(outcome.response.body)
     if (versionOf(outcome.stored.fields) === undefined) return undefined
     const { status, collapsed = false } = outcome
@@ -117,17 +119,18 @@ export class SlicedFile {
     return stored && versionOf(stored.fields) !== undefined ? stored : undefined
   }
 
-  /** Returns a slice that needs no validation. */
-  #usable(index: number): Stored | undefined {
+  /** Whether the slice needs no validation first. */
+  #isUsable(index: number, stored: Stored): boolean {
     const { coalescer, now, onBug } = this.#cache
-    const stored = this.#stored(index)
-    const use = stored && useOf(stored.freshness, this.#request.fields, now())
+    const use = useOf(stored.freshness, this.#request.fields, now())
     if (use === 'stale')
-      void coalescer.refresh(sliceKey(this.#key, index), this.#request, this.#fetchSlice(index)).catch(onBug)
-    return use === 'validate' ? undefined : stored
+      void coalescer
+        .refresh(sliceKey(this.#key, index), this.#request, this.#fetchSlice(index), stored)
+        .catch(onBug)
+    return use !== 'validate'
   }
 
-  #wholeOf(slice: Stored): Readable {
+  #wholeOf(slice: Readable): Readable {
     const [sizeBytes, version] = [totalOf(slice), versionOf(slice.fields)!]
     const body: Readable['body'] = {
       read: (range = { start: 0, end: sizeBytes }, acceptsFiles) => this.#read(range, version, acceptsFiles),
@@ -139,20 +142,20 @@ export class SlicedFile {
   }
 
   async *#read({ start, end }: ByteRange, version: string, acceptsFiles = false): AsyncGenerator<BodyPart> {
-    const { sliceBytes, coalescer } = this.#cache
+    const { sliceBytes, store } = this.#cache
     for (let index = this.#indexOf(start); index * sliceBytes < end; index++) {
       const offset = index * sliceBytes
       const range = { start: Math.max(0, start - offset), end: Math.min(sliceBytes, end - offset) }
-      const stored = this.#usable(index)
-      if (stored !== undefined && versionOf(stored.fields) === version) {
+      const stored = this.#stored(index)
+      if (stored !== undefined && this.#isUsable(index, stored) && versionOf(stored.fields) === version) {
         yield* stored.body.read(range, acceptsFiles)
         continue
       }
-      const outcome = await this.#fetch(index)
+      const outcome = await this.#fetch(index, stored)
       const { status, fields } = outcome.kind === 'stored' ? outcome.stored : outcome.response
       if (status !== 200 || versionOf(fields) !== version) {
         if (outcome.kind === 'passed') discard(outcome.response.body)
-        if (status < 500) coalescer.invalidate(this.#key)
+        if (status < 500) store.invalidate(this.#key)
         throw new Fault('net/unreachable', 'The origin failed, or its file changed during the response.')
       }
       yield* outcome.kind === 'stored'
@@ -161,8 +164,13 @@ export class SlicedFile {
     }
   }
 
-  #fetch(index: number): Promise<Outcome> {
-    return this.#cache.coalescer.fetch(sliceKey(this.#key, index), this.#request, this.#fetchSlice(index))
+  #fetch(index: number, seen: Stored | undefined): Promise<Outcome> {
+    return this.#cache.coalescer.fetch(
+      sliceKey(this.#key, index),
+      this.#request,
+      this.#fetchSlice(index),
+      seen,
+    )
   }
 
   #fetchSlice(index: number): FetchFromOrigin {
@@ -186,7 +194,7 @@ export class SlicedFile {
   }
 }
 
-const totalOf = ({ fields }: Stored): number => contentRangeOf(fields)!.totalBytes
+const totalOf = ({ fields }: Head): number => contentRangeOf(fields)!.totalBytes
 
 /** Returns undefined without a validator that allows joining parts (RFC 9111 §3.4). */
 function versionOf(fields: readonly Field[]): string | undefined {

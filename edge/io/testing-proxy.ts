@@ -11,10 +11,10 @@ import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { createSiteStores } from '../cache/site-stores.ts'
 import type { Content, SiteFunctions } from '../dependencies.ts'
 import { createIngress, type IngressOptions } from '../ingress.ts'
 import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
+import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
 import type { OtherEdges } from '../proxy/other-edges.ts'
 import { createOrigin } from './origin/origin-client.ts'
 import { serveHttp } from './server.ts'
@@ -88,7 +88,7 @@ export interface Sent {
 export async function startEdge(t: TestContext, site: TestSite) {
   const meter = createMeter()
   const secretsOf = () => ({ values: site.secrets ?? {} })
-  let applyPurge: Parameters<OtherEdges['onPurge']>[0]
+  let applyPurge: Parameters<OtherEdges['onPurge'] & {}>[0]
   const pull = createOriginPull({
     name: 'inxt',
     meter,
@@ -112,11 +112,9 @@ export async function startEdge(t: TestContext, site: TestSite) {
     staleOnErrorMs: 0,
     sharesCookies: false,
     heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
-    storeOf: createSiteStores(16 << 20),
+    state: new OriginState(allocateOriginMemory(20 << 20), realClock),
     bodyBytesMax: 1 << 20,
     sliceBytes,
-    arrivingBytesMax: 4 << 20,
-    compressedBytesMax: 1 << 20,
     connectionsMax: 256,
     requestsPerSiteMax: 256,
     streamsPerSiteMax: 1000,

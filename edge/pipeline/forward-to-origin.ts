@@ -5,6 +5,7 @@
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import type { Notes } from '../../base/io/threads/shared-notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { errorPage } from '../error-page.ts'
 import {
@@ -42,21 +43,28 @@ export interface ForwardOptions {
   /** Back-off after the first failed connection; doubles with each further one. */
   readonly backoffMs: number
   readonly backoffMaxMs: number
+  /** State of the back-off for all threads. Without it, there is none. */
+  readonly health?: Notes
 }
 
 export type Forward = (context: RequestContext) => Answer
 
 /** Rejects only with the reason of the request's signal. */
 export function forwardToOrigin(options: ForwardOptions): Forward {
-  const { origin, name, meter, now, backoffMs, backoffMaxMs } = options
-  let failures = 0
-  let backoffUntil = 0
+  const { origin, name, meter, now, backoffMs, backoffMaxMs, health } = options
+  const isBackingOff = (): boolean => {
+    const until = health?.get('until') ?? 0
+    return until > 0 && now() < until
+  }
   const recordOutcome = (outcome: OriginAnswer | OriginFailure): void => {
     if ('failure' in outcome) meter.count(`origin.${outcome.failure}`)
     if ('failure' in outcome && (outcome.isOfHost || /^(refused|busy)$/.test(outcome.failure))) return
-    if ('failure' in outcome && outcome.failure === 'down') {
-      if (now() >= backoffUntil) backoffUntil = now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures++)
-    } else failures = 0
+    if (!('failure' in outcome) || outcome.failure !== 'down') health?.set('failures', 0)
+    else if (health !== undefined && !isBackingOff()) {
+      const failures = health.get('failures')
+      health.set('until', now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures))
+      health.set('failures', failures + 1)
+    }
   }
   const send = (request: IngressRequest, sent: OriginRequest, mayRepeat: boolean): Answer =>
     origin.request(sent).then(outcome => {
@@ -70,7 +78,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
   return context => {
     const { request } = context
     if (loops(request.fields, name)) return loopDetected()
-    if (backoffUntil > 0 && now() < backoffUntil)
+    if (isBackingOff())
       return originFailed({ failure: 'down', what: 'it accepted no connection a moment ago' })
     return andThen(originRequest(context, options), sent => {
       meter.count('origin.requests')

@@ -5,7 +5,6 @@
 // conditions of the cache instead of the client's.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { fileBytesMin } from '../cache/body-on-disk.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
 import { wholeBytesOf } from '../cache/partial-responses.ts'
@@ -20,13 +19,15 @@ import { freshnessOf } from '../cache/response-age.ts'
 import {
   type CacheOutcome,
   cacheStatus,
-  type Readable,
   responseFromStored,
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
 import { requiresOrigin, sameRepresentation, updatedFields, withDate } from '../cache/revalidation.ts'
 import { type SliceCache, SlicedFile } from '../cache/sliced-file.ts'
 import { isCookie } from '../cache/storable.ts'
+import { fileBytesMin } from '../cache/store/body-files.ts'
+import { BodyGoneFault } from '../cache/store/stored-body.ts'
+import type { Readable, Stored } from '../cache/stored-response.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
@@ -51,8 +52,8 @@ export interface CacheOptions extends CoalescerOptions {
 
 type Next = (context: RequestContext) => Answer
 
-export function proxyCache(options: CacheOptions, coalescer = new RequestCoalescer(options)): IngressStep {
-  const cache = { ...options, coalescer }
+export function proxyCache(options: CacheOptions): IngressStep {
+  const cache = { ...options, coalescer: new RequestCoalescer(options) }
   return (context, next) => new CacheRequest(cache, context, next).answer()
 }
 
@@ -101,20 +102,22 @@ class CacheRequest {
     const use = stored && useOf(stored.freshness, fields, now())
     if (use === 'fresh' || use === 'stale') {
       meter.count('cache.hits')
-      if (use === 'stale') void coalescer.refresh(this.#key, this.#request, this.#fetchOrigin).catch(onBug)
+      if (use === 'stale')
+        void coalescer.refresh(this.#key, this.#request, this.#fetchOrigin, stored).catch(onBug)
       return this.#fromStored(stored!, { hit: true })
     }
     if (wantsOnlyCached(fields)) return notCached()
-    const isStale = stored !== undefined
     // A range of a large file must not wait for all bytes before it, if the file has changed.
     if (hasField(fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
-      return this.#getPart(isStale)
-    if (isStale || !SlicedFile.isKnown(store, this.#key, this.#request)) return this.#fetchWhole(isStale)
-    return this.#fromSlices().then(response => response ?? this.#fetchWhole(isStale))
+      return this.#getPart(stored)
+    if (stored !== undefined || !SlicedFile.isKnown(store, this.#key, this.#request))
+      return this.#fetchWhole(stored)
+    return this.#fromSlices().then(response => response ?? this.#fetchWhole(stored))
   }
 
-  /** `isStale` says that a stored response needs validation. */
-  #fetchWhole(isStale: boolean): Answer {
+  /** `stale` is the stored response that needs validation. */
+  #fetchWhole(stale: Stored | undefined): Answer {
+    const isStale = stale !== undefined
     const { store, coalescer, meter } = this.#cache
     const hasCondition = isConditional(this.#request)
     const isPrivate = !hasCondition && coalescer.isPrivate(this.#request)
@@ -124,7 +127,7 @@ class CacheRequest {
     const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
     if (!isAlone)
       return coalescer
-        .fetch(this.#key, this.#request, this.#fetchOrigin)
+        .fetch(this.#key, this.#request, this.#fetchOrigin, stale)
         .then(outcome => this.#fromOutcome(outcome, fwd))
     // The request goes on as it is: it has no condition, and no body unless HTTP/2 hides one.
     const evaluate = coalescer.beginAlone(this.#key, this.#request)
@@ -133,15 +136,15 @@ class CacheRequest {
     return andThen(answer, response => this.#fromOutcome(evaluate(response), fwd))
   }
 
-  #fromOutcome(outcome: Outcome, fwd: Fwd): IngressResponse {
+  #fromOutcome(outcome: Outcome, fwd: Fwd): Answer {
     if (outcome.kind === 'passed') return this.#withStatus(outcome.response, fwd)
     const { status: fwdStatus, collapsed = false } = outcome
     const answer = this.#fromStored(outcome.stored, { fwd, fwdStatus, stored: true, collapsed })
-    return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
+    return andThen(answer, response => ({ ...response, fields: [...response.fields, ...outcome.cookies] }))
   }
 
   /** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
-  async #getPart(isStale: boolean): Promise<IngressResponse> {
+  async #getPart(stale: Stored | undefined): Promise<IngressResponse> {
     const { coalescer, now, onBug } = this.#cache
     const request = this.#request
     const sliced = await this.#fromSlices()
@@ -149,9 +152,9 @@ class CacheRequest {
     const requestedAt = now()
     const isShared = !coalescer.isUnshared(this.#key, request.fields)
     const response = await this.#bypass('partial', { ...this.#context, isShared })
-    if (isStale && isError(response.status)) {
+    if (stale !== undefined && isError(response.status)) {
       discard(response.body)
-      return this.#fetchWhole(isStale)
+      return this.#fetchWhole(stale)
     }
     const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
     if (bytes === undefined) return response
@@ -174,7 +177,7 @@ class CacheRequest {
 
   /** §4.3.5: a stored GET answers HEAD. The response to a forwarded one refreshes or invalidates the stored one. */
   async #head(): Promise<IngressResponse> {
-    const { store, coalescer, meter, now, heuristic, sharesCookies } = this.#cache
+    const { store, meter, now, heuristic, sharesCookies } = this.#cache
     const request = this.#request
     const stored = store.find(this.#key, request.fields)
     if (stored && useOf(stored.freshness, request.fields, now()) === 'fresh') {
@@ -183,17 +186,22 @@ class CacheRequest {
     }
     if (wantsOnlyCached(request.fields)) return notCached()
     const requestedAt = now()
+    const flight = store.beginAlone(this.#key)
     const response = await this.#next(this.#context)
     const { fields, sizeBytes, status } = response
     // The stored response may have been purged meanwhile.
-    if (stored?.status === 200 && status === 200 && store.find(this.#key, request.fields) === stored) {
+    if (
+      stored?.status === 200 &&
+      status === 200 &&
+      store.find(this.#key, request.fields)?.version === stored.version
+    ) {
       if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
         const receivedAt = now()
         const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
         const updated = { ...stored, fields: updatedFields(stored.fields, withDate(confirmed, receivedAt)) }
         const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
-        store.put(this.#key, { ...updated, freshness })
-      } else coalescer.invalidate(this.#key)
+        flight.renew({ ...updated, freshness })
+      } else store.invalidate(this.#key)
     }
     return this.#withStatus(response, 'method')
   }
@@ -203,7 +211,7 @@ class CacheRequest {
     const response = await this.#bypass('method')
     if (isSafe(this.#request.method)) return response
     for (const gone of invalidated(origins.split(' '), path, response))
-      this.#cache.coalescer.invalidate(`${origins} ${gone}`)
+      this.#cache.store.invalidate(`${origins} ${gone}`)
     return response
   }
 
@@ -212,9 +220,15 @@ class CacheRequest {
     return andThen(this.#next(context), response => this.#withStatus(response, fwd))
   }
 
-  #fromStored(stored: Readable, how: CacheOutcome): IngressResponse {
+  #fromStored(stored: Readable, how: CacheOutcome): Answer {
     const { name, now } = this.#cache
-    return responseFromStored(stored, this.#request, { name, how, now: now() })
+    try {
+      return responseFromStored(stored, this.#request, { name, how, now: now() })
+    } catch (error) {
+      // Other threads have evicted it and reused its memory since the look-up.
+      if (error instanceof BodyGoneFault) return this.answer()
+      throw error
+    }
   }
 
   #withStatus(response: IngressResponse, fwd: Fwd): IngressResponse {

@@ -5,8 +5,8 @@
 // personal.
 
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { variantField } from '../cache/response-store.ts'
 import { forbidsStoring, isCookie } from '../cache/storable.ts'
+import { variantField } from '../cache/stored-response.ts'
 import type { IngressStep } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, type IngressRequest, isNamed } from '../semantics/message.ts'

@@ -3,9 +3,11 @@
 // The cache keeps the body as the origin sent it, so one request to the origin serves all codings and ranges.
 
 import { pipeline } from 'node:stream'
+import { endLoan } from '../../base/buffer-pool.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import type { SharedCache } from '../../base/io/threads/shared-cache.ts'
+import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
 import type { Meter } from '../../base/meter.ts'
-import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
 import { chunksOf, collect, discard } from '../semantics/body.ts'
 import type { Answer, Body, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import {
@@ -16,6 +18,7 @@ import {
   type QuickCoding,
   withCoding,
 } from '../sites/compress-response.ts'
+import type { OriginState } from './origin-state.ts'
 
 /** A larger body is a download, and is sent as it is. */
 const sizeBytesMax = 8 * 1024 * 1024
@@ -24,15 +27,18 @@ const runningMax = 128
 
 export class OriginCompression {
   readonly #meter: Meter
-  readonly #compressed: Sieve<Uint8Array>
+  readonly #compressed: SharedCache
   readonly #keptBytesMax: number
   readonly #flights = createSingleFlight<Uint8Array>()
-  #running = 0
+  readonly #counts: SharedCounts
+  readonly #runningKey: number
 
-  constructor(bytesMax: number, meter: Meter) {
+  constructor({ compressed, counts }: OriginState, meter: Meter) {
     this.#meter = meter
-    this.#compressed = createSieve({ bytesMax, bytesOf: ({ buffer }) => buffer.byteLength })
-    this.#keptBytesMax = bytesMax / 4
+    this.#compressed = compressed
+    this.#counts = counts
+    this.#runningKey = counts.keyOf('compressions')
+    this.#keptBytesMax = compressed.memory.ring.byteLength / 4
   }
 
   /** The body must not contain files. */
@@ -43,12 +49,13 @@ export class OriginCompression {
     if (coding === undefined || body === undefined || request.method === 'HEAD')
       return withCoding(response, coding, undefined)
     const key = bodyId === undefined ? undefined : `${bodyId} ${coding}`
-    const known = key === undefined ? undefined : this.#compressed.get(key)
+    const known = key === undefined ? undefined : this.#compressed.lend(key)
     if (known !== undefined) {
-      discard(body)
+      if (body instanceof Uint8Array) endLoan(body)
+      else discard(body)
       return withCoding(response, coding, known)
     }
-    if (this.#running >= runningMax) return withCoding(response, undefined, undefined)
+    if (this.#counts.get(this.#runningKey) >= runningMax) return withCoding(response, undefined, undefined)
     // A body that is still arriving may take long, or never end.
     const isAtHand =
       body instanceof Uint8Array || (key !== undefined && response.source?.()?.from === 'memory')
@@ -62,12 +69,11 @@ export class OriginCompression {
     this.#begin()
     try {
       const plain = body instanceof Uint8Array ? body : await collect(body, sizeBytesMax)
-      // The result of zlib is a part of a larger buffer.
-      const bytes = new Uint8Array(await compressBytes(plain, coding))
+      const bytes = await compressBytes(plain, coding)
       if (key !== undefined) this.#compressed.set(key, bytes)
       return bytes
     } finally {
-      this.#running--
+      this.#counts.add(this.#runningKey, -1)
     }
   }
 
@@ -82,15 +88,14 @@ export class OriginCompression {
         if (key !== undefined && sizeBytes <= this.#keptBytesMax) parts.push(part)
         yield part
       }
-      if (key !== undefined && sizeBytes <= this.#keptBytesMax)
-        this.#compressed.set(key, new Uint8Array(Buffer.concat(parts)))
+      if (key !== undefined && sizeBytes <= this.#keptBytesMax) this.#compressed.set(key, parts)
     } finally {
-      this.#running--
+      this.#counts.add(this.#runningKey, -1)
     }
   }
 
   #begin(): void {
-    this.#running++
+    this.#counts.add(this.#runningKey, 1)
     this.#meter.count('origin.compressed')
   }
 }

@@ -5,6 +5,7 @@ import { noBody, noTrailers } from '../semantics/body.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
+import { allocateOriginMemory, OriginState } from './origin-state.ts'
 
 /** Each server is down, or answers pages and checks with a status. */
 function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
@@ -34,8 +35,11 @@ function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
     timers.add(timer)
     return () => void timers.delete(timer)
   }
-  const options = { now: () => now, after, meter: createMeter() }
-  const failover = new OriginFailover(origins, { balance: false, healthInterval: 5, ...settings }, options)
+  const clock = { now: () => now, after }
+  const { health } = new OriginState(allocateOriginMemory(1 << 20), clock).of('shop', 'a')
+  const options = { ...clock, health, meter: createMeter() }
+  const open = () => new OriginFailover(origins, { balance: false, healthInterval: 5, ...settings }, options)
+  const threads = [open(), open()]
   const pass = async (seconds: number): Promise<void> => {
     for (let i = 0; i < seconds; i++) {
       now += 1000
@@ -44,10 +48,10 @@ function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
     }
   }
   /** Returns the servers that the request tried. */
-  const send = async (method = 'GET'): Promise<string> => {
+  const send = async (method = 'GET', thread = 0): Promise<string> => {
     const { signal } = new AbortController()
     const fields = [['Host', 'shop']] as const
-    await failover.request({
+    await threads[thread]!.request({
       method,
       path: '/',
       fields,
@@ -90,4 +94,16 @@ test('a failed check takes a server out, and checks end without visitors', async
   assert.equal(await send(), 'b a')
   await pass(301)
   assert.equal(timers.size, 0)
+})
+
+test('threads share the health of servers, and do not multiply the checks', async () => {
+  const { states, checks, send, pass } = bench()
+  states.a = 'down'
+  assert.deepEqual([await send('GET', 0), await send('GET', 1)], ['a b', 'b'])
+  checks.length = 0
+  await pass(5)
+  assert.equal(checks.length, 5)
+  states.a = { page: 200 }
+  await pass(1)
+  assert.deepEqual([await send('GET', 0), await send('GET', 1)], ['a', 'a'])
 })

@@ -1,9 +1,11 @@
 // Several servers as one origin: requests go to the first healthy one, or to each healthy one in turn.
 //
 // A server is unhealthy after a request or a check has failed, until a check succeeds. Checks run in the background, so
-// no visitor waits for a dead server twice. They run only while the site has visitors at this edge.
+// no visitor waits for a dead server twice. They run only while the site has visitors at this edge. Its threads share
+// the results, and the first one to find a check due runs it.
 
 import type { Clock } from '../../base/io/clock.ts'
+import type { Notes } from '../../base/io/threads/shared-notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'
@@ -18,6 +20,7 @@ import {
 
 export interface FailoverOptions extends Clock {
   readonly meter: Meter
+  readonly health: Notes
 }
 
 type Settings = Pick<OriginSettings, 'balance' | 'healthPath' | 'healthInterval'>
@@ -25,15 +28,15 @@ type Outcome = OriginAnswer | OriginFailure
 
 interface Server {
   readonly origin: Origin
-  isHealthy: boolean
-  /** The last check began at this time. */
-  checkedAt: number
-  /** The state follows from what began at this time, so the result of an earlier check is outdated. */
-  knownAt: number
+  /** Name of the time at which the last check began. */
+  readonly checkedNote: string
+  /** Name of the start of the request that decided the state. The time is negative for an unhealthy server. */
+  readonly knownNote: string
 }
 
 /** An unhealthy server is checked this often. */
 const turnMs = 1000
+const timerSlackMs = 20
 const checkTimeoutMs = 5000
 /** Checks end after this time without a request. */
 const activeMs = 300_000
@@ -51,7 +54,11 @@ export class OriginFailover implements Origin {
 
   constructor(origins: readonly Origin[], settings: Settings, options: FailoverOptions) {
     this.name = origins[0]!.name
-    this.#servers = origins.map(origin => ({ origin, isHealthy: true, checkedAt: 0, knownAt: 0 }))
+    this.#servers = origins.map((origin, i) => ({
+      origin,
+      checkedNote: `checked ${i}`,
+      knownNote: `known ${i}`,
+    }))
     this.#settings = settings
     this.#options = options
   }
@@ -69,7 +76,7 @@ export class OriginFailover implements Origin {
       if (isUnsent && !outcome.isOfHost) this.#record(server, false, this.#options.now())
       const hasFailed = 'failure' in outcome || (outcome.status >= 502 && outcome.status <= 504)
       const next = servers[i + 1]
-      if (next === undefined || !(isUnsent || (hasFailed && next.isHealthy && isRepeatable(request))))
+      if (next === undefined || !(isUnsent || (hasFailed && this.#isHealthy(next) && isRepeatable(request))))
         return outcome
       if (!('failure' in outcome)) discard(outcome.body)
       this.#options.meter.count('origin.failovers')
@@ -78,32 +85,34 @@ export class OriginFailover implements Origin {
 
   /** Unhealthy servers are the last resort. */
   #order(): Server[] {
-    const healthy = this.#servers.filter(server => server.isHealthy)
+    const healthy = this.#servers.filter(server => this.#isHealthy(server))
     const first = this.#settings.balance ? this.#turn++ % (healthy.length || 1) : 0
     return [
       ...healthy.slice(first),
       ...healthy.slice(0, first),
-      ...this.#servers.filter(one => !one.isHealthy),
+      ...this.#servers.filter(one => !healthy.includes(one)),
     ]
   }
 
   #checkDue(): void {
-    const { now, after } = this.#options
+    const { now, after, health } = this.#options
     const { healthPath, healthInterval } = this.#settings
     this.#isChecking = now() - this.#usedAt < activeMs
     if (!this.#isChecking) return
     for (const server of this.#servers) {
-      const isDue = healthPath !== undefined && now() - server.checkedAt >= 1000 * healthInterval
-      if (isDue || !server.isHealthy) void this.#check(server)
+      const ageMs = now() - health.get(server.checkedNote)
+      const isDue = healthPath !== undefined && ageMs >= 1000 * healthInterval
+      if (isDue || (!this.#isHealthy(server) && ageMs >= turnMs - timerSlackMs)) void this.#check(server)
     }
     after(turnMs, () => this.#checkDue())
   }
 
   /** Never rejects. Without a path for checks, any response that is no server error will do. */
   async #check(server: Server): Promise<void> {
-    const { now, after } = this.#options
+    const { now, after, health } = this.#options
     const { healthPath } = this.#settings
-    const beganAt = (server.checkedAt = now())
+    const beganAt = now()
+    health.set(server.checkedNote, beganAt)
     const late = new AbortController()
     const cancel = after(checkTimeoutMs, () => late.abort())
     const own = this.#visitorFields.filter(([name]) =>
@@ -130,8 +139,11 @@ export class OriginFailover implements Origin {
   }
 
   #record(server: Server, isHealthy: boolean, at: number): void {
-    if (at < server.knownAt) return
-    server.isHealthy = isHealthy
-    server.knownAt = at
+    const { health } = this.#options
+    if (at >= Math.abs(health.get(server.knownNote))) health.set(server.knownNote, isHealthy ? at : -at)
+  }
+
+  #isHealthy(server: Server): boolean {
+    return this.#options.health.get(server.knownNote) >= 0
   }
 }

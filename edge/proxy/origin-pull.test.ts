@@ -5,13 +5,13 @@ import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
-import { createSiteStores } from '../cache/site-stores.ts'
 import type { Content } from '../dependencies.ts'
 import { createIngress } from '../ingress.ts'
 import { collect } from '../semantics/body.ts'
 import { type Field, fieldValue, type Handler, type IngressRequest } from '../semantics/message.ts'
 import type { Origin, OriginRequest } from './origin-messages.ts'
 import { createOriginPull, type OriginPullOptions, pullByName } from './origin-pull.ts'
+import { allocateOriginMemory, OriginState } from './origin-state.ts'
 
 const byHash = 'bafkreifzjut3te7nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e'
 
@@ -85,11 +85,9 @@ function bench(
     backoffMaxMs: 0,
     staleOnErrorMs: 60_000,
     sharesCookies: false,
-    storeOf: createSiteStores(1 << 20),
+    state: new OriginState(allocateOriginMemory(1 << 20), realClock),
     bodyBytesMax: 1 << 16,
-    arrivingBytesMax: 1 << 18,
     heuristic: { share: 0, lifetimeMaxMs: 0 },
-    compressedBytesMax: 1 << 20,
     sliceBytes: 1 << 14,
     connectionsMax: 100,
     requestsPerSiteMax: 2,
@@ -266,7 +264,8 @@ test('arriving bodies of all sites and origins have one limit', async () => {
       }
     },
   })
-  const { send: load } = bench({ open, arrivingBytesMax: 100, requestsPerSiteMax: 9 })
+  const state = new OriginState(allocateOriginMemory(1 << 20, 100), realClock)
+  const { send: load } = bench({ open, state, requestsPerSiteMax: 9 })
   const all = ['http://one.inxt/api/a', 'http://one.inxt/x/', 'http://two.inxt/api/a']
   const answers = Promise.all(all.map(url => load(url)))
   await new Promise(resolve => setImmediate(resolve))

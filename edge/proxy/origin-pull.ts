@@ -8,9 +8,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
 import { purgeMatcher } from '../cache/purge.ts'
-import type { Store } from '../cache/response-store.ts'
 import { originFailed } from '../pipeline/forward-to-origin.ts'
 import { type RequestContext, requestedAddress, required } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
@@ -21,17 +19,14 @@ import type { OriginTarget } from '../sites/redirects.ts'
 import { applyCacheRule, type OriginChanges } from './apply-cache-rule.ts'
 import { withoutEdgeFields } from './edge-fields.ts'
 import { OriginCompression } from './origin-compression.ts'
+import type { PurgeKnowledge } from './other-edges.ts'
 import { forwardPublicly } from './public-urls.ts'
 import { markAsShielded } from './shield.ts'
 import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
 export interface OriginPullOptions extends SiteOriginsOptions {
-  readonly storeOf: (site: string) => Store
   /** Returns a key that changes with the owner of a name, so that the next owner gets no cached response. */
   readonly tenureOf?: ((label: string) => string) | undefined
-  /** Memory for arriving bodies of all sites together. */
-  readonly arrivingBytesMax: number
-  readonly compressedBytesMax: number
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
@@ -73,16 +68,12 @@ const sitesMax = 1000
 /** An edge that is cut off uses a response for this long. It may be the last one, so it still spares the origin. */
 const cutOffAgeS = 10
 
-type Knowledge = boolean | 'cut off'
-
 export function createOriginPull(options: OriginPullOptions): OriginPull {
-  const { storeOf, otherEdges, meter, tenureOf = label => label } = options
-  const sites = new LRUCache<string, SiteOrigins>({ max: sitesMax, dispose: site => site.outdateAll() })
-  const arriving = new FairShare(options.arrivingBytesMax)
-  const compression = new OriginCompression(options.compressedBytesMax, meter)
-  otherEdges?.onPurge((label, purge) => {
-    sites.peek(tenureOf(label))?.outdateAll()
-    storeOf(tenureOf(label)).purge(purgeMatcher(purge))
+  const { state, otherEdges, meter, tenureOf = label => label } = options
+  const sites = new LRUCache<string, SiteOrigins>({ max: sitesMax })
+  const compression = new OriginCompression(state, meter)
+  otherEdges?.onPurge?.((label, purge) => {
+    state.storeOf(tenureOf(label)).purge(purgeMatcher(purge))
     meter.count('cache.purges')
   })
   const originsOf = (name: string): SiteOrigins => {
@@ -90,15 +81,11 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     if (known !== undefined) return known
     const label = detachedString(name)
     const tenure = tenureOf(label)
-    const site = new SiteOrigins(
-      label,
-      { store: storeOf(tenure), arriving: arriving.shareOf(label) },
-      options,
-    )
+    const site = new SiteOrigins(label, tenure, options)
     sites.set(tenure, site)
     return site
   }
-  const forward = (context: RequestContext, target: OriginTarget, knowsPurges: Knowledge): Answer => {
+  const forward = (context: RequestContext, target: OriginTarget, knowsPurges: PurgeKnowledge): Answer => {
     const { request } = context
     const { origin, paths } = target
     const settings = required(context, 'rules').proxy?.origins.get(origin)
@@ -120,7 +107,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
   const pull: OriginPull = (context, target) => {
     const why = options.refuses(target.origin)
     if (why !== undefined) return notForwarded(why)
-    const knows: Knowledge | Promise<Knowledge> = otherEdges?.knowsPurges() ?? true
+    const knows = otherEdges?.knowsPurges() ?? true
     return knows instanceof Promise
       ? knows.then(known => forward(context, target, known))
       : forward(context, target, knows)
@@ -138,7 +125,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
 function changesFor(
   context: RequestContext,
   { path, alias }: OriginTarget,
-  knowsPurges: Knowledge,
+  knowsPurges: PurgeKnowledge,
 ): OriginChanges {
   const { method, fields } = context.request
   const { text: publicTarget, segments } = required(context, 'target')

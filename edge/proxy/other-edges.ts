@@ -3,14 +3,16 @@
 import type { Purge } from '../../base/api/proxy.ts'
 import type { Origin } from './origin-messages.ts'
 
+export type PurgeKnowledge = boolean | 'cut off'
+
 export interface OtherEdges {
-  /** Calls `apply` with each purge, before the edge confirms it. */
-  onPurge(apply: (label: string, purge: Purge) => void): void
+  /** Calls `apply` with each purge, before the edge confirms it. Only the main thread gets them. */
+  onPurge?(apply: (label: string, purge: Purge) => void): void
   /**
    * Whether this edge knows all purges. It returns a promise only if it has to ask other edges first, and 'cut off' if
    * it has reached none of them for long.
    */
-  knowsPurges(): true | 'cut off' | Promise<boolean>
+  knowsPurges(): PurgeKnowledge | Promise<PurgeKnowledge>
   /**
    * Returns the way to the shield of an origin, or undefined if this edge must contact the origin itself. `choice` is
    * the address of an edge, or true for the one nearest to the origin.

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
+import { SharedCounts } from '../../base/io/threads/shared-counts.ts'
 import type { OriginAnswer, OriginRequest } from './origin-messages.ts'
-import { type AcquireSlot, queueSlots, siteSlots, withSlots } from './request-slots.ts'
+import { type AcquireSlot, type SlotScope, siteSlots, withSlots } from './request-slots.ts'
+import { queueSlots } from './slot-queue.ts'
 
 /** An origin whose responses end on request, and a timer that fires on request. */
-function createTestOrigin(acquire: AcquireSlot) {
+function createTestOrigin(slotsOf: (scope: SlotScope) => AcquireSlot, counts = new SharedCounts()) {
+  const scope = { counts, scope: 1 }
   const ends: (() => void)[] = []
   const timers = new Set<() => void>()
   const after = (_ms: number, action: () => void) => {
@@ -20,8 +24,8 @@ function createTestOrigin(acquire: AcquireSlot) {
         return { status: 200, fields: [['Content-Type', type]], body: empty(), trailers: () => [], ended }
       },
     },
-    acquire,
-    { after, what: 'full' },
+    slotsOf(scope),
+    { ...scope, after, what: 'full' },
   )
   const request = async (path: string, client = 'a', signal = new AbortController().signal) => {
     const about = { method: 'GET', path, fields: [], body: undefined, upgrade: undefined, client, signal }
@@ -31,13 +35,13 @@ function createTestOrigin(acquire: AcquireSlot) {
   const passSecond = (): void => {
     for (const action of timers) action()
   }
-  return { request, ends, passSecond }
+  return { request, ends, passSecond, counts }
 }
 
 async function* empty(): AsyncGenerator<Uint8Array> {}
 
 test('event streams and long responses leave their places to other requests', async () => {
-  const { request, passSecond } = createTestOrigin(queueSlots(2))
+  const { request, passSecond } = createTestOrigin(scope => queueSlots(scope, 2))
   for (let i = 0; i < 10; i++) assert.equal(await request('/events'), 200)
   assert.deepEqual([await request('/film'), await request('/film')], [200, 200])
   const page = request('/page')
@@ -47,7 +51,7 @@ test('event streams and long responses leave their places to other requests', as
 })
 
 test('waiting requests proceed in order, and a client that leaves gives up its turn', async () => {
-  const { request, ends } = createTestOrigin(queueSlots(1))
+  const { request, ends } = createTestOrigin(scope => queueSlots(scope, 1))
   await request('/1')
   const leaving = new AbortController()
   const second = request('/2', 'a', leaving.signal)
@@ -61,7 +65,9 @@ test('waiting requests proceed in order, and a client that leaves gives up its t
 
 test('no client takes all places of a site, neither for requests nor for streams', async () => {
   for (const path of ['/page', '/events']) {
-    const { request } = createTestOrigin(siteSlots({ requestsMax: 8, streamsMax: 8 }, () => {}))
+    const { request } = createTestOrigin(scope =>
+      siteSlots(scope, { requestsMax: 8, streamsMax: 8 }, () => {}),
+    )
     // Addresses of one IPv6 customer.
     const greedy = await Promise.all(
       Array.from({ length: 40 }, (_, i) => request(path, `2001:db8::${i.toString(16)}`)),
@@ -69,4 +75,39 @@ test('no client takes all places of a site, neither for requests nor for streams
     assert.ok(greedy.filter(outcome => outcome === 200).length < 16, path)
     assert.equal(await request(path, '192.0.2.1'), 200, path)
   }
+})
+
+function twoThreads(slotsOf: (scope: SlotScope) => AcquireSlot) {
+  const one = createTestOrigin(slotsOf)
+  return [one, createTestOrigin(slotsOf, new SharedCounts(one.counts.invite()))] as const
+}
+
+test('threads share one queue, and one that ends gives up its slot and its turn', async () => {
+  const [one, other] = twoThreads(scope => queueSlots(scope, 1))
+  const started: number[] = []
+  for (const [i, thread] of [one, other, one, other, one].entries())
+    void thread.request('/').then(() => started.push(i))
+  const steps = [
+    () => {},
+    () => one.ends[0]!(),
+    () => other.ends[0]!(),
+    () => one.ends[1]!(),
+    () => one.counts.releaseAllOf(other.counts.member),
+  ]
+  for (const [i, step] of steps.entries()) {
+    step()
+    await eventually('the next request starts', async () => started.length > i)
+    assert.deepEqual(started, [0, 1, 2, 3, 4].slice(0, i + 1))
+  }
+})
+
+test('two threads admit as many requests of a site as one', async () => {
+  const slotsOf = (scope: SlotScope) => siteSlots(scope, { requestsMax: 8, streamsMax: 8 }, () => {})
+  const admitted = (threads: readonly ReturnType<typeof createTestOrigin>[]) =>
+    Promise.all(
+      Array.from({ length: 20 }, (_, i) => threads[i % threads.length]!.request('/', `192.0.2.${i % 3}`)),
+    )
+  const outcomes = await admitted(twoThreads(slotsOf))
+  assert(outcomes.includes('busy'))
+  assert.deepEqual(outcomes, await admitted([createTestOrigin(slotsOf)]))
 })

@@ -5,11 +5,13 @@
 // thousands may arrive at once. So a request also counts as a stream from the start if several others below the same
 // first path segment are being held by the origin, or if these fill half of the site's slots.
 //
-// The slots of a site are shared fairly among its clients, so one client cannot take all of them.
+// The slots of a site are shared fairly among its clients, so one client cannot take all of them. All counts are
+// those of the whole edge.
 
 import type { Clock } from '../../base/io/clock.ts'
+import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
 import { networkOf } from '../../base/ip-address.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { firstSegment } from '../semantics/request-target.ts'
@@ -38,7 +40,13 @@ const streamAfterMs = 1000
 /** A few slow requests are no sign of long polls. */
 const heldMin = 8
 
-export interface SlotOptions {
+/** Threads that use the same scope share its slots. */
+export interface SlotScope {
+  readonly counts: SharedCounts
+  readonly scope: number
+}
+
+export interface SlotOptions extends SlotScope {
   readonly after: Clock['after']
   /** Describes the failure if there is no room. */
   readonly what: string
@@ -46,23 +54,20 @@ export interface SlotOptions {
   readonly crowdedAt?: number
 }
 
-/** Counts the requests in progress that have the same first path segment. */
+/** Keys of the counts of the requests in progress that have the same first path segment. */
 interface Group {
-  all: number
-  /** They count as requests, and not as streams. */
-  short: number
-  /** They have waited for more than a second, and their responses have not begun. */
-  held: number
+  /** Those that count as requests, and not as streams. */
+  readonly short: number
+  /** Those that have waited for more than a second for their responses to begin. */
+  readonly held: number
 }
 
 export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOptions): Origin {
-  const { after, what, crowdedAt = Number.POSITIVE_INFINITY } = options
-  const groups = new Map<string, Group>()
-  const send = (request: OriginRequest, key: string, slot: Slot | undefined, isStream: boolean) => {
-    if (slot === undefined) return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what })
-    const running = new Running(groups, key, slot, after)
-    // The group may have proved to be held while this request waited for its slot.
-    if (isStream || running.group.held >= heldMin) running.prolong('stream')
+  const { counts, scope, what, crowdedAt = Number.POSITIVE_INFINITY } = options
+  const groups = counts.keyOf('groups', scope)
+  const isHeld = (group: Group): boolean => counts.get(group.held) >= heldMin
+  const send = (request: OriginRequest, running: Running | undefined) => {
+    if (running === undefined) return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what })
     const outcome = origin.request(request)
     outcome.then(
       known => running.answered(known),
@@ -70,39 +75,39 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
     )
     return outcome
   }
+  const admit = (request: OriginRequest, group: Group, isKnownStream: boolean) => {
+    const isStream = isKnownStream || isHeld(group) || counts.get(group.short) >= crowdedAt
+    const slot = acquire(request, isStream)
+    if (!(slot instanceof Promise)) return slot && new Running(options, group, slot, isStream)
+    // The group may have proved to be held while this request waited for its slot.
+    return slot.then(later => later && new Running(options, group, later, isStream || isHeld(group)))
+  }
   return {
     name: origin.name,
     request(request) {
-      const key = firstSegment(request.path)
-      const group = groups.get(key)
-      const isCrowded = group !== undefined && (group.held >= heldMin || group.short >= crowdedAt)
-      const isStream = isCrowded || isStreamRequest(request)
-      const slot = acquire(request, isStream)
-      return slot instanceof Promise
-        ? slot.then(later => send(request, key, later, isStream))
-        : send(request, key, slot, isStream)
+      const short = counts.keyOf(firstSegment(request.path), groups)
+      const running = admit(request, { short, held: -short }, isStreamRequest(request))
+      return running instanceof Promise ? running.then(later => send(request, later)) : send(request, running)
     },
   }
 }
 
 /** A request that has its slot. */
 class Running {
-  readonly group: Group
-  readonly #groups: Map<string, Group>
-  readonly #key: string
+  readonly #counts: SharedCounts
+  readonly #group: Group
   readonly #slot: Slot
   readonly #cancelTimer: () => void
-  #state: 'short' | 'held' | 'stream' = 'short'
+  #state: 'short' | 'held' | 'stream' = 'stream'
   #isAnswered = false
 
-  constructor(groups: Map<string, Group>, key: string, slot: Slot, after: Clock['after']) {
-    this.group = groups.get(key) ?? { all: 0, short: 0, held: 0 }
-    if (this.group.all++ === 0) groups.set(key, this.group)
-    this.group.short++
-    this.#groups = groups
-    this.#key = key
+  constructor({ counts, after }: SlotOptions, group: Group, slot: Slot, isStream: boolean) {
+    this.#counts = counts
+    this.#group = group
     this.#slot = slot
     this.#cancelTimer = after(streamAfterMs, () => this.prolong(this.#isAnswered ? 'stream' : 'held'))
+    if (isStream) slot.becomeStream()
+    else this.#enter('short')
   }
 
   answered(outcome: OriginAnswer | OriginFailure): void {
@@ -123,13 +128,12 @@ class Running {
   release(): void {
     this.#cancelTimer()
     this.#enter('stream')
-    if (--this.group.all === 0) this.#groups.delete(this.#key)
     this.#slot.release()
   }
 
-  #enter(next: 'held' | 'stream'): void {
-    if (this.#state !== 'stream') this.group[this.#state]--
-    if (next === 'held') this.group.held++
+  #enter(next: 'short' | 'held' | 'stream'): void {
+    if (this.#state !== 'stream') this.#counts.add(this.#group[this.#state], -1)
+    if (next !== 'stream') this.#counts.add(this.#group[next], 1)
     this.#state = next
   }
 }
@@ -165,60 +169,19 @@ export function bothSlots(first: AcquireSlot, second: AcquireSlot): AcquireSlot 
   }
 }
 
-const noSlot: Slot = { becomeStream() {}, release() {} }
-
-/** At most `max` requests run at a time. The others wait in order. */
-export function queueSlots(max: number): AcquireSlot {
-  const waiting = new Set<() => void>()
-  let used = 0
-  /** The slot goes to the next one that waits. */
-  const leave = (): void => {
-    if (waiting.size === 0) used--
-    else waiting.values().next().value!()
-  }
-  const slot = (): Slot => {
-    let isCounted = true
-    const release = (): void => {
-      if (isCounted) leave()
-      isCounted = false
-    }
-    return { becomeStream: release, release }
-  }
-  return (request, isStream) => {
-    if (isStream) return noSlot
-    if (used < max) {
-      used++
-      return slot()
-    }
-    const { signal } = request
-    return new Promise((resolve, reject) => {
-      const stop = (): void => {
-        waiting.delete(start)
-        reject(signal.reason)
-      }
-      const start = (): void => {
-        waiting.delete(start)
-        signal.removeEventListener('abort', stop)
-        resolve(slot())
-      }
-      signal.addEventListener('abort', stop, { once: true })
-      waiting.add(start)
-    })
-  }
-}
-
 const clientOf = memoized(address => networkOf(address, 32))
 
 /** Requests and streams of one site, each shared fairly among its clients. `onFull` is called for each refusal. */
 export function siteSlots(
+  { counts, scope }: SlotScope,
   { requestsMax, streamsMax }: { readonly requestsMax: number; readonly streamsMax: number },
   onFull: () => void,
 ): AcquireSlot {
-  const requests = new FairShare(requestsMax)
-  const streams = new FairShare(streamsMax)
+  const requests = new SharedFairShare(counts, `requests ${scope}`, requestsMax)
+  const streams = new SharedFairShare(counts, `streams ${scope}`, streamsMax)
   return ({ client: address }, isStream) => {
     const client = clientOf(address)
-    let share: FairShare | undefined = isStream ? streams : requests
+    let share: SharedFairShare | undefined = isStream ? streams : requests
     if (!share.acquire(client)) {
       onFull()
       return undefined

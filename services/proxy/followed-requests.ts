@@ -3,18 +3,19 @@
 import type { LoggedRequest, RequestLogResponse } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
-import { detachedString } from '../../edge/semantics/detached-string.ts'
-import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
+import type { IngressRequest, IngressResponse } from '../../edge/semantics/message.ts'
 import type { Host } from '../host.ts'
+import { describeRequest, requestedHost } from './describe-request.ts'
 
 /** A site is recorded for this long after each read. */
 const followedMs = 15_000
 const sitesMax = 100
 /** A command reads each second. All sites together take at most 200 MB. */
 const requestsMax = 2000
-const urlCharactersMax = 300
+
+/** Tells the reader threads which sites are followed. */
+type Announce = (tenures: Map<string, string>) => Promise<unknown>
 
 interface Followed {
   readonly tenure: string
@@ -28,6 +29,7 @@ interface Followed {
 export class FollowedRequests implements RequestLog {
   readonly #host: Host
   readonly #sites = new Map<string, Followed>()
+  #announce: Announce | undefined
 
   constructor(host: Host) {
     this.#host = host
@@ -39,24 +41,31 @@ export class FollowedRequests implements RequestLog {
 
   begin(request: IngressRequest): ((response: IngressResponse) => void) | undefined {
     const { sites, clock, date } = this.#host
-    const { client, method, target, secure } = request
-    const authority = fieldValue(request.fields, 'host')?.toLowerCase() ?? ''
-    const followed = this.#sites.get(sites.labelOf(authority.replace(/\.?(:\d*)?$/, '')) ?? '')
+    const label = sites.labelOf(requestedHost(request)) ?? ''
+    const followed = this.#sites.get(label)
     if (followed === undefined) return undefined
-    const [at, beganAt] = [date(), clock.now()]
-    return response => {
-      const url = target.startsWith('/') ? `${secure ? 'https' : 'http'}://${authority}${target}` : target
-      followed.requests[followed.count++ % requestsMax] = {
-        at,
-        client,
-        method: detachedString(method.slice(0, 20)),
-        url: detachedString(url.slice(0, urlCharactersMax)),
-        status: response.status,
-        cache: cacheResultOf(response),
-        ms: Math.round(10 * (clock.now() - beganAt)) / 10,
-        bytes: response.sizeBytes ?? null,
-      }
-    }
+    const describe = describeRequest(request, date(), clock.now)
+    return response => this.add(label, followed.tenure, describe(response))
+  }
+
+  add(label: string, tenure: string, request: LoggedRequest): void {
+    const followed = this.#sites.get(label)
+    if (followed?.tenure === tenure) followed.requests[followed.count++ % requestsMax] = request
+  }
+
+  /** Returns the tenures of the followed sites, by label. */
+  tenures(): Map<string, string> {
+    return new Map([...this.#sites].map(([label, { tenure }]) => [label, tenure]))
+  }
+
+  announceWith(announce: Announce): void {
+    this.#announce = announce
+  }
+
+  /** Resolves when every thread records the site, and has sent its lines so far. Throws like `read`. */
+  async follow(label: string): Promise<void> {
+    this.#follow(label)
+    await this.#announce?.(this.tenures())
   }
 
   /** Fault net/limited if too many sites are followed. */
@@ -85,7 +94,10 @@ export class FollowedRequests implements RequestLog {
       before?.tenure === tenure
         ? before
         : { tenure, requests: [], first: 1000 * Math.round(date()), count: 0, cancel() {} }
-    followed.cancel = clock.after(followedMs, () => this.#sites.delete(label))
+    followed.cancel = clock.after(followedMs, () => {
+      this.#sites.delete(label)
+      void this.#announce?.(this.tenures())
+    })
     this.#sites.set(label, followed)
     return followed
   }

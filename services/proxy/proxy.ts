@@ -4,20 +4,33 @@ import { proxyApi } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Service } from '../host.ts'
 import { checkPurgeKey } from './check-purge-key.ts'
 import { FollowedRequests } from './followed-requests.ts'
 import { exchangeJson } from './io/exchange-json.ts'
 import { measureOrigin } from './io/measure-origin.ts'
-import { ShieldChannel } from './io/shield-channel.ts'
+import { shareProxyService } from './io/reader-proxy.ts'
+import { serveAsShield, shieldService } from './io/shield-channel.ts'
+import { ShieldClients } from './io/shield-clients.ts'
 import { Purges } from './purges.ts'
 import { ShieldChoice } from './shield-choice.ts'
 
 export function openProxyService(host: Host): Service {
+  const { peers, settings, meter, clock, stack } = host
   const purges = new Purges(host, exchangeJson(host, 'purges'))
   const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), origin => measureOrigin(host, origin))
   let pipeline: Handler | undefined
-  const shields = new ShieldChannel(host, purges, () => pipeline)
+  serveAsShield(host, purges, () => pipeline)
+  const connect = (peer: PeerId) => peers.channel.connect(peer, shieldService)
+  const shields = new ShieldClients({ settings, meter, now: clock.now, connect })
+  peers.onChange(() => shields.keepOnly(peers.members().map(({ peer }) => peer)))
+  stack.defer(() => shields.keepOnly([]))
+  const chooseShield = async (label: string, origin: string, wanted: string | true) => {
+    const shield = await choice.of(label, origin, wanted)
+    if (shield === undefined || shield.peer === peers.self) return undefined
+    return { peer: shield.peer, address: shield.address, purges: purges.recentOf(label) }
+  }
   const requestLog = new FollowedRequests(host)
   return {
     proxy: {
@@ -27,12 +40,8 @@ export function openProxyService(host: Host): Service {
       requestLog,
       onPurge: apply => purges.onPurge(apply),
       knowsPurges: () => purges.knowsAll(),
-      async shieldOf(label, origin, wanted) {
-        const shield = await choice.of(label, origin, wanted)
-        return shield === undefined || shield.peer === host.peers.self
-          ? undefined
-          : shields.wayTo(shield, label)
-      },
+      shieldOf: async (...question) => shields.wayTo(await chooseShield(...question)),
+      share: group => shareProxyService(group, { peers, purges, requestLog, chooseShield, connect }),
     },
     routes: {
       ...serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
@@ -42,9 +51,10 @@ export function openProxyService(host: Host): Service {
           hint: 'Send JSON with urls, prefixes or tags, each a list, or with "all": true.',
         })
       }),
-      ...serve(proxyApi.requests, host.publishers, ({ params, query }) =>
-        requestLog.read(params.name, query.after, query.addresses),
-      ),
+      ...serve(proxyApi.requests, host.publishers, async ({ params, query }) => {
+        await requestLog.follow(params.name)
+        return requestLog.read(params.name, query.after, query.addresses)
+      }),
     },
   }
 }

@@ -9,7 +9,7 @@ import * as v from 'valibot'
 import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
-import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
+import type { PurgeKnowledge } from '../../edge/proxy/other-edges.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
@@ -40,6 +40,11 @@ const doubtMs = 10_000
 /** Comparisons end after this time without a request for an origin. */
 const activeMs = 600_000
 const never = Number.POSITIVE_INFINITY
+
+export interface PurgeLease {
+  readonly knows: PurgeKnowledge
+  readonly endsAt: number
+}
 
 export class Purges {
   readonly #host: Host
@@ -95,7 +100,7 @@ export class Purges {
   }
 
   /** Returns a promise only if the edge has to ask others first. */
-  knowsAll(): ReturnType<OtherEdges['knowsPurges']> {
+  knowsAll(): true | 'cut off' | Promise<boolean> {
     const now = (this.#usedAt = this.#host.clock.now())
     if (now < this.#leaseEndsAt) return true
     // An edge cannot tell whether the others are dead, or accept purges that do not reach it.
@@ -104,6 +109,15 @@ export class Purges {
     return (this.#catchingUp ??= this.#compare(catchUpMs).finally(() => {
       this.#catchingUp = undefined
     }))
+  }
+
+  /** Like `knowsAll`, for another thread. A change of the members ends the lease early. */
+  async lease(): Promise<PurgeLease> {
+    const knows = await this.knowsAll()
+    const now = this.#host.clock.now()
+    if (knows !== true) return { knows, endsAt: knows ? now + turnMs : now }
+    const isAlone = this.#turns.size === 0 && now >= this.#leaseEndsAt
+    return { knows, endsAt: isAlone ? now + leaseMs : this.#leaseEndsAt }
   }
 
   /** Describes the purges of a site that another edge may not have received yet. */

@@ -66,14 +66,14 @@ export class SharedCounts {
     return this.atomically(() => this.#sum(key))
   }
 
-  /** Returns the parts of the other threads that have one. */
-  otherParts(key: number): number[] {
+  /** Returns how many other threads have a part above zero and below `bound`. */
+  othersBelow(key: number, bound: number): number {
     const table = this.#table
     return this.atomically(() => {
-      const parts = []
+      let threads = 0
       for (let row = table.first(key); row !== noRow; row = table.next(row))
-        if (table.get(row + memberColumn) !== this.member) parts.push(table.get(row + countColumn))
-      return parts
+        if (table.get(row + memberColumn) !== this.member && table.get(row + countColumn) < bound) threads++
+      return threads
     })
   }
 

@@ -173,7 +173,7 @@ export class SharedTable {
   }
 
   #bucketOf(key: number): number {
-    return this.#bucketsAt + ((key >>> 2) % this.#memory.buckets)
+    return this.#bucketsAt + ((key & 0x3fffffff) % this.#memory.buckets)
   }
 
   #search(from: number, key: number): number {

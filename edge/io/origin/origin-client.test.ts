@@ -12,9 +12,8 @@ import { type AddressInfo, connect, createServer, type Server as NetServer, type
 import { after, afterEach, describe, test } from 'node:test'
 import { realClock } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
-import { FairShare } from '../../../base/limits/fair-share.ts'
 import { createMeter } from '../../../base/meter.ts'
-import { createStore } from '../../cache/response-store.ts'
+import { allocateOriginMemory, OriginState } from '../../proxy/origin-state.ts'
 import { createProxy } from '../../proxy/reverse-proxy.ts'
 import { serveHttp } from '../server.ts'
 import { get, last, raw } from '../testing-server.ts'
@@ -61,10 +60,9 @@ async function proxyTo(
     origin,
     meter,
     ...realClock,
-    store: createStore(8 << 20),
+    ...new OriginState(allocateOriginMemory(16 << 20), realClock).of('', origin.name),
     bodyBytesMax: 1 << 20,
     sliceBytes: 1 << 18,
-    arriving: new FairShare(4 << 20).shareOf(''),
     staleOnErrorMs: 60_000,
     sharesCookies: false,
     heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },

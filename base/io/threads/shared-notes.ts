@@ -1,0 +1,32 @@
+// Numbers by name that all threads see, and that may be forgotten when there are too many.
+
+import { endLoan } from '../../buffer-pool.ts'
+import type { SharedCache } from './shared-cache.ts'
+
+export interface Notes {
+  /** Returns 0 for an unknown name. */
+  get(name: string): number
+  set(name: string, value: number): void
+}
+
+const number = new Float64Array(1)
+const numberBytes = new Uint8Array(number.buffer)
+
+/** Notes with different scopes have nothing in common. */
+export function notesIn(cache: SharedCache, scope: number): Notes {
+  const prefix = `${scope.toString(36)} `
+  return {
+    get(name) {
+      const bytes = cache.usedBytes === 0 ? undefined : cache.lend(prefix + name)
+      if (bytes === undefined) return 0
+      numberBytes.set(bytes)
+      endLoan(bytes)
+      return number[0]!
+    },
+    set(name, value) {
+      number[0] = value
+      if (value !== 0) cache.set(prefix + name, numberBytes)
+      else if (cache.usedBytes > 0) cache.delete(prefix + name)
+    },
+  }
+}

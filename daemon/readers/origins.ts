@@ -1,0 +1,52 @@
+// Origins for reader threads. Each has its own connections, and all share one cache and one set of limits.
+
+import { topic } from '../../base/io/threads/link.ts'
+import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
+import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
+import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import type { Service } from '../../services/host.ts'
+import { openReaderProxyService } from '../../services/proxy/io/reader-proxy.ts'
+import { type OriginSources, openOriginState, openOrigins, openProxy, type Part } from '../http/origins.ts'
+import type { ReaderContext } from './reader-context.ts'
+
+const joinTopic = topic<undefined, { memory: OriginMemory; hasOtherEdges: boolean }>('origins.join')
+
+/** Returns the state for the main thread's own pipeline, which also applies the purges. */
+export function shareOrigins(group: ThreadGroup, context: Part, proxy?: Service['proxy']): OriginState {
+  const state = openOriginState(context)
+  proxy?.share(group)
+  group.handle(joinTopic, (_, { link }) => {
+    const { memory, release } = state.invite()
+    link.onClose(release)
+    return { memory, hasOtherEdges: proxy !== undefined }
+  })
+  return state
+}
+
+interface ReaderSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | 'openApplication'> {
+  /** Whether an address belongs to an edge of this network. */
+  readonly isOurs: (address: string) => boolean
+  readonly labelOf: (host: string) => string | undefined
+}
+
+export async function openReaderOrigins(
+  context: ReaderContext,
+  { isOurs, labelOf, ...sources }: ReaderSources,
+): Promise<{ pull: OriginPull | undefined; requestLog: RequestLog | undefined }> {
+  const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
+  const otherEdges = hasOtherEdges ? await openReaderProxyService(context, labelOf) : undefined
+  const rules = createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
+  const shared = openOriginState(context, memory)
+  return {
+    pull: openOrigins(context, rules, { ...sources, otherEdges, shared }),
+    requestLog: otherEdges?.requestLog,
+  }
+}
+
+export async function openReaderProxy(url: string, context: ReaderContext): Promise<Handler> {
+  const { memory } = await context.link.call(joinTopic, undefined)
+  return openProxy(url, context, openOriginState(context, memory))
+}

@@ -1,0 +1,49 @@
+// A response in the cache, and the requests that it can answer (RFC 9111 §4.1).
+
+import { type Field, hasField } from '../semantics/message.ts'
+import { matchesVariant, varyNames } from './match-vary.ts'
+import type { Freshness } from './response-age.ts'
+import { hasCredentials, hasStatedLifetime } from './storable.ts'
+import type { StoredBody } from './store/stored-body.ts'
+
+export interface Head {
+  readonly status: number
+  /** Content-Length is left out, because it follows from the body. */
+  readonly fields: readonly Field[]
+  readonly freshness: Freshness
+  /** Fields named by Vary, and their normalised values in the request. */
+  readonly names: readonly string[]
+  readonly variant: string
+  /** The path and query that the visitor requested, which a purge compares. */
+  readonly publicTarget?: string | undefined
+}
+
+/** What a response to a client is built from. The body may consist of slices, or be of unknown length. */
+export interface Readable extends Head {
+  readonly body: Pick<StoredBody, 'read' | 'singleChunk' | 'wholeBytes'>
+  readonly sizeBytes: number | undefined
+  /** A number that no other body has. */
+  readonly bodyId: number | undefined
+}
+
+export interface Stored extends Readable {
+  readonly key: string
+  /** A number that changes with the head. */
+  readonly version: number
+  readonly body: StoredBody
+}
+
+/** A request with credentials gets no response that is stored without a stated lifetime: its own may be personal. */
+export function matches(stored: Head, request: readonly Field[]): boolean {
+  if (hasCredentials(request) && !hasStatedLifetime(stored.freshness)) return false
+  return matchesVariant(stored.fields, stored.variant, stored.names, request)
+}
+
+/** The edge adds this field to a request whose cache rule separates visitors. The origin never gets it. */
+export const variantField = 'inxt-variant'
+
+export function variantNames(fields: readonly Field[], request: readonly Field[]): readonly string[] {
+  const varied = varyNames(fields)
+  const names = varied === '*' ? [] : varied
+  return hasField(request, variantField) ? [...names, variantField] : names
+}
