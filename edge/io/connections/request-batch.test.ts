@@ -24,7 +24,7 @@ test('clients that send two requests and end their side at once get both respons
   const clients = Array.from({ length: 40 }, () =>
     connect(server.port, address, { rejectUnauthorized: false }),
   )
-  await Promise.all(clients.map(client => once(client, 'session')))
+  await Promise.all(clients.map(client => once(client, 'secureConnect')))
   const answers = await Promise.all(
     clients.map((client, i) => text(client.end(get(`/${i}a`) + get(`/${i}b`)))),
   )
