@@ -8,7 +8,7 @@
 //
 // The fetches are entries of the store, so it makes no difference in which thread a request waits.
 
-import type { Notes } from '../../base/io/threads/shared-notes.ts'
+import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard, noBody } from '../semantics/body.ts'

@@ -1,7 +1,7 @@
 // One site's part of the cache: responses by URL, with several variants each. All threads see a change at once, because
 // the data is in shared memory (store/).
 
-import { noRow } from '../../base/io/threads/shared-table.ts'
+import { noRow } from '../../base/io/threads/row-table.ts'
 import type { Field } from '../semantics/message.ts'
 import { variantOf } from './match-vary.ts'
 import type { Address } from './store/entries.ts'

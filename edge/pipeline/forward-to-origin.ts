@@ -5,7 +5,7 @@
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import type { Notes } from '../../base/io/threads/shared-notes.ts'
+import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { errorPage } from '../error-page.ts'
 import {

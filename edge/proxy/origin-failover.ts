@@ -5,7 +5,7 @@
 // the results, and the first one to find a check due runs it.
 
 import type { Clock } from '../../base/io/clock.ts'
-import type { Notes } from '../../base/io/threads/shared-notes.ts'
+import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'

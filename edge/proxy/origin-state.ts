@@ -1,9 +1,9 @@
 // What all threads know and hold of origins together: the cache, the counts behind limits, and the health of servers.
 
-import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/shared-cache.ts'
-import { type CountsMemory, SharedCounts } from '../../base/io/threads/shared-counts.ts'
-import { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
-import { notesIn } from '../../base/io/threads/shared-notes.ts'
+import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
+import { type CountsMemory, SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
+import { notesIn } from '../../base/io/threads/number-notes.ts'
 import { Store } from '../cache/response-store.ts'
 import { Entries } from '../cache/store/entries.ts'
 import type { StoreParts } from '../cache/store/flights.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
-import { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { OriginAnswer, OriginRequest } from './origin-messages.ts'
 import { type AcquireSlot, type SlotScope, siteSlots, withSlots } from './request-slots.ts'
 import { queueSlots } from './slot-queue.ts'

@@ -9,8 +9,8 @@
 // those of the whole edge.
 
 import type { Clock } from '../../base/io/clock.ts'
-import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
-import { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'

@@ -3,7 +3,7 @@
 // A waiting request draws a ticket. Each thread publishes its oldest ticket, and takes a free slot only if that leaves
 // one for every thread with an older ticket.
 
-import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { AcquireSlot, Slot, SlotScope } from './request-slots.ts'
 
 interface Waiter {

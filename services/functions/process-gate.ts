@@ -4,8 +4,8 @@
 // supervisor closes the gate and then reads the passes (Dekker's protocol). So a process never ends as idle under a
 // request.
 
-import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
-import { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 
 /** Open requests for each slot, including streams, WebSockets and waiting requests. */
 export const openPerSlot = 32

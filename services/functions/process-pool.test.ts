@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { noLimitReports } from '../../base/limits/limit-monitor.ts'
 import { ProcessMemory } from '../process-memory.ts'

@@ -4,7 +4,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import type { SharedCounts } from '../../base/io/threads/shared-counts.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { LimitReports, LimitUse } from '../../base/limits/limit-monitor.ts'
 import type { ProcessMemory } from '../process-memory.ts'
 import { type CpuLimits, CpuWatch } from './cpu-time-limit.ts'

@@ -4,7 +4,7 @@
 // The caller bounds the number of waiting requests.
 
 import type { Clock } from '../../base/io/clock.ts'
-import type { SharedFairShare } from '../../base/io/threads/shared-fair-share.ts'
+import type { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 
 export class RequestQueue {
   readonly #slots: SharedFairShare

@@ -5,8 +5,8 @@
 // An entry exists from the request to the origin on, so that other requests can wait for it and an invalidation can
 // mark it. One that fails or is outdated is retired without ever being stored.
 
-import { SharedSignals } from '../../../base/io/threads/shared-signals.ts'
-import { keyColumn, noRow, SharedTable } from '../../../base/io/threads/shared-table.ts'
+import { keyColumn, noRow, SharedTable } from '../../../base/io/threads/row-table.ts'
+import { SharedSignals } from '../../../base/io/threads/wake-signals.ts'
 import { entry, memoryFor, type StoreMemory, state, variable } from './layout.ts'
 import { Pages, writeRuns } from './pages.ts'
 import { type EntriesOptions, isOnDisk, memoryOf, RetiredEntries } from './retired-entries.ts'

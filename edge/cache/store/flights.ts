@@ -1,6 +1,6 @@
 // A fetch from an origin, as its own request sees it and as the requests that wait for it do, in any thread.
 
-import { noRow } from '../../../base/io/threads/shared-table.ts'
+import { noRow } from '../../../base/io/threads/row-table.ts'
 import type { Body } from '../../semantics/message.ts'
 import type { Head, Stored } from '../stored-response.ts'
 import { BodyWriter } from './body-writer.ts'

@@ -1,12 +1,12 @@
 // The layout of the cache in shared memory: one table with a row for each response and each site, and pages of bytes.
 
-import { allocateSignals, type SignalMemory } from '../../../base/io/threads/shared-signals.ts'
 import {
   allocateTable,
   firstColumn,
   firstVariable,
   type TableMemory,
-} from '../../../base/io/threads/shared-table.ts'
+} from '../../../base/io/threads/row-table.ts'
+import { allocateSignals, type SignalMemory } from '../../../base/io/threads/wake-signals.ts'
 
 export interface StoreMemory {
   readonly table: TableMemory

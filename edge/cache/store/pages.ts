@@ -1,6 +1,6 @@
 // Shared memory for heads and bodies, as chains of equal pages. Any free pages will do, so no gap is wasted.
 
-import type { SharedTable } from '../../../base/io/threads/shared-table.ts'
+import type { SharedTable } from '../../../base/io/threads/row-table.ts'
 import { pageBytes, pageLinksAt, pagesFor, variable } from './layout.ts'
 
 /** The bytes of a chain, with one view for each run of adjacent pages. */

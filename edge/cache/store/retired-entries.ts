@@ -5,8 +5,8 @@
 // that are being read exceed their share. A file is never closed under a reader.
 
 import type { Clock } from '../../../base/io/clock.ts'
-import type { SharedCounts } from '../../../base/io/threads/shared-counts.ts'
-import { noRow, type SharedTable } from '../../../base/io/threads/shared-table.ts'
+import type { SharedCounts } from '../../../base/io/threads/joint-counts.ts'
+import { noRow, type SharedTable } from '../../../base/io/threads/row-table.ts'
 import type { BodyFiles } from './body-files.ts'
 import { entry, memoryFor, retiredShare, variable } from './layout.ts'
 import type { Pages } from './pages.ts'

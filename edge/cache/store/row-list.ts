@@ -1,6 +1,6 @@
 // A doubly linked list of rows in a shared table.
 
-import { noRow, type SharedTable } from '../../../base/io/threads/shared-table.ts'
+import { noRow, type SharedTable } from '../../../base/io/threads/row-table.ts'
 
 export class RowList {
   readonly #table: SharedTable

@@ -3,7 +3,7 @@
 // A site may use all free memory. At the limit the largest site evicts (max-min fairness), so one that fills the cache
 // loses its own responses. Within a site, SIEVE chooses (see base/sieve-cache.ts).
 
-import { noRow, type SharedTable } from '../../../base/io/threads/shared-table.ts'
+import { noRow, type SharedTable } from '../../../base/io/threads/row-table.ts'
 import { entry, site, variable } from './layout.ts'
 import { RowList } from './row-list.ts'
 

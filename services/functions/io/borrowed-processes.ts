@@ -2,9 +2,9 @@
 
 import type { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import type { SharedCounts } from '../../../base/io/threads/joint-counts.ts'
 import type { Epoch } from '../../../base/io/threads/leased-answers.ts'
 import type { Link } from '../../../base/io/threads/link.ts'
-import type { SharedCounts } from '../../../base/io/threads/shared-counts.ts'
 import { networkOf } from '../../../base/ip-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { FunctionVersion } from '../../../edge/dependencies.ts'

@@ -2,9 +2,9 @@
 
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
+import { shareCounts } from '../../../base/io/threads/joint-counts.ts'
 import type { Link } from '../../../base/io/threads/link.ts'
 import { serveStreams } from '../../../base/io/threads/remote-streams.ts'
-import { shareCounts } from '../../../base/io/threads/shared-counts.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import type { FunctionService, Peer } from '../../host.ts'
 import type { Sample } from '../compare-responses.ts'

@@ -1,7 +1,7 @@
 // A FairShare that holds for all threads together: objects with the same name share one limit.
 
 import { isFair, isScarce, type Share } from '../../limits/fair-share.ts'
-import type { SharedCounts } from './shared-counts.ts'
+import type { SharedCounts } from './joint-counts.ts'
 
 export class SharedFairShare {
   readonly #counts: SharedCounts

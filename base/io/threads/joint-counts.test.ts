@@ -4,14 +4,14 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import { FairShare } from '../../limits/fair-share.ts'
-import { openCounts, SharedCounts, shareCounts } from './shared-counts.ts'
-import { SharedFairShare } from './shared-fair-share.ts'
+import { openCounts, SharedCounts, shareCounts } from './joint-counts.ts'
+import { SharedFairShare } from './joint-fair-share.ts'
 import { linkPair } from './testing-link.ts'
 import { ThreadGroup } from './thread-group.ts'
 
 function inThread(counts: SharedCounts, code: string, flag?: Int32Array): Worker {
   const source = `const { workerData: { memory, flag } } = require('node:worker_threads')
-    import('${import.meta.resolve('./shared-counts.ts')}').then(({ SharedCounts }) => {
+    import('${import.meta.resolve('./joint-counts.ts')}').then(({ SharedCounts }) => {
       const counts = new SharedCounts(memory)
       ${code}
     })`

@@ -3,16 +3,9 @@
 
 import type { Share } from '../../limits/fair-share.ts'
 import { type Link, topic } from './link.ts'
-import { allocateSignals, SharedSignals, type SignalMemory } from './shared-signals.ts'
-import {
-  allocateTable,
-  firstColumn,
-  keyColumn,
-  noRow,
-  SharedTable,
-  type TableMemory,
-} from './shared-table.ts'
+import { allocateTable, firstColumn, keyColumn, noRow, SharedTable, type TableMemory } from './row-table.ts'
 import type { ThreadGroup } from './thread-group.ts'
+import { allocateSignals, SharedSignals, type SignalMemory } from './wake-signals.ts'
 
 export interface CountsMemory {
   readonly table: TableMemory

@@ -1,7 +1,7 @@
 // Numbers by name that all threads see, and that may be forgotten when there are too many.
 
 import { endLoan } from '../../buffer-pool.ts'
-import type { SharedCache } from './shared-cache.ts'
+import type { SharedCache } from './byte-cache.ts'
 
 export interface Notes {
   /** Returns 0 for an unknown name. */
