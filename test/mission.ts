@@ -142,7 +142,7 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     t.diagnostic(`${far} of ${areNearest.length} fetches left the region`)
     assert.ok(areNearest.length >= fetchCount)
     // An edge also asks a far holder when the near one hesitates. A blind choice would take one in every second case.
-    assert.ok(far <= 2, 'too many fetches went to far holders')
+    assert.ok(far <= fetchCount / 6, 'too many fetches went to far holders')
   })
 
   clause('reputation', 'a slow edge loses readers, and regains them', /loses half.*share is/, async t => {
