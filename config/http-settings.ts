@@ -44,8 +44,8 @@ export const httpSettings = {
     min: 0,
     max: 64,
     description:
-      'Threads for HTTP and HTTPS. 0 is automatic: one thread on up to three cores, otherwise up to eight threads.',
-    advice: 'More threads use more cores for TLS, large files and popular pages. Each takes about 30 MB.',
+      'Threads that serve HTTP and HTTPS. 0 is automatic: one on up to three cores, otherwise up to 16.',
+    advice: 'More than one thread needs Linux. The threads share the caches and the limits.',
   },
   'http.connectionsMax': {
     default: 20_000,

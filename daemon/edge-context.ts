@@ -4,6 +4,7 @@
 import { Fault } from '../base/fault.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
+import type { ThreadMeters } from '../base/io/threads/thread-meter.ts'
 import { isIpAddress } from '../base/ip-address.ts'
 import type { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
@@ -31,10 +32,17 @@ export interface StorageContext extends EdgeContext {
 /** The parts that work for the visitors or the owners of sites also report usage. */
 export interface ServiceContext extends StorageContext {
   readonly limits: LimitMonitor
+  /** The counters of each group of threads. */
+  readonly threadMeters: ThreadMeters[]
   readonly usage: UsageStore
   /** It has a file of its own, so that the paths of visitors never displace what is billed. */
   readonly trafficDetails: UsageStore
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
+}
+
+/** Resolves when the meter has what all threads have counted so far. */
+export async function collectMeters({ threadMeters }: Pick<ServiceContext, 'threadMeters'>): Promise<void> {
+  await Promise.all(threadMeters.map(threads => threads.collect()))
 }
 
 /** Returns the addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */

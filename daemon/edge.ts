@@ -51,7 +51,7 @@ import { createBaseHost, createHost } from './create-host.ts'
 import { openDns } from './dns/dns.ts'
 import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
 import { createNames } from './dns/site-names.ts'
-import { type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
+import { collectMeters, type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
@@ -78,6 +78,7 @@ import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
 import { openPrivacy } from './privacy/privacy.ts'
 import { probeOtherEdges } from './reachability/io/check-other-edges.ts'
+import { startReaders } from './readers/readers.ts'
 import { createBlockSigner, type SignBlock } from './reputation/block-signer.ts'
 import { createEvidenceFolder } from './reputation/io/evidence-folder.ts'
 import { followDraws } from './reputation/read-draw.ts'
@@ -145,8 +146,10 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
       meter,
       usage,
       trafficDetails,
+      threadMeters: [],
       stack,
     }
+    lifecycle.collect = () => collectMeters(context)
     await openAdmin(context, lifecycle, dashboard)
     const { peer, ...leaving } = await start(context, lifecycle, checkSuffix)
     lifecycle.phase = 'serving'
@@ -186,6 +189,8 @@ async function start(
   lifecycle: Lifecycle,
   checkSuffix?: CheckSuffix,
 ): Promise<LeavingEdge & { peer: string }> {
+  const readers = startReaders(context, { kind: 'edge' })
+  context.threadMeters.push(readers.meters)
   const core = await joinNetwork(context)
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
@@ -196,7 +201,7 @@ async function start(
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
   watchCopy(context, core)
   watchDamage(context, core.health.problems)
-  await openListeners(context, { core, early, naming, reports, sites }, notify?.routes)
+  await openListeners(context, { core, early, naming, reports, sites, readers }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
@@ -211,6 +216,7 @@ type Naming = Awaited<ReturnType<typeof openNaming>>
 type Early = Awaited<ReturnType<typeof openEarlyServices>>
 
 interface Parts {
+  readonly readers: ReturnType<typeof startReaders>
   readonly core: Core
   readonly early: Early
   readonly naming: Naming
@@ -497,7 +503,8 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     subdomains: naming.subdomains,
     otherVersions: naming.otherVersions,
     certificates: naming.certificates,
-    labelOf: domains.labelOf,
+    domains,
+    readers: parts.readers,
     watch: reports.watch,
     reachability: reports.reachability,
     status: reports.status,
@@ -521,7 +528,6 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     gateway,
     preview: naming.previews?.add,
     onRoundTrip: clients.rttMeasured,
-    onDomainsChange: domains.onLabelsChange,
     changeBlocks: chain.changeBlocks,
     sign: signerFor(context, chain, network.overlay),
   })

@@ -29,7 +29,7 @@ const entryPoints = [
   'content/io/block-writer-thread.ts',
   'daemon/dns/thread/main.ts',
   'resolver/zone/io/zone-reader-worker.ts',
-  'edge/io/workers/http-thread.ts',
+  'daemon/readers/reader-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',
   'registry-contract/built-in/io/ledger-thread.ts',

@@ -34,7 +34,7 @@ export interface Sites {
   /** Whether one of `earlierRoots` may answer, with the secrets of the site. Without this function, all may. */
   mayRun?(label: string, root: string): Promise<boolean>
   /** Whether one that may not run still answers with its plain files, because its publisher has left a team. */
-  keepsFiles?(label: string, root: string): boolean
+  keepsFiles?(label: string, root: string): boolean | Promise<boolean>
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
 }
@@ -49,7 +49,7 @@ export interface Privacy {
   accessTo(
     hostLabel: string,
     tokens: readonly string[],
-    request: IngressRequest,
+    request: Pick<IngressRequest, 'client' | 'isFromTeam'>,
   ): Promise<'open' | 'linked' | 'inside' | 'needs link' | 'withheld' | 'unknown'>
 }
 

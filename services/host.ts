@@ -122,6 +122,8 @@ export interface Service {
   }
   readonly tunnels?: {
     readonly find: FindTunnelledService
+    /** Returns the hosts that `find` may know. */
+    readonly hosts: () => readonly string[]
     /** Returns the site that pays for the traffic of a host. */
     readonly siteOf: (host: string) => string | undefined
     /** Returns the addresses of the edges that carry a host. Only they get its certificate. */

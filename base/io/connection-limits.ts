@@ -32,14 +32,22 @@ export interface LimitedConnection {
   destroy(): unknown
 }
 
+/** The connections of all threads at one port. A thread can displace only its own. */
+export interface ConnectionCounts {
+  /** Returns the new counts. */
+  add(network: string, by: 1 | -1): { readonly all: number; readonly ofNetwork: number }
+}
+
 export class ConnectionLimiter {
+  readonly #counts: ConnectionCounts | undefined
   #limits: ConnectionLimits
   readonly #events: ConnectionLimiterEvents
   /** The values are the networks of the clients. */
   readonly #all = new Map<LimitedConnection, string>()
   readonly #networks = new Map<string, Set<LimitedConnection>>()
 
-  constructor(limits: ConnectionLimits, events: ConnectionLimiterEvents) {
+  constructor(limits: ConnectionLimits, events: ConnectionLimiterEvents, counts?: ConnectionCounts) {
+    this.#counts = counts
     this.#limits = limits
     this.#events = events
   }
@@ -74,11 +82,14 @@ export class ConnectionLimiter {
     const { connectionsMax, connectionsPerNetworkMax, ipv4Bits } = this.#limits
     const network = networkOf(connection.remoteAddress, ipv4Bits)
     const neighbours = this.#networks.get(network)
+    const { all = this.#all.size + 1, ofNetwork = (neighbours?.size ?? 0) + 1 } =
+      this.#counts?.add(network, 1) ?? {}
     const full =
-      neighbours !== undefined && neighbours.size >= connectionsPerNetworkMax && !connection.hasManyClients
-        ? neighbours
-        : this.#all.size >= connectionsMax && this.#all.keys()
+      ofNetwork > connectionsPerNetworkMax && !connection.hasManyClients
+        ? (neighbours ?? [])
+        : all > connectionsMax && this.#all.keys()
     if (full && !this.#displace(full)) {
+      this.#counts?.add(network, -1)
       this.#events.refused()
       connection.destroy()
       return false
@@ -99,6 +110,7 @@ export class ConnectionLimiter {
     const network = this.#all.get(connection)
     if (network === undefined) return
     this.#all.delete(connection)
+    this.#counts?.add(network, -1)
     const neighbours = this.#networks.get(network)!
     neighbours.delete(connection)
     if (neighbours.size === 0) this.#networks.delete(network)

@@ -20,20 +20,21 @@ export function inheritSockets(sockets: readonly OpenSocket[]): void {
 }
 
 /**
- * Returns `count` descriptors, one for each thread, which the caller then owns. Returns none if the address or the
+ * Returns `countMin` to `count` descriptors, one a thread, which the caller owns. Returns none if the address or the
  * number of threads has changed: the caller binds the port, and the sockets that would prevent that are closed.
  */
 export function takeSockets(
   transport: OpenSocket['transport'],
   at: Pick<OpenSocket, 'address' | 'port'>,
   count = 1,
+  countMin = count,
 ): number[] {
   const ofPort = [...waiting].filter(one => one.transport === transport && one.port === at.port)
   if (ofPort.length === 0) return []
   const isIpv6 = at.address.includes(':')
   const { address } = new SocketAddress({ address: at.address, family: isIpv6 ? 'ipv6' : 'ipv4' })
   const same = ofPort.filter(one => one.address === address)
-  if (same.length === count) {
+  if (same.length >= countMin && same.length <= count) {
     for (const socket of same) waiting.delete(socket)
     return same.map(socket => socket.descriptor)
   }

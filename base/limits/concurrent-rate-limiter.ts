@@ -7,6 +7,8 @@
 
 /** Each slot has 8 bytes. */
 const slots = 65_536
+/** A thread may read the clock before another one, and take its turn after it. */
+const lagNsMax = 1_000_000_000n
 
 export interface SharedRates {
   readonly table: SharedArrayBuffer
@@ -43,8 +45,8 @@ export class ConcurrentRateLimiter {
     for (;;) {
       const before = Atomics.load(this.#freeAt, slot)
       const ahead = before - nowNs
-      // More than a burst ahead is from another rate or clock, and counts as unused.
-      const from = ahead < 0n || ahead > this.#burstNs ? nowNs : before
+      // Far more than a burst ahead is from another rate or clock, and counts as unused.
+      const from = ahead < 0n || ahead > this.#burstNs + lagNsMax ? nowNs : before
       const after = from + this.#intervalNs
       if (after - nowNs > this.#burstNs) return false
       if (Atomics.compareExchange(this.#freeAt, slot, before, after) === before) return true

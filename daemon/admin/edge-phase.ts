@@ -6,4 +6,6 @@ export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
   /** It is set once all parts run. */
   status: (() => EdgeStatus) | undefined
+  /** Brings the counters of the other threads up to date. */
+  collect?: () => Promise<unknown>
 }

@@ -37,7 +37,7 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   const hasStartPage = names.hasStartPage === true
   const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage }))
   const { group } = thread
-  shareMeter(group, meter)
+  context.threadMeters.push(shareMeter(group, meter))
   group.each(link => answerPassedQueries(link, handlers))
   group.handle(toMain.readPolicy, admission.readPolicy)
   group.handle(toMain.handshake, sample => clients.rttMeasured(...sample))

@@ -8,19 +8,19 @@ import type { Settings } from '../../config/all-settings.ts'
 import { defaultLimits, type HttpLimits } from '../../edge/io/http-limits.ts'
 import type { HttpServer } from '../../edge/io/server.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
-import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import type { Serve } from '../../edge/io/workers/http-workers.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack'>
 
 export class HttpListeners {
   readonly #context: Context
-  readonly #serve: HttpWorkers['serve']
+  readonly #serve: Serve
   /** Each has the limits in which it differs from the settings. */
   readonly #servers = new Map<HttpServer, Partial<HttpLimits>>()
   readonly #secure: (ListenAddress & { readonly server: HttpServer; readonly secure: SecureOptions })[] = []
 
-  constructor(context: Context, serve: HttpWorkers['serve']) {
+  constructor(context: Context, serve: Serve) {
     this.#context = context
     this.#serve = serve
     context.stack.defer(async () => {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { ServiceContext } from '../edge-context.ts'
-import { type HttpSources, openHttp } from './http.ts'
+import { openHttp } from './http.ts'
+import type { HttpSources } from './http-sources.ts'
 
 /** The edge has only what it needs to make its table of routes. */
 function openWith(route: string): Promise<void> {
@@ -12,6 +13,7 @@ function openWith(route: string): Promise<void> {
     content: { onDenyListChange: onChange, blocks: {} },
     payments: { onChange },
     otherVersions: {},
+    domains: {},
     routes: { health: { 'GET /inxt/condition': {} } },
     services: { routes: { [route]: {} } },
   }

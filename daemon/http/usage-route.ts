@@ -10,10 +10,16 @@ import type { GrantCheck } from './check-grant.ts'
 export interface UsageRouteOptions {
   readonly usage: UsageReader
   readonly trafficDetails: UsageReader
+  /** Resolves when the reader threads have reported what they have counted. */
+  readonly collectUsage?: () => Promise<unknown>
 }
 
-export function createUsageRoute({ usage, trafficDetails }: UsageRouteOptions, granted: GrantCheck): Routes {
-  return serve(publisherApi.usage, granted, ({ params, query }) => {
+export function createUsageRoute(
+  { usage, trafficDetails, collectUsage }: UsageRouteOptions,
+  granted: GrantCheck,
+): Routes {
+  return serve(publisherApi.usage, granted, async ({ params, query }) => {
+    await collectUsage?.()
     const rowsOf = (reader: UsageReader) =>
       reader
         .days()

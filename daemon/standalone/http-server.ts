@@ -4,25 +4,32 @@
 // The server, its limits and its request pipeline are those of an edge, which makes comparisons with other servers
 // fair.
 
+import { tmpdir } from 'node:os'
 import { Fault } from '../../base/fault.ts'
 import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../base/io/log.ts'
+import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { createMeter, type Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
+import { serveHttp } from '../../edge/io/server.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
+import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { followCertificate, readCertificate } from '../certificates/certificate-files.ts'
 import type { OwnCertificates, ServedHosts } from '../certificates/own-certificates.ts'
 import { HttpListeners } from '../http/http-listeners.ts'
 import { openProxy } from '../http/origins.ts'
 import { withLimitLog } from '../http/refused-requests-log.ts'
-import { httpThreads } from '../io/http-threads.ts'
 import { shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
 import { expandWildcards } from '../io/wildcard-listeners.ts'
+import { shareOrigins } from '../readers/origins.ts'
+import type { ReaderRole } from '../readers/reader-setup.ts'
+import { startReaders } from '../readers/readers.ts'
+import { readerThreadCount } from '../readers/thread-count.ts'
 import { openCarGateway } from './car-gateway.ts'
 import { automaticCertificates, type DomainOptions, domainsOf, folderOf } from './server-domains.ts'
 import { openSiteFolder } from './site-folder.ts'
@@ -57,8 +64,8 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   const [domain = 'localhost', ...moreDomains] = domains
   const isAutomatic = domains.length > 0 && (options.tlsCert ?? options.tlsKey) === undefined
   const at = addressesFor(options, domain, isAutomatic && settings['certificates.wildcards'] === 'on')
-  let changed = (): void => {}
-  const context = { settings, meter, log, stack, onReloaded: () => changed() }
+  const readers = readersFor(options, { settings, meter, log, stack })
+  const context = { settings, meter, log, stack, readers: readers?.group }
   const withFolder = { ...context, folder: folderOf(options, domain) }
 
   const names =
@@ -74,9 +81,14 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   }
 
   const ingress = own?.withChallenges(handler) ?? handler
-  const threads = httpThreads(settings, { ingress, log, meter: withLimitLog(meter, log) })
-  changed = threads.changed
-  const servers = new HttpListeners(context, threads.serve)
+  readers?.answerWith(ingress)
+  // The threads end before the parts that they use.
+  stack.use(readers)
+  const common = { ingress, log, meter: withLimitLog(meter, log) }
+  const servers = new HttpListeners(
+    context,
+    readers?.serve ?? (address => serveHttp({ ...common, ...address })),
+  )
   const addresses: string[] = []
   const open = async (protocol: string, address: ListenAddress, tls?: SecureOptions): Promise<void> => {
     const { port } = await servers.open(address, tls)
@@ -88,7 +100,9 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   if (names !== undefined) addresses.push(...(await names.serveChallenges(own?.zones ?? [])))
   own?.start()
   printLine(`ready: ${addresses.join(', ')}`)
-  log.info({ why: await stopped, counts: meter.read() }, 'the HTTP server stops')
+  const why = await stopped
+  await readers?.meters.collect()
+  log.info({ why, counts: meter.read() }, 'the HTTP server stops')
 }
 
 /** By default, a server with a domain listens at the standard ports of all addresses, and any other on loopback. */
@@ -125,7 +139,20 @@ interface ServerContext {
   readonly meter: Meter
   readonly log: Log
   readonly stack: AsyncDisposableStack
-  readonly onReloaded: () => void
+  readonly readers?: ThreadGroup | undefined
+}
+
+/** The main thread of a single server has no other work, so it is the reader thread where one is enough. */
+function readersFor(
+  { origin, site }: StandaloneHttpOptions,
+  context: ServerContext,
+): HttpWorkers | undefined {
+  const role: ReaderRole =
+    origin !== undefined ? { kind: 'proxy', origin } : { kind: site === undefined ? 'relay' : 'folder' }
+  if (readerThreadCount(context.settings) === 1) return undefined
+  // Threads of a gateway take only TLS and parsing off the main thread, which pays for few kinds of traffic.
+  if (role.kind === 'relay' && context.settings['http.workers'] === 0) return undefined
+  return startReaders({ ...context, folder: tmpdir(), onReload() {} }, role)
 }
 
 function handlerFor(
@@ -138,7 +165,8 @@ function handlerFor(
       hint: 'Use `inxt serve files FOLDER`, `inxt serve proxy URL` or `inxt serve car FILE`.',
     })
   }
-  if (origin !== undefined) return openProxy(origin, context)
+  if (origin !== undefined)
+    return openProxy(origin, context, context.readers && shareOrigins(context.readers, context))
   return site !== undefined
     ? openSiteFolder({ folder: site, ...context })
     : openCarGateway({ files: car, ...context })

@@ -16,33 +16,35 @@ import { onReloadSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
 import { serveUdpAndTcp } from './name-server.ts'
 
-interface Context extends CertificateContext {
-  /** It is called when another deny list is in force. */
-  readonly onReloaded: () => void
-}
-
 export class NameGateway {
   readonly handler: Handler
   readonly hosts: ServedHosts
-  readonly #context: Context
+  readonly #context: CertificateContext
   readonly #dns: readonly ListenAddress[]
 
   /** Without addresses for DNS, there are no wildcard certificates. Faults: config/invalid, config/unreadable. */
-  static async open(context: Context, domain: string, dns: readonly ListenAddress[]): Promise<NameGateway> {
+  static async open(
+    context: CertificateContext,
+    domain: string,
+    dns: readonly ListenAddress[],
+  ): Promise<NameGateway> {
     let denyList = new DenyList()
     let gateway: Gateway | undefined
     const onReload = (reload: () => void): void => context.stack.defer(onReloadSignal(reload))
     await loadDenyList({ ...context, onReload }, async list => {
       denyList = list
-      const erased = gateway?.denyListChanged()
-      context.onReloaded()
-      await erased
+      await gateway?.denyListChanged()
     })
     gateway = await Gateway.open(context, { domain, denyList: () => denyList })
     return new NameGateway(context, gateway.handler, gatewayHosts(gateway, domain, dns.length > 0), dns)
   }
 
-  private constructor(context: Context, handler: Handler, hosts: ServedHosts, dns: readonly ListenAddress[]) {
+  private constructor(
+    context: CertificateContext,
+    handler: Handler,
+    hosts: ServedHosts,
+    dns: readonly ListenAddress[],
+  ) {
     this.handler = handler
     this.hosts = hosts
     this.#context = context

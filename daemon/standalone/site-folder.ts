@@ -11,6 +11,7 @@ import type { CID } from 'multiformats/cid'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
+import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -29,6 +30,9 @@ import { storedContent } from '../content/stored-content.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { openOrigins } from '../http/origins.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
+import { shareOrigins } from '../readers/origins.ts'
+import { folderVersion } from '../readers/reader-setup.ts'
+import { shareContent } from '../readers/share-content.ts'
 import { openCountries } from '../usage/io/country-database.ts'
 
 export interface SiteOptions {
@@ -47,8 +51,8 @@ export interface SiteOptions {
   readonly onNotes?: (notes: readonly string[]) => void
   /** Receives what functions of the site print; otherwise the log does. */
   readonly onFunctionLog?: (line: LogLine) => void
-  /** Called when another version is served. */
-  readonly onReloaded?: () => void
+  /** Threads that serve the folder too (readers/folder-pipeline.ts). */
+  readonly readers?: ThreadGroup | undefined
 }
 
 export interface ServedFolder {
@@ -73,7 +77,6 @@ export async function openSiteFolder(options: SiteOptions): Promise<Handler> {
   const reloadOrLog = async (): Promise<void> => {
     try {
       await reload()
-      options.onReloaded?.()
       log.info({ root: root() }, 'SIGHUP: the folder is loaded again')
     } catch (error) {
       if (!isFault(error)) throw error
@@ -86,7 +89,7 @@ export async function openSiteFolder(options: SiteOptions): Promise<Handler> {
 
 /** Throws what the import throws, config/unreadable, content/unsupported, store/full, and config/invalid for rules. */
 export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
-  const { settings, meter, log, stack } = options
+  const { settings, meter, log, stack, readers } = options
   let selection: SelectionOptions & { readonly folder: string } = { folder: options.folder }
   const temporary = await mkdtemp(join(tmpdir(), 'inxt-site-'))
   stack.defer(() => rm(temporary, { recursive: true, force: true }))
@@ -122,21 +125,30 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   let site = { root: formatCid(await read()), sequence: 1 }
   const reload = async (): Promise<void> => {
     site = { root: formatCid(await read()), sequence: site.sequence + 1 }
+    await readers?.broadcast(folderVersion, site)
   }
-  const { content } = storedContent(store, settings['store.memoryBytesMax'])
+  const stored = storedContent(store, settings['store.memoryBytesMax'])
   const rules = originRulesOf(options)
   const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
+  const countries = await openCountries(settings['clients.countries'], log)
+  const variants = variantsFrom({ settings, meter, log })
+  if (readers !== undefined) {
+    readers.each(link => link.send(folderVersion, site))
+    shareContent(readers, stored, stored.content, variants)
+    for (const part of [functions, countries]) part.share(readers)
+  }
+  const shared = readers && shareOrigins(readers, options)
   const handler = createIngress({
     functions,
-    countryOf: (await openCountries(settings['clients.countries'], log)).awaited,
+    countryOf: countries.awaited,
     suffixes: ['invalid'],
     ownHosts: [],
     sites: { find: () => site, labelOfDomain: () => label },
-    pull: openOrigins(options, rules, { secretsOf: functions.secretsOf }),
-    content,
+    pull: openOrigins(options, rules, { secretsOf: functions.secretsOf, ...(shared && { shared }) }),
+    content: stored.content,
     routes: {},
     meter,
-    variants: variantsFrom({ settings, meter, log }),
+    variants,
     hstsS: settings['site.hstsS'],
   })
   const version = async (): Promise<string> => {

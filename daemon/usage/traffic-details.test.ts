@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import type { Usage } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { emptyResponse } from '../../edge/semantics/message.ts'
+import { TrafficCounter } from './traffic-counter.ts'
 import { TrafficDetails } from './traffic-details.ts'
 
 function counting() {
@@ -16,11 +17,17 @@ function counting() {
     onCollectInSteps: (report: () => Work<void>) => void (collect = report),
   }
   const details = new TrafficDetails(usage, () => clock.now)
+  const counter = new TrafficCounter({
+    payerOf: site => ({ site, tenure: site }),
+    epoch: () => 0,
+    send: report => details.add(report.site, report.details!),
+  })
   return {
     clock,
     visit(path: string, times: number, status = 200, cacheStatus = 'INXT; hit', site = 'mysite') {
       for (let i = 0; i < times; i++)
-        details.add(site, emptyResponse(status, [['Cache-Status', cacheStatus]]), path)
+        counter.count(site, emptyResponse(status, [['Cache-Status', cacheStatus]]), 0, '192.0.2.1', path)
+      counter.report()
     },
     collected(betweenSteps = (): void => {}) {
       sums = {}

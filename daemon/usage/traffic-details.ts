@@ -6,13 +6,10 @@
 
 import type { UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { cacheResultOf } from '../../edge/cache/cache-result.ts'
-import { detachedString } from '../../edge/semantics/detached-string.ts'
-import type { IngressResponse } from '../../edge/semantics/message.ts'
+import type { RequestDetails } from './traffic-counter.ts'
 
 const requestsMin = 2
 const namesPerDoubling = 20
-const pathLengthMax = 200
 /** A site may have this many paths that are not named yet. Then the rarer half is forgotten. */
 const unnamedMax = 500
 /** All sites together may have this many paths in memory. Further ones are not counted. */
@@ -49,17 +46,15 @@ export class TrafficDetails {
     usage.onCollectInSteps(() => this.#report())
   }
 
-  /** `path` has no query. */
-  add(site: string, response: IngressResponse, path: string): void {
+  add(site: string, details: RequestDetails): void {
     const counts = this.#countsOf(site)
     const { statuses, results } = counts
     // This fixes the owner for whom the requests count, in case the name is sold before the next report.
     if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
-    const { status } = response
-    const result = cacheResultOf(response)
-    statuses.set(status, (statuses.get(status) ?? 0) + 1)
-    results.set(result, (results.get(result) ?? 0) + 1)
-    this.#countPath(status === 404 ? counts.missing : counts.path, path.slice(0, pathLengthMax))
+    for (const [status, count] of details.statuses) statuses.set(status, (statuses.get(status) ?? 0) + count)
+    for (const [result, count] of details.results) results.set(result, (results.get(result) ?? 0) + count)
+    for (const kind of ['path', 'missing'] as const)
+      for (const [path, count] of details[kind]) this.#countPath(counts[kind], path, count)
   }
 
   #countsOf(site: string): SiteCounts {
@@ -72,14 +67,14 @@ export class TrafficDetails {
     return counts
   }
 
-  #countPath(paths: Paths, path: string): void {
+  #countPath(paths: Paths, path: string, requests: number): void {
     const count = paths.counts.get(path)
-    if (count !== undefined) count.requests++
+    if (count !== undefined) count.requests += requests
     else {
       if (paths.counts.size - paths.named >= unnamedMax) this.#forgetRare(paths)
       if (this.#paths >= pathsMax) return
       this.#paths++
-      paths.counts.set(detachedString(path), { requests: 1, isNamed: false })
+      paths.counts.set(path, { requests, isNamed: false })
     }
   }
 

@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict'
 import { get } from 'node:http'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Usage } from '../../base/usage.ts'
-import type { Sites } from '../../edge/dependencies.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, type IngressResponse } from '../../edge/semantics/message.ts'
-import { countTraffic, siteOfHost } from './traffic-usage.ts'
-
-const sites: Sites = {
-  find: label => (label === 'mysite' ? { root: 'root', sequence: 1 } : 'unknown'),
-  labelOfDomain: host => (host === 'www.example.org' ? 'mysite' : undefined),
-}
+import { testHosts } from '../readers/testing-hosts.ts'
+import { openTraffic, shareTraffic } from '../readers/traffic.ts'
+import { storeTraffic } from './traffic-usage.ts'
 
 async function* streamed(): AsyncGenerator<Uint8Array> {
   yield new Uint8Array(1000)
@@ -35,31 +31,68 @@ const pages: Record<string, IngressResponse> = {
   '/broken': sized(502, 0),
 }
 
-test('counts requests, sent bytes, cache hits and errors of sites, and nothing else', async t => {
-  let collect = (): void => {}
-  const reports: Usage[] = []
+async function counting(t: TestContext) {
+  const network = testHosts(t, ['mysite'])
+  network.domains.set('example.org', { label: 'mysite', byHost: undefined })
+  network.shared.domainsChanged()
+  const { table, link } = await network.addThread()
+  const reports: (Usage & { formerTenure: string | undefined })[] = []
   const visits: string[] = []
   const paths = new Set<string>()
-  const usage = {
-    add: (report: Usage) => void reports.push(report),
-    onCollect(report: () => void) {
-      collect = report
+  const store = storeTraffic({
+    usage: { add: (report, formerTenure) => void reports.push({ ...report, formerTenure }), onCollect() {} },
+    tenureOf: site => network.names.get(site)!.tenure,
+    isServed: site => network.names.has(site),
+    countries: { add: (site, client) => void visits.push(`${site} ${client}`) },
+    details: {
+      add(_, { path, missing }) {
+        for (const one of [...path.keys(), ...missing.keys()]) paths.add(one)
+      },
     },
-  }
+    onAnswers() {},
+  })
+  const stack = new AsyncDisposableStack()
+  t.after(() => stack.disposeAsync())
+  const onResponse = openTraffic({ link, stack }, 'inxt', table)
+  return { network, table, reports, visits, paths, onResponse, collect: shareTraffic(network.group, store) }
+}
+
+test('requests before a sale count for the seller, although they are reported after it', async t => {
+  const { network, table, reports, paths, onResponse, collect } = await counting(t)
+  await table.pending('mysite')
+  onResponse('mysite.inxt', sized(200, 7), 7, '192.0.2.1', '/of-the-seller')
+  network.change('mysite', { tenure: 'buyer' })
+  await network.group.settled()
+  onResponse('mysite.inxt', sized(200, 9), 9, '192.0.2.1', '/of-the-buyer')
+  await collect()
+  const bytes = reports.filter(({ unit }) => unit === 'bytes').map(one => [one.formerTenure, one.amount])
+  assert.deepEqual(bytes, [
+    ['first owner', 7],
+    [undefined, 9],
+  ])
+  assert.deepEqual([...paths], ['/of-the-buyer'])
+})
+
+test('sums stay exact with more hosts and paths than a thread keeps', async t => {
+  const { reports, onResponse, collect } = await counting(t)
+  for (let i = 0; i < 12_000; i++)
+    onResponse(i % 2 ? 'mysite.inxt' : `h${i}.example.org`, pages['/small']!, 10, '192.0.2.1', `/${i}`)
+  await collect()
+  assert.equal(
+    reports.reduce((sum, { unit, amount }) => sum + (unit === 'bytes' ? amount : 0), 0),
+    120_000,
+  )
+})
+
+test('counts requests, sent bytes, cache hits and errors of sites, and nothing else', async t => {
+  const { reports, visits, paths, onResponse, collect } = await counting(t)
   const server = await serveHttp({
     address: '127.0.0.1',
     port: 0,
     log: silentLog,
     meter: createMeter(),
     ingress: ({ target }) => pages[target.replace(/\?.*/, '')]!,
-    onResponse: countTraffic(
-      usage,
-      host => siteOfHost(host, 'inxt', sites),
-      {
-        add: (site, client) => void visits.push(`${site} ${client}`),
-      },
-      { add: (_site, _response, path) => void paths.add(path) },
-    ),
+    onResponse,
   })
   t.after(() => server.close(0))
   const request = async (host: string, path: string): Promise<void> => {
@@ -74,7 +107,7 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
   for (const path of ['/streamed', '/function', '/missing', '/broken']) await request('mysite.inxt', path)
   // The counts follow the last byte of a response. The next one on a connection begins after them.
   await request('mysite.inxt', '/small')
-  collect()
+  await collect()
   const sums: Record<string, number> = {}
   for (const { service, site, unit, amount } of reports) {
     assert.deepEqual([service, site], ['traffic', 'mysite'])

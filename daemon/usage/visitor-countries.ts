@@ -31,7 +31,7 @@ interface Entry {
 
 export interface CountryCount {
   /** `client` is the address or network that limits count a visitor under. */
-  add(site: string, client: string): void
+  add(site: string, client: string, requests?: number): void
 }
 
 /** `countryOf` returns two capital letters (ISO 3166-1), or undefined if the country is unknown. */
@@ -71,7 +71,7 @@ export function countCountries(
     clients.clear()
   })
   return {
-    add(site, client) {
+    add(site, client, requests = 1) {
       const found = clientOf(client)
       if (found === undefined) return
       const { country, id } = found
@@ -81,7 +81,7 @@ export function countCountries(
         if (entries.size >= entriesMax) return
         entries.set(place, (entry = { site, country, requests: 0, visitors: new Set() }))
       }
-      entry.requests++
+      entry.requests += requests
       if (entry.visitors?.add(id).size === visitorsMin) entry.visitors = undefined
     },
   }

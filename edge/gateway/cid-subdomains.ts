@@ -50,8 +50,8 @@ export function cidHosts(
       return redirectToHost(context, `${label}.${namespace}.${found.suffix}`, segments, directory)
     const why = denied?.(root)
     if (why !== undefined) return deniedPage(why)
-    if (!isServed!(root)) return notServed()
-    return andThen(next({ ...context, site: { label, root, sequence: 0 } }), withImmutable)
+    const serve = () => andThen(next({ ...context, site: { label, root, sequence: 0 } }), withImmutable)
+    return andThen(isServed!(root), isOurs => (isOurs ? serve() : notServed()))
   }
 }
 

@@ -50,7 +50,7 @@ export interface GatewayOptions {
    * Whether web pages of this root (a canonical CID) are served under `<cid>.ipfs.<suffix>`; without it no pages are
    * served by CID.
    */
-  readonly isServed?: (root: string) => boolean
+  readonly isServed?: (root: string) => boolean | Promise<boolean>
   /** Returns the sources for a caller who may not read every block. They throw Fault access/denied for the others. */
   readonly limitedFor?: (
     request: IngressRequest,

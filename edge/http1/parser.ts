@@ -162,7 +162,8 @@ export class Http1Parser {
     const bytes = this.#rest.subarray(0, this.#missingBytes)
     if (bytes.length === 0) return false
     events.push({ kind: 'data', bytes })
-    this.#rest = this.#rest.subarray(bytes.length)
+    // The reader of the body may move a whole buffer to another thread.
+    this.#rest = bytes.length === this.#rest.length ? empty : this.#rest.subarray(bytes.length)
     this.#missingBytes -= bytes.length
     if (this.#missingBytes > 0) return false
     if (this.#state === 'chunk') this.#state = 'chunk end'

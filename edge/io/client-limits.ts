@@ -1,6 +1,7 @@
 // What all connections of the HTTP server share, and how much of it each client may use.
 
 import type { Clock } from '../../base/io/clock.ts'
+import type { ConnectionCounts } from '../../base/io/connection-limits.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isInNetworks, isIpAddress, networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
@@ -21,8 +22,20 @@ export type OnResponse = (
   path: string,
 ) => void
 
+/** What clients have used of the limits. The threads of one server count it together. */
+export interface Budgets {
+  /** Responses in progress, by host. */
+  readonly responses: Pick<FairShare, 'acquire' | 'release' | 'setMax'>
+  readonly requests: ClientRates
+  readonly localRequests: ClientRates
+  readonly handshakes: ClientRates
+  /** Bytes that wait until their client reads, by client network. */
+  readonly unsentBytes: Pick<FairShare, 'acquire' | 'release'>
+  readonly connections?: ConnectionCounts
+}
+
 /** What all connections of a server share. */
-export interface ServerContext {
+export interface ServerContext extends Budgets {
   readonly ingress: Handler
   readonly limits: HttpLimits
   readonly clock: Clock
@@ -33,32 +46,26 @@ export interface ServerContext {
    * the network that limits count the client under, and the target without its query.
    */
   readonly onResponse?: OnResponse | undefined
-  /** Responses in progress, by host. */
-  readonly responses: FairShare
-  readonly requests: ClientRates
-  readonly localRequests: ClientRates
   readonly files: FileSender
-  /** Bytes that wait until their client reads, by client network. */
-  readonly unsentBytes: FairShare
   /** The server stops: each response is the last of its connection. */
   isClosing: boolean
 }
 
 export function createServerContext(
-  parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse'> &
-    Partial<Pick<ServerContext, 'requests'>>,
+  parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse'>,
+  budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {
-  const { limits } = parts
-  const [perS, localPerS] = [limits.requestsPerClientPerS, limits.requestsPerLocalClientPerS]
+  return { ...parts, ...budgets, files: new FileSender(), isClosing: false }
+}
+
+function ownBudgets(limits: HttpLimits): Budgets {
+  const rates = (perS: number, burst: number) => new RateLimiter({ perS, burst, clientsMax: 65_536 })
   return {
-    ...parts,
     responses: new FairShare(limits.answersMax),
-    requests:
-      parts.requests ?? new RateLimiter({ perS, burst: limits.requestsPerClientBurst, clientsMax: 65_536 }),
-    localRequests: new RateLimiter({ perS: localPerS, burst: localPerS, clientsMax: 256 }),
+    requests: rates(limits.requestsPerClientPerS, limits.requestsPerClientBurst),
+    localRequests: new RateLimiter({ perS: limits.requestsPerLocalClientPerS, clientsMax: 256 }),
+    handshakes: rates(limits.handshakesPerClientPerS, limits.handshakesPerClientBurst),
     unsentBytes: new FairShare(limits.waitingBytesMax),
-    files: new FileSender(),
-    isClosing: false,
   }
 }
 
@@ -67,6 +74,7 @@ export function setLimits(context: ServerContext, changed: Partial<HttpLimits>):
   const limits = Object.assign(context.limits, changed)
   const { requestsPerClientPerS, requestsPerClientBurst } = limits
   context.requests.setRate(requestsPerClientPerS, requestsPerClientBurst)
+  context.handshakes.setRate(limits.handshakesPerClientPerS, limits.handshakesPerClientBurst)
   context.responses.setMax(limits.answersMax)
 }
 

@@ -11,7 +11,13 @@ import type { Log } from '../../base/io/log.ts'
 import { isInNetworks } from '../../base/ip-address.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Handler } from '../semantics/message.ts'
-import { createServerContext, type Remote, type ServerContext, setLimits } from './client-limits.ts'
+import {
+  type Budgets,
+  createServerContext,
+  type Remote,
+  type ServerContext,
+  setLimits,
+} from './client-limits.ts'
 import { AcceptedConnection } from './connections/accepted-connection.ts'
 import { streamOptions } from './connections/client-socket.ts'
 import { OpenConnections } from './connections/open-connections.ts'
@@ -19,14 +25,12 @@ import { readProxyHeader } from './connections/proxy-protocol.ts'
 import { defaultLimits, type HttpLimits } from './http-limits.ts'
 import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
-export interface ServeOptions
-  extends ListenAddress,
-    Pick<ServerContext, 'onResponse'>,
-    Partial<Pick<ServerContext, 'requests'>> {
+export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResponse'> {
   readonly ingress: Handler
   readonly log: Log
   readonly meter: Meter
   readonly limits?: Partial<HttpLimits>
+  readonly budgets?: Budgets | undefined
   readonly clock?: Clock
   /** Makes this an HTTPS port. */
   readonly secure?: SecureOptions
@@ -42,17 +46,9 @@ export interface HttpServer {
 
 /** Throws Fault `net/port-taken`, or `config/invalid` for an address that cannot be used. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
-  const { ingress, log, meter, secure, onResponse, requests, clock = realClock } = options
+  const { ingress, log, meter, secure, onResponse, budgets, clock = realClock } = options
   const limits = { ...defaultLimits, ...options.limits }
-  const context = createServerContext({
-    ingress,
-    log,
-    meter,
-    limits,
-    clock,
-    onResponse,
-    ...(requests && { requests }),
-  })
+  const context = createServerContext({ ingress, log, meter, limits, clock, onResponse }, budgets)
   const open = new OpenConnections(context)
   const acceptor = secure && new TlsAcceptor(context, secure)
   const server = createServer({ ...streamOptions, noDelay: true })
@@ -89,7 +85,6 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     setLimits(changed) {
       setLimits(context, changed)
       open.refreshLimits()
-      acceptor?.refreshLimits()
     },
     async close(deadlineMs) {
       context.isClosing = true

@@ -4,7 +4,6 @@ import type { SiteFunctions } from '../dependencies.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { chunksOf } from '../semantics/body.ts'
 import { fieldValue } from '../semantics/message.ts'
-import { request } from '../transcripts/testing-sites.ts'
 
 const basic = (text: string) => ({
   headers: { authorization: `Basic ${Buffer.from(text).toString('base64')}` },
@@ -115,7 +114,7 @@ test('a rate limit counts each client, path and method', async t => {
   for (const { status } of await Promise.all(others)) assert.equal(status, 200)
 })
 
-test('a rule that cannot be checked refuses, and HTTP threads do not learn a protected file', async t => {
+test('a rule that cannot be checked refuses, and the rules are not served', async t => {
   const file = { 'a.txt': 'a' }
   for (const [site, why] of [
     [{ files: file, access: [{ path: '/*', passwordSecret: 'USERS' }] }, /the secret USERS is not set/],
@@ -126,11 +125,7 @@ test('a rule that cannot be checked refuses, and HTTP threads do not learn a pro
     assert.equal(status, 503)
     assert.match(text, why)
   }
-  const files = { ...file, 'b.txt': 'b' }
-  const { ingress, send } = await startEdge(t, { files, access: [{ path: '/a.txt', allow: '127.0.0.1' }] })
-  const versionOf = async (target: string) =>
-    (await ingress(request({ target, fields: [['Host', 'shop.example']] }))).representation!.version
-  assert.deepEqual([await versionOf('/a.txt'), typeof (await versionOf('/b.txt'))], [undefined, 'string'])
+  const { send } = await startEdge(t, { files: file, access: [{ path: '/a.txt', allow: '127.0.0.1' }] })
   assert.equal((await send('/_proxy.json')).status, 404)
 })
 

@@ -16,12 +16,6 @@ export function countRequests(meter: Meter): IngressStep {
   }
 }
 
-/** Counts a request that did not pass the pipeline. */
-export function countResponse(meter: Meter, response: IngressResponse): void {
-  meter.count('http.requests')
-  countAnswer(meter, response)
-}
-
 function countAnswer(meter: Meter, { status }: IngressResponse): void {
   meter.count(countOf[Math.floor(status / 100)] ?? 'http.answers.odd')
 }

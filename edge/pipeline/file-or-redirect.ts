@@ -44,19 +44,11 @@ export function fileOrRedirect(
         ])
       // Anybody can invent any number of paths that lead to an error page.
       const isKept = located.file.status === 200
-      // HTTP threads repeat a file that has a version, and know no rules of access.
-      const { proxy } = rules
-      const isOpen =
-        proxy === undefined ||
-        proxy.accessRulesFor(requested.segments).length +
-          proxy.accessRulesForFile(located.file.segments).length ===
-          0
       const file = new SiteFile(located.file, {
         site: { ...site, label: detachedString(site.label) },
         segments: requested.segments,
         changes: rules.headers.find(requested),
         securityFields: securityFieldsOf(request),
-        version: isKept && isOpen && !rules.redirects.isByQuery ? version : undefined,
       })
       if (isKept) versions.keep(file, address, version)
       return next({ ...context, file })

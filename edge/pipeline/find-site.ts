@@ -39,7 +39,7 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
   return step
 }
 
-/** The representation is left out, because HTTP threads would repeat it without the mark. */
+/** The representation is left out, because it lacks the field. */
 function markStale({ representation: _, ...response }: IngressResponse, root: string): IngressResponse {
   return { ...response, fields: [...response.fields, ['X-Inxt-Stale', root]] }
 }

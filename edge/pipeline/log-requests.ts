@@ -24,8 +24,7 @@ export function logRequests(log: RequestLog | undefined): IngressStep {
     if (end === undefined) return next(context)
     return andThen(next(context), response => {
       end(response)
-      // HTTP threads would repeat a representation without asking.
-      return { ...response, representation: undefined }
+      return response
     })
   }
 }

@@ -135,7 +135,7 @@ async function findVersion(
 async function isPlainFile(sources: EarlierSources, root: string, context: RequestContext): Promise<boolean> {
   const { sites, ruleCache, functions } = sources
   const site = required(context, 'site')
-  if (sites.keepsFiles?.(site.label, root) !== true) return false
+  if ((await sites.keepsFiles?.(site.label, root)) !== true) return false
   const { proxy } = await ruleCache.load(root, context.request.signal)
   if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
   const table = await functions?.find({ ...site, root }, context.request)

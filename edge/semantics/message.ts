@@ -118,7 +118,7 @@ export function nothingDerived(): PreparedFields['derived'] {
   return { http1: undefined, http2: undefined, common: undefined, notModified: undefined }
 }
 
-/** One coding of a file (RFC 9110 §3.2). It is plain data, so threads can copy it. */
+/** One coding of a file (RFC 9110 §3.2). */
 export interface Representation extends PreparedFields {
   readonly cid: string
   readonly status: number
@@ -131,8 +131,6 @@ export interface Representation extends PreparedFields {
   readonly isNegotiated: boolean
   /** The fields of a response with content, including the changes of `_headers`. */
   readonly fields: readonly Field[]
-  /** Identifies the site version, if host, scheme and path alone lead to the file while that version is served. */
-  readonly version: string | undefined
 }
 
 export interface IngressResponse {

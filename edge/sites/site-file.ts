@@ -25,7 +25,6 @@ export interface FileAddress {
   readonly segments: readonly string[]
   readonly changes: FieldChanges | undefined
   readonly securityFields: readonly Field[]
-  readonly version: Representation['version']
 }
 
 export class SiteFile {
@@ -41,7 +40,7 @@ export class SiteFile {
   readonly plain: Representation
   #negotiated: Partial<Record<Coding | 'identity', Representation>> | undefined
 
-  constructor(found: FoundFile, { site, segments, changes, securityFields, version }: FileAddress) {
+  constructor(found: FoundFile, { site, segments, changes, securityFields }: FileAddress) {
     const { cid, sizeBytes, status } = found
     const { label, root, sequence } = site
     const mediaType = changes?.set.find(isContentType)?.[1] ?? found.mediaType
@@ -76,7 +75,6 @@ export class SiteFile {
       isNegotiated: false,
       fields,
       derived: nothingDerived(),
-      version,
     }
   }
 

@@ -1,5 +1,5 @@
-// Runs every transcript in this folder through the pipeline, without sockets: directly, and several times as a thread
-// of the HTTP server, which repeats some responses by itself.
+// Runs every transcript in this folder through the pipeline, without sockets: directly, in a reader thread, and
+// passed from that thread to the main one.
 //
 // Format: '== title', the request as it is sent, '--', the status, required header fields ('!Name': absent), and the
 // body as complete lines ('= text') or as parts of it ('~ text'). <boundary> replaces the multipart boundary, <hash>
@@ -8,10 +8,11 @@
 
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
 import { fromUtf8 } from '../../base/bytes.ts'
-import { linkTo } from '../io/workers/testing-link.ts'
+import type { Exchange } from '../io/workers/testing-thread.ts'
+import { startTestWorkers } from '../io/workers/testing-workers.ts'
 import { collect } from '../semantics/body.ts'
 import { type Field, fieldLines, type IngressResponse } from '../semantics/message.ts'
 import { createTestIngress, type RequestParts, request } from './testing-sites.ts'
@@ -21,6 +22,10 @@ const unpack: Record<string, (bytes: Uint8Array) => Uint8Array> = {
   zstd: zstdDecompressSync,
   gzip: gunzipSync,
 }
+
+const exchange: Exchange = 'test.exchange'
+const workers = startTestWorkers(1, asked => createTestIngress()(asked))
+after(() => workers[Symbol.asyncDispose]())
 
 const files = readdirSync(import.meta.dirname).filter(name => name.endsWith('.txt'))
 
@@ -42,8 +47,10 @@ async function run(lines: string[]): Promise<void> {
   const [sent, expected] = [requestOf(lines.slice(0, middle)), lines.slice(middle + 1)]
   const ingress = createTestIngress()
   await compare(await ingress(request(sent)), expected)
-  const { handler } = linkTo(ingress)
-  for (let times = 0; times < 4; times++) await compare(await handler(request(sent)), expected)
+  for (const isForMain of [false, true]) {
+    const [response] = await workers.group.broadcast(exchange, { sent, isForMain })
+    await compare(response!, expected)
+  }
 }
 
 function requestOf(lines: string[]): RequestParts {

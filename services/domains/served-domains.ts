@@ -18,6 +18,7 @@ import {
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import { closestDomain, type DomainSites, siteInDomain } from './domain-sites.ts'
 
 export type ServedDomains = ReturnType<typeof createServedDomains>
 
@@ -63,12 +64,11 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     all = undefined
     for (const action of [...actions, ...labelActions]) action()
   }
-  const domainOf = (host: string): string | undefined => {
-    for (let at = 0; ; at = host.indexOf('.', at) + 1) {
-      if (served.has(host.slice(at))) return host.slice(at)
-      if (!host.includes('.', at)) return undefined
-    }
-  }
+  const domainOf = (host: string): string | undefined => closestDomain(served, host)
+  const sitesOf = (domain: string): DomainSites => ({
+    label: served.get(domain)!.label,
+    byHost: sites.get(domain)?.byHost,
+  })
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
       for (const { domain, after } of changes) {
@@ -88,15 +88,9 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     /** Returns the label of the site for a served domain or a name below one. */
     labelOf(host: string): string | undefined {
       const domain = domainOf(host)
-      if (domain === undefined) return undefined
-      const byHost = sites.get(domain)?.byHost
-      let label = byHost?.get(host)
-      for (let above = host; byHost && label === undefined && above !== domain; ) {
-        above = above.slice(above.indexOf('.') + 1)
-        label = byHost.get(`*.${above}`)
-      }
-      return label ?? served.get(domain)!.label
+      return domain === undefined ? undefined : siteInDomain(host, domain, sitesOf(domain))
     },
+    sitesByDomain: () => new Map(Array.from(served.keys(), domain => [domain, sitesOf(domain)])),
     /** Whether DNS names the edges for a host or a wildcard, so that it needs a certificate. */
     announces(host: string): boolean {
       const domain = domainOf(host)

@@ -127,65 +127,77 @@ describe('inxt serve', () => {
     test('exits with 0 at a signal', async () => assert.equal(await stop(server.child), 0))
   })
 
-  test('files: over HTTP and HTTPS, loaded again at a signal', {
-    skip: toolsMissing('openssl'),
-  }, async () => {
-    const trusting = new Agent({ connect: { rejectUnauthorized: false } })
-    const site = join(folder, 'site')
-    await mkdir(site)
-    await writeFile(join(site, 'index.html'), 'first')
-    const [cert, key] = ['cert.pem', 'key.pem'].map(name => join(folder, name)) as [string, string]
-    const made = await ran('openssl', [
-      'req',
-      '-x509',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:prime256v1',
-      '-nodes',
-      '-subj',
-      '/CN=localhost',
-      '-keyout',
-      key,
-      '-out',
-      cert,
-    ])
-    assert.equal(made.code, 0, made.stderr)
-    const before = await readdir(folder)
-    const secure = ['--https', '127.0.0.1:0', '--tls-cert', cert, '--tls-key', key]
-    const { child, listeners } = await start('serve', 'files', site, '--http', '127.0.0.1:0', ...secure)
-    const bare = await fetch(`http://${listeners['HTTP']}/`)
-    const encrypted = await fetch(`https://${listeners['HTTPS']}/`, { dispatcher: trusting })
-    assert.deepEqual([await bare.text(), await encrypted.text()], ['first', 'first'])
-    await writeFile(join(site, 'index.html'), 'second')
-    child.kill('SIGHUP')
-    await until('the folder is loaded again', 60_000, async () => {
-      const text = await (await fetch(`http://${listeners['HTTP']}/`)).text()
-      return text === 'second' ? true : undefined
-    })
-    await trusting.close()
-    assert.equal(await stop(child), 0)
-    assert.deepEqual(await readdir(folder), before, 'nothing is left behind')
-  })
+  const threadFlags = [1, 2].map(count => `--set=http.workers=${count}`)
 
-  test('proxy, in the earlier form of the command: cached responses when the origin fails', async () => {
-    const origin = createServer((_from, to) => {
-      to.writeHead(200, { 'Cache-Control': 'max-age=0, stale-if-error=60', ETag: '"a"' }).end('good')
+  for (const threads of threadFlags)
+    test(`files ${threads}: over HTTP and HTTPS, loaded again at a signal`, {
+      skip: toolsMissing('openssl'),
+    }, async () => {
+      const trusting = new Agent({ connect: { rejectUnauthorized: false } })
+      const site = join(folder, 'site')
+      await mkdir(site, { recursive: true })
+      await writeFile(join(site, 'index.html'), 'first')
+      const [cert, key] = ['cert.pem', 'key.pem'].map(name => join(folder, name)) as [string, string]
+      const made = await ran('openssl', [
+        'req',
+        '-x509',
+        '-newkey',
+        'ec',
+        '-pkeyopt',
+        'ec_paramgen_curve:prime256v1',
+        '-nodes',
+        '-subj',
+        '/CN=localhost',
+        '-keyout',
+        key,
+        '-out',
+        cert,
+      ])
+      assert.equal(made.code, 0, made.stderr)
+      const before = await readdir(folder)
+      const secure = ['--https', '127.0.0.1:0', '--tls-cert', cert, '--tls-key', key]
+      const { child, listeners } = await start(
+        'serve',
+        'files',
+        site,
+        '--http',
+        '127.0.0.1:0',
+        ...secure,
+        threads,
+      )
+      const bare = await fetch(`http://${listeners['HTTP']}/`)
+      const encrypted = await fetch(`https://${listeners['HTTPS']}/`, { dispatcher: trusting })
+      assert.deepEqual([await bare.text(), await encrypted.text()], ['first', 'first'])
+      await writeFile(join(site, 'index.html'), 'second')
+      child.kill('SIGHUP')
+      await until('the folder is loaded again', 60_000, async () => {
+        const text = await (await fetch(`http://${listeners['HTTP']}/`)).text()
+        return text === 'second' ? true : undefined
+      })
+      await trusting.close()
+      assert.equal(await stop(child), 0)
+      assert.deepEqual(await readdir(folder), before, 'nothing is left behind')
     })
-    origin.listen(0, '127.0.0.1')
-    await once(origin, 'listening')
-    const { port } = origin.address() as AddressInfo
-    const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', `http://127.0.0.1:${port}`]
-    const { child, listeners } = await start(...words)
-    assert.equal(await (await fetch(`http://${listeners['HTTP']}/`)).text(), 'good')
-    origin.closeAllConnections()
-    origin.close()
-    const kept = await fetch(`http://${listeners['HTTP']}/`)
-    assert.deepEqual([kept.status, await kept.text()], [200, 'good'])
-    assert.match(kept.headers.get('cache-status')!, /^inxt; fwd=stale; fwd-status=502; stored/)
-    assert.equal((await fetch(`http://${listeners['HTTP']}/other`)).status, 502)
-    assert.equal(await stop(child), 0)
-  })
+
+  for (const threads of threadFlags)
+    test(`proxy ${threads}, in the earlier form of the command: cached responses when the origin fails`, async () => {
+      const origin = createServer((_from, to) => {
+        to.writeHead(200, { 'Cache-Control': 'max-age=0, stale-if-error=60', ETag: '"a"' }).end('good')
+      })
+      origin.listen(0, '127.0.0.1')
+      await once(origin, 'listening')
+      const { port } = origin.address() as AddressInfo
+      const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', `http://127.0.0.1:${port}`]
+      const { child, listeners } = await start(...words, threads)
+      assert.equal(await (await fetch(`http://${listeners['HTTP']}/`)).text(), 'good')
+      origin.closeAllConnections()
+      origin.close()
+      const kept = await fetch(`http://${listeners['HTTP']}/`)
+      assert.deepEqual([kept.status, await kept.text()], [200, 'good'])
+      assert.match(kept.headers.get('cache-status')!, /^inxt; fwd=stale; fwd-status=502; stored/)
+      assert.equal((await fetch(`http://${listeners['HTTP']}/other`)).status, 502)
+      assert.equal(await stop(child), 0)
+    })
 
   const mistakes: [words: string, what: RegExp][] = [
     ['edge --standalone', /there is nothing to serve/],

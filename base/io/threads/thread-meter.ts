@@ -15,18 +15,18 @@ const collectMsMax = 1000
 export interface ThreadMeters {
   /** Resolves when the threads have reported what they have counted so far. */
   collect(): Promise<void>
-  /** Returns the CPU time of all threads up to their last reports. */
+  /** Returns the mean CPU time of the threads up to their last reports. */
   cpuMs(): number
 }
 
 export function shareMeter(group: ThreadGroup, meter: Meter): ThreadMeters {
-  let totalMs = 0
+  let meanMs = 0
   group.handle(counted, ({ counts, cpuMs }) => {
     for (const [name, by] of counts) meter.count(name, by)
-    totalMs += cpuMs
+    meanMs += cpuMs / Math.max(1, group.links.size)
   })
   return {
-    cpuMs: () => totalMs,
+    cpuMs: () => meanMs,
     async collect() {
       const late = Promise.withResolvers<void>()
       const cancel = realClock.after(collectMsMax, late.resolve)

@@ -10,6 +10,8 @@ import type { Reader, Response } from 'mmdb-lib'
 import { Fault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { type Link, topic } from '../../../base/io/threads/link.ts'
+import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { memoized } from '../../../edge/semantics/memoized.ts'
 
@@ -20,7 +22,21 @@ export interface CountryOf {
   /** Waits until the database is read. Fault config/unreadable if there is none. */
   awaited(client: string): string | undefined | Promise<string | undefined>
 }
+
+export interface Countries extends CountryOf {
+  /** Lets the threads call `openThreadCountries`. */
+  share(group: ThreadGroup): void
+}
+
 type Database = Reader<Response>
+
+interface OpenDatabase {
+  readonly database: Database
+  readonly memory: SharedArrayBuffer
+}
+
+/** The question says whether the installed database is to be read now. */
+const sharedDatabase = topic<boolean, SharedArrayBuffer | undefined>('countries.database')
 
 const addressOf = (client: string): string => client.replace(/\/.*/, '')
 /** Such a client has no country that a caller could remember, so this is asked for each of its requests. */
@@ -31,15 +47,37 @@ const isLocal = memoized(
 /**
  * `file` is that of the operator, or ''. Clients are addresses or networks. Faults: config/unreadable, config/invalid.
  */
-export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<CountryOf> {
-  let database = file === '' ? undefined : await openFile(file)
+export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<Countries> {
+  const own = file === '' ? undefined : await openFile(file)
+  let opening: Promise<OpenDatabase | undefined> | undefined
+  const openInstalled = async (): Promise<OpenDatabase | undefined> => {
+    try {
+      return await openFile(createRequire(import.meta.url).resolve(installed))
+    } catch {
+      return void log.info('no country database is installed: statistics of sites contain no countries')
+    }
+  }
+  const open = async () => own ?? (opening ??= openInstalled())
+  return Object.assign(lookUpIn(own, open), {
+    share: (group: ThreadGroup) =>
+      group.handle(sharedDatabase, async isNeeded => (await (isNeeded ? open() : (own ?? opening)))?.memory),
+  })
+}
+
+/** A thread reads the main thread's database in shared memory. */
+export async function openThreadCountries(link: Link): Promise<CountryOf> {
+  const open = async (isNeeded = true): Promise<OpenDatabase | undefined> => {
+    const memory = await link.call(sharedDatabase, isNeeded)
+    return memory && openMemory(memory)
+  }
+  return lookUpIn(await open(false), open)
+}
+
+function lookUpIn(ready: OpenDatabase | undefined, open: () => Promise<OpenDatabase | undefined>): CountryOf {
+  let database = ready?.database
   let opening: Promise<void> | undefined
   const openInstalled = async (): Promise<void> => {
-    try {
-      database = await openFile(createRequire(import.meta.url).resolve(installed))
-    } catch {
-      log.info('no country database is installed: statistics of sites contain no countries')
-    }
+    database = (await open())?.database
   }
   const countryOf = (client: string): string | undefined => {
     if (isLocal(client)) return undefined
@@ -56,13 +94,19 @@ export async function openCountries(file: string, log: Pick<Log, 'info'>): Promi
   return Object.assign(countryOf, { awaited })
 }
 
-async function openFile(file: string): Promise<Database> {
+async function openMemory(memory: SharedArrayBuffer): Promise<OpenDatabase> {
   const { Reader } = await import('mmdb-lib')
+  return { memory, database: new Reader(Buffer.from(memory)) }
+}
+
+async function openFile(file: string): Promise<OpenDatabase> {
   const content = await readFile(file).catch(cause => {
     throw unreadable(file, cause)
   })
+  const memory = new SharedArrayBuffer(content.length)
+  content.copy(new Uint8Array(memory))
   try {
-    return new Reader(content)
+    return await openMemory(memory)
   } catch (cause) {
     throw new Fault('config/invalid', `${file} is no database in the MMDB format`, { cause })
   }

@@ -31,6 +31,8 @@ export interface UsageStoreOptions {
 }
 
 export interface UsageStore extends UsageLog {
+  /** `formerTenure` is for a report that arrives after its name was sold. */
+  add(usage: Usage, formerTenure?: string): void
   /** Keeps the sums of each owner of a name apart from now on. */
   separateBy(tenures: Pick<Tenures, 'keyOf' | 'adopt'>): void
   /** Writes what was counted for former owners, so that nothing more is added to it. */
@@ -113,15 +115,16 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
     error => log.warn({ err: error }, 'usage cannot be written'),
   )
   return {
-    add(usage) {
-      if (!unwritten.has(usage.site) && unwritten.size >= unwrittenMax) return meter.count('usage.dropped')
-      const sums: SiteSums = unwritten.get(usage.site) ?? {
-        tenure: tenureOf(usage.site),
+    add(usage, formerTenure) {
+      const key = formerTenure === undefined ? usage.site : `former ${formerTenure}`
+      if (!unwritten.has(key) && unwritten.size >= unwrittenMax) return meter.count('usage.dropped')
+      const sums: SiteSums = unwritten.get(key) ?? {
+        tenure: formerTenure ?? tenureOf(usage.site),
         services: new Map(),
       }
       addTo(sums, usage)
       if (usage.amount === 0) sums.announcedAt = writeCount
-      unwritten.set(usage.site, sums)
+      unwritten.set(key, sums)
     },
     separateBy(tenures) {
       tenures.adopt(table.sites)

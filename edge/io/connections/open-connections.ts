@@ -21,10 +21,14 @@ export class OpenConnections {
   constructor(context: ServerContext) {
     const { limits, meter } = context
     this.#context = context
-    this.#limiter = new ConnectionLimiter(connectionLimits(limits), {
-      displaced: () => meter.count('http.displaced'),
-      refused: () => meter.count('http.refused'),
-    })
+    this.#limiter = new ConnectionLimiter(
+      connectionLimits(limits),
+      {
+        displaced: () => meter.count('http.displaced'),
+        refused: () => meter.count('http.refused'),
+      },
+      context.connections,
+    )
   }
 
   /** False if there are too many, and it was closed. */

@@ -5,10 +5,9 @@
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts'
-import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
 import { alert, helloBytesMax, readHello } from '../../tls/client-hello.ts'
-import { type ClientRates, clientNetwork, type Remote, type ServerContext } from '../client-limits.ts'
+import { clientNetwork, type Remote, type ServerContext } from '../client-limits.ts'
 import { createTicketKeys } from './ticket-keys.ts'
 
 export interface SecureOptions {
@@ -20,8 +19,6 @@ export interface SecureOptions {
   readonly onHandshake?: (client: string, rttMs: number) => void
   /** The keys for session tickets at a time in ms. Servers that share a port need the same. */
   readonly ticketKeys?: (now: number) => Buffer
-  /** Handshakes of each client. */
-  readonly rates?: ClientRates
 }
 
 type OnSecured = (secured: TLSSocket, rttMs: number) => void
@@ -32,35 +29,25 @@ const protocols = ['h2', 'http/1.1']
 export class TlsAcceptor {
   readonly #context: ServerContext
   readonly #options: SecureOptions
-  readonly #handshakes: ClientRates
   #contexts = new WeakMap<Certificate, SecureContext>()
   readonly #ticketKeysAt: (now: number) => Buffer
   #ticketKeys: Buffer | undefined
 
   constructor(context: ServerContext, options: SecureOptions) {
-    const { limits } = context
     this.#context = context
     this.#options = options
-    const rate = { perS: limits.handshakesPerClientPerS, burst: limits.handshakesPerClientBurst }
-    this.#handshakes = options.rates ?? new RateLimiter({ ...rate, clientsMax: 65_536 })
     this.#ticketKeysAt = options.ticketKeys ?? createTicketKeys()
-  }
-
-  /** Applies the changed limits of the server. */
-  refreshLimits(): void {
-    const { handshakesPerClientPerS, handshakesPerClientBurst } = this.#context.limits
-    this.#handshakes.setRate(handshakesPerClientPerS, handshakesPerClientBurst)
   }
 
   /** Calls `accepted` once the connection is encrypted; closes it if that takes too long or fails. */
   accept(socket: Socket, remote: Remote, accepted: (secured: TLSSocket) => void): void {
-    const { clock, limits, meter } = this.#context
+    const { clock, limits, meter, handshakes } = this.#context
     const cancel = clock.after(limits.headTimeoutMs, () => {
       meter.count('http.tls.slow')
       socket.destroy()
     })
     socket.once('close', cancel)
-    if (!remote.isForwarder && !this.#handshakes.take(clientNetwork(remote.address), clock.now())) {
+    if (!remote.isForwarder && !handshakes.take(clientNetwork(remote.address), clock.now())) {
       meter.count('http.tls.limited')
       socket.destroy()
       return

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent, get, request as sendRequest } from 'node:http'
 import { get as getSecure } from 'node:https'
@@ -6,27 +8,16 @@ import { connect } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { eventually } from '../../../base/io/eventually.ts'
-import { silentLog } from '../../../base/io/log.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
 import { createMeter } from '../../../base/meter.ts'
-import { createIngress } from '../../ingress.ts'
 import type { Handler, IngressResponse } from '../../semantics/message.ts'
-import { emptyResponse } from '../../semantics/message.ts'
-import { content, routes } from '../../transcripts/testing-sites.ts'
+import { createTestIngress } from '../../transcripts/testing-sites.ts'
 import type { HttpServer } from '../server.ts'
-import { createHttpWorkers } from './http-workers.ts'
+import { startTestWorkers } from './testing-workers.ts'
 
 const [address, count] = ['127.0.0.1', 2]
 const meter = createMeter()
-let root = 'cid-root'
-const pipeline = createIngress({
-  suffixes: ['inxt'],
-  ownHosts: [address],
-  content,
-  routes,
-  meter,
-  sites: { find: () => ({ root, sequence: 1 }) },
-})
+const pipeline = createTestIngress(meter)
 
 /** These paths show how a connection of a thread reaches the main thread; all others take the pipeline. */
 const ingress: Handler = request => {
@@ -37,8 +28,7 @@ const ingress: Handler = request => {
     ] as const
     return { status: 101, fields, body: undefined, sizeBytes: undefined, tunnel: incoming => incoming }
   }
-  if (request.target === '/computed')
-    return { ...emptyResponse(204, []), source: () => ({ from: 'function' }) }
+  if (request.target === '/echo') return { status: 200, fields: [], body: request.body, sizeBytes: undefined }
   if (request.target === '/left') {
     request.signal.addEventListener('abort', () => left.resolve())
     return new Promise<IngressResponse>(() => reached.resolve())
@@ -47,26 +37,17 @@ const ingress: Handler = request => {
 }
 const [reached, left] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
 
-let bytesOfSite = 0
-const sources = new Set<string | undefined>()
-const workers = createHttpWorkers(count, {
-  ingress,
-  meter,
-  log: silentLog,
-  onResponse(_host, { source }, bytes) {
-    sources.add(source?.()?.from)
-    bytesOfSite += bytes
-  },
-})
+const workers = startTestWorkers(count, ingress, meter)
 let [plain, secure]: HttpServer[] = []
 before(async () => {
   const certificate = createTestCertificate('welcome.inxt')
   plain = await workers.serve({ address, port: 0 })
   secure = await workers.serve({ address, port: 0, secure: { certificates: { find: () => certificate } } })
 })
-after(() => Promise.all([plain?.close(0), secure?.close(0)]))
+after(() => workers[Symbol.asyncDispose]())
 
 const headers = { host: 'welcome.inxt' }
+const forMain = { ...headers, 'x-main': '1' }
 
 async function read(path: string, agent?: Agent): Promise<string> {
   const asked = get({ host: address, port: plain!.port, path, headers, ...(agent && { agent }) })
@@ -79,28 +60,53 @@ describe('an HTTP server with two threads', () => {
     const before = meter.read()['http.requests'] ?? 0
     const answers = await Promise.all(Array.from({ length: 40 }, () => read('/style.css')))
     assert.deepEqual(new Set(answers), new Set(['200 body { margin: 0 }']))
-    await eventually(
-      'all responses are counted',
-      () => meter.read()['http.requests'] === before + 40 && bytesOfSite >= 40 * 18,
+    await workers.meters.collect()
+    assert.equal(meter.read()['http.requests'], before + 40)
+  })
+
+  test('answers while the main thread is blocked', () => {
+    const script = `http.get('http://${address}:${plain!.port}/style.css', { headers: ${JSON.stringify(headers)} },
+      response => response.pipe(process.stdout))`
+    assert.equal(
+      `${execFileSync(process.execPath, ['-e', script], { timeout: 60_000 })}`,
+      'body { margin: 0 }',
     )
   })
 
-  test('tells the statistics that a function answered', async () => {
-    await read('/computed')
-    await eventually('the response is counted', () => sources.has('function'))
+  test('passes bodies to the main thread and back, with a length and in chunks', async () => {
+    const sent = randomBytes(4 * 1024 * 1024)
+    for (const framing of [{ 'content-length': sent.length }, { 'transfer-encoding': 'chunked' }]) {
+      const options = { method: 'POST', headers: { ...forMain, ...framing } }
+      const asked = sendRequest(`http://${address}:${plain!.port}/echo`, options).end(sent)
+      const [response] = await once(asked, 'response')
+      assert.ok(sent.equals(Buffer.concat(await response.toArray())))
+    }
   })
 
-  test('sends a known file no longer when the site has changed', async () => {
-    const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-    for (let i = 0; i < 5; i++) assert.match(await read('/', agent), /Welcome/)
-    root = 'cid-bare'
-    workers.changed()
-    assert.match(await read('/', agent), /^404/)
-    root = 'cid-root'
-    workers.changed()
-    assert.match(await read('/', agent), /Welcome/)
-    agent.destroy()
-  })
+  for (const limit of ['connectionsMax', 'connectionsPerClientMax'])
+    test(`${limit} holds for all threads together, and changes while they run`, async t => {
+      const server = await workers.serve({ address, port: 0, limits: { [limit]: 1 } })
+      t.after(() => server.close(0))
+      const occupy = async (): Promise<number> => {
+        let admitted = 0
+        for (let i = 0; i < 16; i++) {
+          const asked = sendRequest(`http://${address}:${server.port}/echo`, {
+            method: 'POST',
+            headers: forMain,
+          })
+          asked.on('error', () => {}).write('more follows')
+          admitted += await once(asked, 'response').then(
+            () => 1,
+            () => 0,
+          )
+        }
+        return admitted
+      }
+      assert.equal(await occupy(), 1)
+      server.setLimits({ [limit]: 13 })
+      await workers.group.settled()
+      assert.equal(await occupy(), 12)
+    })
 
   test('speaks TLS with the certificates of the main thread', async () => {
     const asked = getSecure({
@@ -117,7 +123,7 @@ describe('an HTTP server with two threads', () => {
 
   test('passes tunnels, and tells the handler when a client leaves', async () => {
     const upgrade = { host: address, port: plain!.port, path: '/tunnel' }
-    const asked = sendRequest({ ...upgrade, headers: { ...headers, upgrade: 'echo', connection: 'Upgrade' } })
+    const asked = sendRequest({ ...upgrade, headers: { ...forMain, upgrade: 'echo', connection: 'Upgrade' } })
     asked.end()
     const [, socket] = await once(asked, 'upgrade')
     for (const word of ['one', 'two']) {
@@ -125,7 +131,10 @@ describe('an HTTP server with two threads', () => {
       assert.equal(`${(await once(socket, 'data'))[0]}`, word)
     }
     socket.destroy()
-    const leaving = get({ host: address, port: plain!.port, path: '/left', headers }).on('error', () => {})
+    const leaving = get({ host: address, port: plain!.port, path: '/left', headers: forMain }).on(
+      'error',
+      () => {},
+    )
     await reached.promise
     leaving.destroy()
     await left.promise
@@ -134,12 +143,12 @@ describe('an HTTP server with two threads', () => {
   test('replaces a thread that ends, and clients of the other one notice nothing', async () => {
     const agents = Array.from({ length: 40 }, () => new Agent({ keepAlive: true, maxSockets: 1 }))
     await Promise.all(agents.map(agent => read('/', agent)))
-    const [ended, other] = workers.threads()
+    const [ended, other] = workers.workers
     await ended!.terminate()
     const results = await Promise.allSettled(agents.map(agent => read('/style.css', agent)))
     assert.ok(results.some(({ status }) => status === 'fulfilled'))
-    await eventually('another thread runs', () => workers.threads().length === count)
-    assert.ok(workers.threads().includes(other!))
+    await eventually('another thread runs', () => workers.workers.length === count)
+    assert.ok(workers.workers.includes(other!))
     assert.equal(meter.read()['http.workers.restarted'], 1)
     for (const agent of agents) agent.destroy()
     const answers = await Promise.all(Array.from({ length: 20 }, () => read('/style.css')))
@@ -149,7 +158,8 @@ describe('an HTTP server with two threads', () => {
 
 test('a handshake that begins while the server stops gets its certificate', async () => {
   const certificate = createTestCertificate('welcome.inxt')
-  const server = await createHttpWorkers(1, { ingress, meter, log: silentLog }).serve({
+  await using single = startTestWorkers(1, ingress)
+  const server = await single.serve({
     address,
     port: 0,
     secure: { certificates: { find: () => certificate } },
@@ -162,4 +172,17 @@ test('a handshake that begins while the server stops gets its certificate', asyn
   await once(secured, 'secureConnect')
   secured.destroy()
   await closed
+})
+
+test('a single thread names a port that is taken, and its successor listens at the same port', async () => {
+  await using single = startTestWorkers(1, ingress)
+  await assert.rejects(single.serve({ address, port: plain!.port }), { code: 'net/port-taken' })
+  const { port } = await single.serve({ address, port: 0 })
+  await single.workers[0]!.terminate()
+  await eventually('the port answers again', () =>
+    once(get({ host: address, port, headers, agent: false }), 'response').then(
+      ([response]) => response.resume().statusCode === 200,
+      () => false,
+    ),
+  )
 })

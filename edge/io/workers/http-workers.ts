@@ -1,146 +1,195 @@
-// An HTTP server on several threads, for machines with several cores.
+// The main thread's side of the reader threads: starts and replaces them, and opens their listeners.
 //
-// Each thread has sockets of its own on the shared ports. It does the work of connections, TLS and parsing, and sends
-// the files that it knows (known-files.ts). The main thread answers everything else, so sites, caches and routes exist
-// once. A thread that ends with an error costs its connections only: another one takes its place.
+// Several threads have sockets of their own on the same ports. A single one binds as any server does, so it needs no
+// SO_REUSEPORT, which macOS and Windows lack.
 
-import { randomInt } from 'node:crypto'
 import { createServer } from 'node:net'
-import type { Worker } from 'node:worker_threads'
-import { realClock } from '../../../base/io/clock.ts'
+import type { Worker, WorkerOptions } from 'node:worker_threads'
+import { keepAliveClock } from '../../../base/io/clock.ts'
+import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { takeSockets } from '../../../base/io/inherited-sockets.ts'
 import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
-import { createSharedRates } from '../../../base/limits/concurrent-rate-limiter.ts'
-import { defaultLimits, type HttpLimits } from '../http-limits.ts'
+import { SharedCounts, shareCounts } from '../../../base/io/threads/joint-counts.ts'
+import { Link } from '../../../base/io/threads/link.ts'
+import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
+import { shareLog } from '../../../base/io/threads/thread-log.ts'
+import { shareMeter, type ThreadMeters } from '../../../base/io/threads/thread-meter.ts'
+import type { Handler } from '../../semantics/message.ts'
+import { defaultLimits } from '../http-limits.ts'
 import type { HttpServer, ServeOptions } from '../server.ts'
-import { createTicketKeys } from '../tls/ticket-keys.ts'
-import type { ListenRequest } from './messages.ts'
-import { Thread } from './thread-handle.ts'
+import { createSharedLimits } from './cross-thread-limits.ts'
+import { answerRequests } from './main-thread-requests.ts'
+import { shareCertificates } from './thread-certificates.ts'
+import {
+  closeServer,
+  type ListenRequest,
+  listen,
+  roundTrips,
+  setLimits,
+  stopThread,
+  type ThreadData,
+} from './thread-protocol.ts'
 
-/** What all servers of the threads have in common. */
-export type HttpWorkersOptions = Pick<ServeOptions, 'ingress' | 'log' | 'meter' | 'onResponse'> & {
-  /** This is the `edgeName` of the ingress. */
-  readonly edgeName?: string
+export interface HttpWorkersOptions extends Pick<ServeOptions, 'log' | 'meter'> {
+  readonly count: number
+  /** Starts a script that creates an `HttpThread`. */
+  readonly spawn: (options: WorkerOptions) => Worker
 }
 
-export interface HttpWorkers {
-  /** As `serveHttp`. Limits on connections and responses are divided among the threads. */
-  serve(options: Pick<ServeOptions, 'address' | 'port' | 'limits' | 'secure'>): Promise<HttpServer>
-  /** Must be called when earlier responses may no longer be right, such as after a change of a site. */
-  changed(): void
-  /** The threads, for tests. */
-  threads(): readonly Worker[]
+export type Serve = (
+  options: Pick<ServeOptions, 'address' | 'port' | 'limits' | 'secure'>,
+) => Promise<HttpServer>
+
+interface Thread {
+  readonly worker: Worker
+  readonly link: Link
+  error?: unknown
+  cancelRestart?: () => void
 }
 
-/** Between the end of a thread and the start of the next one, so that a lasting cause does not take a core. */
-const restartMs = 200
+/** Minimum time between two starts of a thread, so that a lasting cause does not take a core. */
+const restartMs = 1000
+/** Time for a thread to close its parts, before it is terminated. */
+const stopMs = 5000
 
-export function createHttpWorkers(count: number, options: HttpWorkersOptions): HttpWorkers {
-  const { log, meter } = options
-  const version = new Int32Array(new SharedArrayBuffer(4))
-  const servers = new Map<number, ListenRequest>()
-  /** A server that is closing still needs certificates for its last handshakes. */
-  const secures = new Map<number, ServeOptions['secure']>()
-  const threads = new Map<Worker, Thread>()
-  const ticketKeys = createTicketKeys()
-  let serversCount = 0
+export class HttpWorkers implements AsyncDisposable {
+  readonly group = new ThreadGroup()
+  readonly meters: ThreadMeters
+  readonly #options: HttpWorkersOptions
+  readonly #log: Disposable
+  readonly #threads: Thread[] = []
+  readonly #servers = new Map<number, ListenRequest>()
+  /** By the number of the server. One that is closing still needs certificates for its last handshakes. */
+  readonly #secures: ServeOptions['secure'][] = []
+  #stopping: Promise<void> | undefined
 
-  const start = (): Thread => {
-    const thread = new Thread({
-      ...options,
-      version,
-      ticketKeys,
-      secureOf: server => secures.get(server),
+  constructor(options: HttpWorkersOptions) {
+    const { group } = this
+    this.#options = options
+    this.#log = shareLog(group, options.log)
+    this.meters = shareMeter(group, options.meter)
+    if (options.count > 1) shareCounts(group, 'http', new SharedCounts())
+    shareCertificates(group, server => this.#secures[server]!.certificates)
+    group.handle(roundTrips, all => {
+      for (const [server, client, rttMs] of all) this.#secures[server]?.onHandshake?.(client, rttMs)
     })
-    threads.set(thread.worker, thread)
-    thread.worker.once('exit', () => {
-      threads.delete(thread.worker)
-      if (servers.size === 0) return
+    for (let index = 0; index < options.count; index++) this.#start(index)
+  }
+
+  get workers(): readonly Worker[] {
+    return this.#threads.filter(({ link }) => !link.isClosed).map(({ worker }) => worker)
+  }
+
+  /** Sets the handler for the requests that the threads pass on. */
+  answerWith(ingress: Handler): void {
+    this.group.each(link => answerRequests(link, ingress))
+  }
+
+  /** As `serveHttp`. The limits hold for all threads together. */
+  readonly serve: Serve = async ({ address, port: wanted, secure, limits: given }) => {
+    const { count } = this.#options
+    const isSharedPort = count > 1
+    const at = { address, port: wanted }
+    // Further threads can join a port that was shared before.
+    const inherited = takeSockets('tcp', at, count, Math.min(2, count))
+    if (isSharedPort && inherited.length === 0) at.port = await freePort(secure ? 'HTTPS' : 'HTTP', at)
+    const server = this.#secures.push(secure) - 1
+    const limits = { ...defaultLimits, ...given }
+    const shared = isSharedPort ? createSharedLimits(server, count) : undefined
+    const request = { ...at, isSharedPort, server, limits, shared, isSecure: secure !== undefined }
+    const close = async (deadlineMs: number): Promise<void> => {
+      this.#servers.delete(server)
+      // `settled` would wait for a broadcast, and the responses that are draining wait for `settled`.
+      const calls = this.#threads.map(({ link }) => link.call(closeServer, { server, deadlineMs }))
+      await settledWithin(deadlineMs + stopMs, calls)
+    }
+    this.#servers.set(server, request)
+    const results = await Promise.allSettled(
+      this.#threads.map((thread, index) => listenIn(thread, { ...request, descriptor: inherited[index] })),
+    )
+    for (const result of results) {
+      if (result.status === 'fulfilled') request.port = result.value
+      else {
+        await close(0)
+        throw result.reason
+      }
+    }
+    return {
+      port: request.port,
+      close,
+      setLimits: changed => {
+        Object.assign(limits, changed)
+        void this.group.broadcast(setLimits, { server, limits: changed })
+      },
+    }
+  };
+
+  /** Ends the threads after their last reports. Close the servers first. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return (this.#stopping ??= this.#stop())
+  }
+
+  async #stop(): Promise<void> {
+    for (const { cancelRestart } of this.#threads) cancelRestart?.()
+    await settledWithin(
+      stopMs,
+      this.#threads.map(({ link }) => link.call(stopThread, undefined)),
+    )
+    await Promise.all(this.#threads.map(({ worker }) => worker.terminate()))
+    this.#log[Symbol.dispose]()
+  }
+
+  #start(threadIndex: number): void {
+    const { log, meter, spawn, count: threadCount } = this.#options
+    const startedAt = performance.now()
+    const worker = spawn({
+      name: 'http',
+      workerData: { threadCount, threadIndex } satisfies ThreadData,
+      env: envWithCompileCache(),
+      // A cached file outlives the thread that opened it.
+      trackUnmanagedFds: false,
+      // V8 uses two thirds of it for the two halves. Its default is eight times as large.
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+    })
+    const thread: Thread = { worker, link: new Link(worker) }
+    this.#threads[threadIndex] = thread
+    worker.on('error', error => {
+      thread.error = error
+    })
+    thread.link.onClose(() => {
+      if (this.#stopping !== undefined) return
       meter.count('http.workers.restarted')
       log.error({ err: thread.error }, 'a thread of the HTTP server ended: another one takes its place')
-      realClock.after(restartMs, () => {
-        if (servers.size === 0 || threads.size >= count) return
-        const next = start()
-        for (const request of servers.values())
-          next
-            .listen(request)
-            .catch(error => log.error({ err: error }, 'a thread of the HTTP server cannot listen'))
-      })
+      const waitMs = Math.max(0, startedAt + restartMs - performance.now())
+      thread.cancelRestart = keepAliveClock.after(waitMs, () => this.#start(threadIndex))
     })
-    return thread
-  }
-
-  const close = async (server: number, deadlineMs: number): Promise<void> => {
-    const isLast = servers.delete(server) && servers.size === 0
-    await Promise.all([...threads.values()].map(thread => thread.close(server, deadlineMs)))
-    secures.delete(server)
-    if (isLast) await Promise.all([...threads.keys()].map(worker => worker.terminate()))
-  }
-
-  return {
-    threads: () => [...threads.keys()],
-    changed: () => void Atomics.add(version, 0, 1),
-    async serve({ address, port, secure, limits: changed }) {
-      const inherited = takeSockets('tcp', { address, port }, threads.size || count)
-      const free = inherited.length > 0 ? port : await freePort(secure ? 'HTTPS' : 'HTTP', { address, port })
-      const server = serversCount++
-      const rates = {
-        requests: createSharedRates(randomInt(2 ** 32)),
-        handshakes: createSharedRates(randomInt(2 ** 32)),
-      }
-      let limits = { ...defaultLimits, ...changed }
-      const request = (): ListenRequest => ({
-        server,
-        address,
-        port: free,
-        rates,
-        isSecure: secure !== undefined,
-        limits: divided(limits, count),
+    this.group.add(thread.link)
+    for (const request of this.#servers.values())
+      listenIn(thread, request).catch(error => {
+        thread.error = error
+        void worker.terminate()
       })
-      servers.set(server, request())
-      secures.set(server, secure)
-      if (threads.size === 0) for (let i = 0; i < count; i++) start()
-      try {
-        await Promise.all(
-          [...threads.values()].map((thread, at) =>
-            thread.listen({ ...request(), descriptor: inherited[at] }),
-          ),
-        )
-      } catch (error) {
-        await close(server, 0)
-        throw error
-      }
-      return {
-        port: free,
-        setLimits(more) {
-          limits = { ...limits, ...more }
-          servers.set(server, request())
-          for (const thread of threads.values())
-            thread.post({ kind: 'limits', server, limits: divided(limits, count) })
-        },
-        close: deadlineMs => close(server, deadlineMs),
-      }
-    },
   }
+}
+
+/** Throws what `listenTcp` throws, or the error that ended the thread. */
+function listenIn(thread: Thread, request: ListenRequest): Promise<number> {
+  return thread.link.call(listen, request).catch(error => {
+    throw thread.error ?? error
+  })
+}
+
+async function settledWithin(waitMs: number, calls: readonly Promise<unknown>[]): Promise<void> {
+  const late = Promise.withResolvers<void>()
+  const cancel = keepAliveClock.after(waitMs, late.resolve)
+  await Promise.race([Promise.allSettled(calls), late.promise])
+  cancel()
 }
 
 /** A shared port would also be shared with another program, so this finds out that it is free. */
 async function freePort(protocol: string, at: ListenAddress): Promise<number> {
-  const probe = createServer()
+  const probe = createServer(socket => socket.destroy())
   const port = await listenTcp(probe, protocol, at)
   await new Promise(resolve => probe.close(resolve))
   return port
-}
-
-/** The system spreads connections evenly. */
-function divided(limits: HttpLimits, count: number): HttpLimits {
-  const part = (total: number): number => Math.ceil(total / count)
-  return {
-    ...limits,
-    connectionsMax: part(limits.connectionsMax),
-    connectionsPerClientMax: part(limits.connectionsPerClientMax),
-    answersMax: part(limits.answersMax),
-    waitingBytesMax: part(limits.waitingBytesMax),
-    requestsPerLocalClientPerS: part(limits.requestsPerLocalClientPerS),
-  }
 }

@@ -1,75 +1,86 @@
 // The main thread's side of requests that reached another thread: calls the handler and sends its response back.
 
-import type { Fault } from '../../../base/fault.ts'
+import { Fault } from '../../../base/fault.ts'
 import type { BodyPart } from '../../../base/file-part.ts'
+import type { Link } from '../../../base/io/threads/link.ts'
+import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'
 import { TransientMap } from '../../../base/transient-map.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import { CancellableRequest, Canceller } from '../../semantics/cancellation.ts'
 import type { Field, Handler, IngressRequest, IngressResponse, Tunnel } from '../../semantics/message.ts'
 import {
-  type BodyMessage,
   type FromThread,
+  fromThread,
   type Post,
-  receivedError,
   type SentRequest,
-  sentError,
   type ToThread,
+  toThread,
 } from './messages.ts'
 import { RemoteBodies, type RemoteBody } from './remote-bodies.ts'
 
 /** A larger body in memory is copied in parts, as fast as the client reads. */
 const partBytes = 256 * 1024
+/** An upload goes on arriving while the main thread works on a block. */
+const windowBytes = 512 * 1024
 
 interface Running {
   readonly request: RemoteRequest
   tunnel: Tunnel | undefined
 }
 
-export class RequestHost {
+export function answerRequests(link: Link, ingress: Handler): void {
+  const host = new RequestHost(ingress, (message, transfer) => link.send(toThread, message, transfer))
+  link.handle(fromThread, message => host.receive(message))
+  link.onClose(() => host.abandon(new Fault('net/unreachable', 'The thread that had this connection ended.')))
+}
+
+class RequestHost {
   readonly #ingress: Handler
   readonly #post: Post<ToThread>
-  readonly #version: () => number
   readonly #bodies: RemoteBodies
   readonly #running = new TransientMap<number, Running>()
 
-  /** `version`: of everything that responses depend on. */
-  constructor(ingress: Handler, version: () => number, post: Post<ToThread>) {
+  constructor(ingress: Handler, post: Post<ToThread>) {
     this.#ingress = ingress
-    this.#version = version
     this.#post = post
     this.#bodies = new RemoteBodies(post)
   }
 
   /** Never rejects. */
-  async begin({ id, request: sent }: FromThread & { kind: 'request' }): Promise<void> {
+  async #begin({ id, request: sent }: FromThread & { kind: 'request' }): Promise<void> {
     const interim = (status: number, fields: readonly Field[]): void =>
       this.#post({ kind: 'interim', id, status, fields })
-    const request = new RemoteRequest(sent, sent.hasBody ? this.#bodies.read(id) : undefined, interim)
+    const request = new RemoteRequest(
+      sent,
+      sent.hasBody ? this.#bodies.read(id, windowBytes) : undefined,
+      interim,
+    )
     const running: Running = { request, tunnel: undefined }
     this.#running.set(id, running)
-    const version = this.#version()
     try {
       const answer = this.#ingress(request)
-      this.#respond(id, running, answer instanceof Promise ? await answer : answer, version)
+      this.#respond(id, running, answer instanceof Promise ? await answer : answer)
     } catch (error) {
       this.#running.delete(id)
       this.#post({ kind: 'failed', id, error: sentError(error) })
     }
   }
 
-  abort({ id, reason }: FromThread & { kind: 'abort' }): void {
-    this.#running.get(id)?.request.abort(receivedError(reason))
-  }
-
   /** The thread gives the connection to the response. */
-  tunnel(id: number): void {
-    const outgoing = this.#running.get(id)?.tunnel?.(bytesOnly(this.#bodies.read(id)))
+  #tunnel(id: number): void {
+    const outgoing = this.#running.get(id)?.tunnel?.(bytesOnly(this.#bodies.read(id, partBytes)))
     if (outgoing !== undefined) this.#bodies.offer(id, outgoing, { ended: () => this.#running.delete(id) })
   }
 
-  receive(message: BodyMessage): void {
-    this.#bodies.receive(message)
-    if (message.kind === 'stop') this.#running.delete(message.id)
+  receive(message: FromThread): void {
+    if (message.kind === 'request') void this.#begin(message)
+    else if (message.kind === 'abort')
+      this.#running.get(message.id)?.request.abort(receivedError(message.reason))
+    else if (message.kind === 'tunnel') this.#tunnel(message.id)
+    else {
+      this.#bodies.receive(message)
+      if (message.kind === 'stop') this.#running.delete(message.id)
+    }
   }
 
   /** The thread is gone, and its clients with it. */
@@ -79,8 +90,8 @@ export class RequestHost {
     this.#running.clear()
   }
 
-  #respond(id: number, running: Running, response: IngressResponse, version: number): void {
-    const { status, fields, sizeBytes, body, trailers, tunnel, isRelayed = false, representation } = response
+  #respond(id: number, running: Running, response: IngressResponse): void {
+    const { status, fields, sizeBytes, body, trailers, tunnel, isRelayed = false } = response
     running.tunnel = tunnel
     const isStreamed =
       body !== undefined &&
@@ -90,15 +101,7 @@ export class RequestHost {
       this.#bodies.offer(id, body instanceof Uint8Array ? partsOf(body) : body, { trailers, ended })
     else if (tunnel === undefined) ended()
     const bytes = !isStreamed && body !== undefined ? new Uint8Array(body as Uint8Array) : undefined
-    const head = {
-      status,
-      fields,
-      sizeBytes,
-      isRelayed,
-      representation,
-      version,
-      source: response.source?.(),
-    }
+    const head = { status, fields, sizeBytes, isRelayed, source: response.source?.() }
     this.#post(
       { kind: 'response', id, response: { ...head, bytes, isStreamed, hasTunnel: tunnel !== undefined } },
       bytes === undefined ? [] : [bytes.buffer],
@@ -114,7 +117,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
   readonly fields: readonly Field[]
   readonly client: string
   readonly receivedAt: number
-  readonly acceptsFiles = true
+  readonly acceptsFiles: boolean
   readonly body: AsyncIterable<Uint8Array>
   readonly trailers: () => readonly Field[]
   readonly interim: (status: number, fields: readonly Field[]) => void
@@ -127,6 +130,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
     this.version = sent.version
     this.secure = sent.secure
     this.fields = sent.fields
+    this.acceptsFiles = sent.acceptsFiles
     this.client = sent.client
     this.receivedAt = sent.receivedAt
     this.body = body === undefined ? noBody : bytesOnly(body)

@@ -1,19 +1,28 @@
-// Bodies that cross between threads part by part: the reader requests each, so a slow client slows its source.
+// Bodies that cross between threads, with a window as in HTTP/2, so that a slow reader slows its source.
 //
 // Each side has at most one source and one reader for a request: the client's body goes one way, and that of the
 // response the other.
 
 import type { BodyPart, FileRun } from '../../../base/file-part.ts'
+import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'
 import type { Field } from '../../semantics/message.ts'
-import { type BodyMessage, type Post, receivedError, sentError } from './messages.ts'
+import type { BodyMessage, Post } from './messages.ts'
 
-interface Source {
+interface OfferOptions {
+  readonly trailers?: (() => readonly Field[]) | undefined
+  /** Called once, when the other side needs nothing more. */
+  readonly ended?: () => void
+  /** Whether nothing else uses the chunks. Their buffers then move, and leave no garbage in this thread. */
+  readonly ownsChunks?: boolean
+}
+
+interface Source extends OfferOptions {
   readonly body: AsyncIterable<BodyPart>
-  readonly trailers: (() => readonly Field[]) | undefined
-  readonly ended: (() => void) | undefined
-  iterator: AsyncIterator<BodyPart> | undefined
-  /** The last part, whose reader may use only some of it. */
-  files: FileRun | undefined
+  iterator?: AsyncIterator<BodyPart>
+  /** The last part, until its reader has said how much of it was used. */
+  files?: FileRun | undefined
+  allowedBytes: number
+  isSending: boolean
 }
 
 export interface RemoteBody {
@@ -26,27 +35,26 @@ export class RemoteBodies {
   readonly #post: Post<BodyMessage>
   readonly #sources = new Map<number, Source>()
   readonly #readers = new Map<number, Reader>()
+  #error: Error | undefined
 
   constructor(post: Post<BodyMessage>) {
     this.#post = post
   }
 
-  /** Lets the other side read `body`. `ended` is called once, when the other side needs nothing more. */
-  offer(
-    id: number,
-    body: AsyncIterable<BodyPart>,
-    options: { trailers?: (() => readonly Field[]) | undefined; ended?: () => void } = {},
-  ): void {
-    const { trailers, ended } = options
-    this.#sources.set(id, { body, trailers, ended, iterator: undefined, files: undefined })
+  /** Lets the other side read `body`. */
+  offer(id: number, body: AsyncIterable<BodyPart>, options: OfferOptions = {}): void {
+    this.#sources.set(id, { ...options, body, allowedBytes: 0, isSending: false })
+    if (this.#error !== undefined) this.withdraw(id)
   }
 
-  /** Returns the body that the other thread offers. */
-  read(id: number): RemoteBody {
-    const reader = new Reader({
-      want: sentBytes => {
+  /** Returns the body that the other thread offers. From the first read on, it may be `windowBytes` ahead. */
+  read(id: number, windowBytes = 1): RemoteBody {
+    const reader: Reader = new Reader(windowBytes, {
+      want: (bytes, sentBytes) => {
+        if (this.#error !== undefined)
+          return reader.receive({ kind: 'broken', id, error: sentError(this.#error) })
         this.#readers.set(id, reader)
-        this.#post({ kind: 'want', id, sentBytes })
+        this.#post({ kind: 'want', id, bytes, sentBytes })
       },
       stop: () => {
         this.#readers.delete(id)
@@ -58,7 +66,7 @@ export class RemoteBodies {
 
   receive(message: BodyMessage): void {
     const { id } = message
-    if (message.kind === 'want') void this.#send(id, message.sentBytes)
+    if (message.kind === 'want') this.#allow(message)
     else if (message.kind === 'stop') this.withdraw(id)
     else {
       const reader = this.#readers.get(id)
@@ -70,98 +78,144 @@ export class RemoteBodies {
   /** Ends the source of this side. */
   withdraw(id: number): void {
     const source = this.#sources.get(id)
+    if (source === undefined) return
+    if (source.iterator !== undefined) this.#refuse(id)
     this.#end(id, source)
-    void source?.iterator?.return?.().catch(() => {})
+    // The server drops an unread request body itself, while that of a response may hold a connection or a file.
+    const iterator = source.iterator ?? (source.ended && source.body[Symbol.asyncIterator]())
+    void iterator?.return?.().catch(() => {})
   }
 
   /** The other side is gone. */
   fail(error: Error): void {
+    this.#error = error
     for (const id of [...this.#sources.keys()]) this.withdraw(id)
     for (const [id, reader] of this.#readers) reader.receive({ kind: 'broken', id, error: sentError(error) })
     this.#readers.clear()
   }
 
-  #end(id: number, source: Source | undefined): void {
-    if (source !== undefined && this.#sources.get(id) === source) this.#sources.delete(id)
-    source?.ended?.()
+  #refuse(id: number): void {
+    this.#post({ kind: 'broken', id, error: { name: 'Error', message: 'the body is no longer available' } })
   }
 
-  async #send(id: number, sentBytes: number): Promise<void> {
+  #end(id: number, source: Source): void {
+    this.#sources.delete(id)
+    source.ended?.()
+  }
+
+  #allow({ id, bytes, sentBytes }: BodyMessage & { kind: 'want' }): void {
     const source = this.#sources.get(id)
     if (source === undefined) {
-      this.#post({ kind: 'broken', id, error: { message: 'the body is no longer available' } })
+      this.#refuse(id)
       return
     }
-    try {
-      if (source.files !== undefined) source.files.sentBytes = sentBytes
+    source.allowedBytes += bytes
+    if (source.files !== undefined && sentBytes !== undefined) {
+      source.files.sentBytes = sentBytes
       source.files = undefined
+    }
+    if (!source.isSending) void this.#send(id, source)
+  }
+
+  async #send(id: number, source: Source): Promise<void> {
+    source.isSending = true
+    try {
       source.iterator ??= source.body[Symbol.asyncIterator]()
-      const { done, value } = await source.iterator.next()
-      if (this.#sources.get(id) !== source) return
-      if (done) {
-        this.#post({ kind: 'end', id, trailers: source.trailers?.() ?? [] })
-        this.#end(id, source)
-      } else if (value instanceof Uint8Array) {
-        const bytes = new Uint8Array(value)
-        this.#post({ kind: 'bytes', id, bytes }, [bytes.buffer])
-      } else {
-        source.files = value
-        this.#post({ kind: 'files', id, parts: value.parts, length: value.length })
+      while (source.allowedBytes > 0 && source.files === undefined) {
+        const { done, value } = await source.iterator.next()
+        if (this.#sources.get(id) !== source) return
+        if (done) {
+          this.#post({ kind: 'end', id, trailers: source.trailers?.() ?? [] })
+          return this.#end(id, source)
+        }
+        this.#sendPart(id, source, value)
       }
     } catch (error) {
       if (this.#sources.get(id) !== source) return
       this.#post({ kind: 'broken', id, error: sentError(error) })
       this.#end(id, source)
     }
+    source.isSending = false
+  }
+
+  #sendPart(id: number, source: Source, part: BodyPart): void {
+    if (part instanceof Uint8Array) {
+      const isMoved = source.ownsChunks && part.length > 0 && part.length === part.buffer.byteLength
+      const bytes = isMoved ? part : new Uint8Array(part)
+      source.allowedBytes -= costOf(bytes)
+      this.#post({ kind: 'bytes', id, bytes }, [bytes.buffer as ArrayBuffer])
+    } else {
+      source.files = part
+      this.#post({ kind: 'files', id, parts: part.parts, length: part.length })
+    }
   }
 }
 
+/** The minimum bounds the number of tiny chunks in a window. */
+const costOf = ({ length }: Uint8Array): number => Math.max(length, 1024)
+
 type Received = Exclude<BodyMessage, { readonly kind: 'want' | 'stop' }>
 
+interface ReaderEvents {
+  want(bytes: number, sentBytes: number | undefined): void
+  stop(): void
+}
+
 class Reader implements AsyncIterator<BodyPart> {
-  readonly #events: { want(sentBytes: number): void; stop(): void }
-  #waiting: PromiseWithResolvers<IteratorResult<BodyPart>> | undefined
+  readonly #windowBytes: number
+  readonly #events: ReaderEvents
+  #parts: BodyPart[] = []
+  /** Room in the window that the source does not know of yet. */
+  #freeBytes: number
   #files: FileRun | undefined
-  #hasEnded = false
-  #error: Error | undefined
+  #end: 'ended' | Error | undefined
+  #wake: (() => void) | undefined
   trailers: readonly Field[] = []
 
-  constructor(events: { want(sentBytes: number): void; stop(): void }) {
+  constructor(windowBytes: number, events: ReaderEvents) {
+    this.#windowBytes = this.#freeBytes = windowBytes
     this.#events = events
   }
 
-  next(): Promise<IteratorResult<BodyPart>> {
-    if (this.#error !== undefined) return Promise.reject(this.#error)
-    if (this.#hasEnded) return Promise.resolve({ done: true, value: undefined })
-    this.#waiting = Promise.withResolvers()
-    this.#events.want(this.#files?.sentBytes ?? 0)
-    return this.#waiting.promise
+  async next(): Promise<IteratorResult<BodyPart>> {
+    if (this.#end === undefined && (this.#files !== undefined || 2 * this.#freeBytes >= this.#windowBytes)) {
+      this.#events.want(this.#freeBytes, this.#files?.sentBytes)
+      this.#freeBytes = 0
+      this.#files = undefined
+    }
+    if (this.#parts.length === 0 && this.#end === undefined)
+      await new Promise<void>(resolve => {
+        this.#wake = resolve
+      })
+    const value = this.#parts.shift()
+    if (value === undefined) {
+      if (this.#end instanceof Error) throw this.#end
+      return { done: true, value }
+    }
+    if (value instanceof Uint8Array) this.#freeBytes += costOf(value)
+    else this.#files = value
+    return { done: false, value }
   }
 
   async return(): Promise<IteratorResult<BodyPart>> {
-    if (!this.#hasEnded) this.#events.stop()
-    this.#hasEnded = true
-    this.#waiting?.resolve({ done: true, value: undefined })
+    if (this.#end === undefined) this.#events.stop()
+    this.#end = 'ended'
+    this.#parts = []
+    this.#wake?.()
     return { done: true, value: undefined }
   }
 
   receive(message: Received): void {
-    const waiting = this.#waiting
-    this.#waiting = undefined
-    this.#files = undefined
-    if (message.kind === 'bytes') waiting?.resolve({ done: false, value: message.bytes })
-    else if (message.kind === 'files') {
-      this.#files = { parts: message.parts, length: message.length, sentBytes: 0 }
-      waiting?.resolve({ done: false, value: this.#files })
-    } else {
-      this.#hasEnded = true
-      if (message.kind === 'end') {
-        this.trailers = message.trailers
-        waiting?.resolve({ done: true, value: undefined })
-      } else {
-        this.#error = receivedError(message.error)
-        waiting?.reject(this.#error)
-      }
+    if (message.kind === 'bytes') {
+      // Sockets deliver a Buffer, which a clone turns into a plain array.
+      this.#parts.push(Buffer.from(message.bytes.buffer))
+    } else if (message.kind === 'files')
+      this.#parts.push({ parts: message.parts, length: message.length, sentBytes: 0 })
+    else if (message.kind === 'broken') this.#end = receivedError(message.error)
+    else {
+      this.#end = 'ended'
+      this.trailers = message.trailers
     }
+    this.#wake?.()
   }
 }

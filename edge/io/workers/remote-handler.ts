@@ -1,18 +1,18 @@
-// Answers requests in a thread of the HTTP server: with the files that it knows, and otherwise by the main thread.
+// Passes requests from a reader thread to the main thread, and returns its responses.
 
+import type { Link } from '../../../base/io/threads/link.ts'
+import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'
 import { TransientMap } from '../../../base/transient-map.ts'
 import { noBody } from '../../semantics/body.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
-import type { Handler, IngressRequest, IngressResponse } from '../../semantics/message.ts'
-import type { KnownFiles } from './known-files.ts'
+import type { IngressRequest, IngressResponse } from '../../semantics/message.ts'
 import {
-  type BodyMessage,
   type FromThread,
+  fromThread,
   type Post,
-  receivedError,
   type SentResponse,
-  sentError,
   type ToThread,
+  toThread,
 } from './messages.ts'
 import { RemoteBodies } from './remote-bodies.ts'
 
@@ -24,30 +24,19 @@ interface Pending {
 
 export class RemoteHandler {
   readonly #post: Post<FromThread>
-  readonly #files: KnownFiles
   readonly #bodies: RemoteBodies
   readonly #pending = new TransientMap<number, Pending>()
   /** Numbers of the responses whose bodies or connections still concern the main thread. */
   readonly #ids = new WeakMap<IngressResponse, number>()
   #requests = 0
 
-  constructor(files: KnownFiles, post: Post<FromThread>) {
-    this.#post = post
-    this.#files = files
-    this.#bodies = new RemoteBodies(post)
+  constructor(link: Link) {
+    this.#post = (message, transfer) => link.send(fromThread, message, transfer)
+    this.#bodies = new RemoteBodies(this.#post)
+    link.handle(toThread, message => this.#receive(message))
   }
 
-  /** `count` is called for responses that the main thread does not see. */
-  handlerOf(count: (response: IngressResponse) => void): Handler {
-    return request => {
-      const response = this.#files.answer(request)
-      if (response === undefined) return this.#ask(request)
-      count(response)
-      return response
-    }
-  }
-
-  receive(message: ToThread): void {
+  #receive(message: ToThread): void {
     if (message.kind === 'response') this.#respond(message.id, message.response)
     else if (message.kind === 'interim')
       this.#pending.get(message.id)?.request.interim?.(message.status, message.fields)
@@ -55,7 +44,7 @@ export class RemoteHandler {
       this.#pending.get(message.id)?.reject(receivedError(message.error))
       this.#pending.delete(message.id)
       this.#bodies.withdraw(message.id)
-    } else this.#bodies.receive(message as BodyMessage)
+    } else this.#bodies.receive(message)
   }
 
   /** The response has ended, whether or not its body was read. */
@@ -67,15 +56,17 @@ export class RemoteHandler {
     this.#post({ kind: 'stop', id })
   }
 
-  #ask(request: IngressRequest): Promise<IngressResponse> {
+  ask(request: IngressRequest): Promise<IngressResponse> {
     const id = this.#requests++
-    const { method, target, version, secure, fields, client, receivedAt } = request
+    const { method, target, version, secure, fields, client, receivedAt, acceptsFiles = false } = request
     const hasBody = request.body !== noBody
-    if (hasBody) this.#bodies.offer(id, request.body, { trailers: request.trailers })
+    // Only requests from a socket accept files, and only their chunks have no other user.
+    if (hasBody)
+      this.#bodies.offer(id, request.body, { trailers: request.trailers, ownsChunks: acceptsFiles })
     this.#post({
       kind: 'request',
       id,
-      request: { method, target, version, secure, fields, client, receivedAt, hasBody },
+      request: { method, target, version, secure, fields, client, receivedAt, acceptsFiles, hasBody },
     })
     cancellationOf(request).watch({
       cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),
@@ -107,7 +98,6 @@ export class RemoteHandler {
     }
     if (isStreamed || sent.hasTunnel) this.#ids.set(response, id)
     else this.#bodies.withdraw(id)
-    this.#files.learn(pending.request, sent)
     pending.resolve(response)
   }
 }

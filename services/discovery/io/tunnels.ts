@@ -100,6 +100,7 @@ export function openTunnels(
   const nameOf = (host: string): string => (host.endsWith(suffix) ? host.slice(0, -suffix.length) : '')
   return {
     tunnels: {
+      hosts: () => Array.from(clients.keys(), name => name + suffix),
       siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
       addressesOf: host =>
         registered(nameOf(host)).flatMap(({ type, hosts }) => (type === '_http._tcp' ? hosts : [])),

@@ -1,0 +1,61 @@
+// The parts of an edge that its HTTP side uses.
+
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import type { GatewayOptions } from '../../edge/gateway/dags.ts'
+import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
+import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
+import type { Domains } from '../../services/domains/domains.ts'
+import type { Service } from '../../services/host.ts'
+import type { PaymentPart } from '../../services/payments/payments.ts'
+import type { SiteLogs } from '../../services/site-logs.ts'
+import type { Tenures } from '../../services/tenures.ts'
+import type { CertificatePart } from '../certificates/certificates.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import type { ContentPart } from '../content/content.ts'
+import type { VersionsPart } from '../content/open-kept-versions.ts'
+import type { EdgeGateway } from '../gateway/edge-gateway.ts'
+import type { Health } from '../health/health.ts'
+import type { Watch } from '../health/watch.ts'
+import type { Network } from '../live-network.ts'
+import type { TeamPrivacy } from '../privacy/team-privacy.ts'
+import type { Reachability } from '../reachability/io/check-other-edges.ts'
+import type { Countries } from '../usage/io/country-database.ts'
+import type { CidSubdomains } from './roots-with-subdomain.ts'
+import type { UploadsOptions } from './upload-routes.ts'
+
+export interface HttpSources {
+  readonly network: Network
+  readonly access: SiteAccess
+  readonly content: ContentPart
+  readonly privacy: TeamPrivacy
+  readonly health: Pick<Health, 'guard' | 'setHttp3'>
+  readonly watch: Pick<Watch, 'onAnswers'>
+  readonly reachability: Pick<Reachability, 'connect'>
+  readonly changeBlocks: ChangeBlocks
+  readonly status: () => EdgeStatus
+  readonly seesDetails: (client: string) => boolean
+  readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
+  readonly readers: HttpWorkers
+  /** Content that is served under a host for each CID. Undefined turns that off. */
+  readonly subdomains: CidSubdomains | undefined
+  readonly preview: UploadsOptions['preview']
+  readonly otherVersions: VersionsPart
+  readonly countryOfClient: Countries
+  /** Undefined turns HTTPS off. */
+  readonly certificates: CertificatePart | undefined
+  /** It serves the sites of ENS and IPFS at the hosts that are not those of the network. */
+  readonly gateway: EdgeGateway | undefined
+  /** Signs blocks for other edges. */
+  readonly sign: GatewayOptions['sign'] & {}
+  readonly services: Service
+  readonly logs: SiteLogs
+  readonly tenures: Tenures
+  readonly origins: OriginRules
+  /** Further routes of the edge's own interface, by the name of their part. */
+  readonly routes: Readonly<Record<string, Routes | undefined>>
+  readonly payments: PaymentPart
+  /** Called with each measured round trip to a client. */
+  readonly onRoundTrip: (client: string, rttMs: number) => void
+}

@@ -1,0 +1,94 @@
+// The request pipeline of an edge in a reader thread. share-edge.ts is the main thread's side.
+
+import { createIngress } from '../../edge/ingress.ts'
+import type { Pipeline } from '../../edge/io/workers/http-thread.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { resolveHost } from '../../edge/sites/host-names.ts'
+import { SiteVersions } from '../../edge/sites/site-versions.ts'
+import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
+import { openReaderApplications } from '../../services/hosting/io/reader-applications.ts'
+import { openThreadCountries } from '../usage/io/country-database.ts'
+import { HostTable } from './host-table.ts'
+import { openReaderOrigins } from './origins.ts'
+import { openReaderContent } from './reader-content.ts'
+import type { ReaderContext } from './reader-context.ts'
+import { edgeSetup } from './reader-setup.ts'
+import { isForMainThread } from './route-requests.ts'
+import { labelOfHost, openTraffic } from './traffic.ts'
+import { openDecisions } from './version-decisions.ts'
+
+export async function openEdgePipeline(context: ReaderContext, askMain: Handler): Promise<Pipeline> {
+  const { link, settings, meter } = context
+  const suffix = settings['edge.suffix']
+  const { ownHosts, hasFunctions, hasApplications } = await link.call(edgeSetup, undefined)
+  const [hosts, countryOf, stored, openApplication] = await Promise.all([
+    HostTable.open(link),
+    openThreadCountries(link),
+    openReaderContent(context),
+    hasApplications ? openReaderApplications(context) : undefined,
+  ])
+  const [{ findVersion, mayRun, keepsFiles, accessTo, isServed, challenges }, functions] = await Promise.all([
+    openDecisions(link, hosts),
+    hasFunctions ? openReaderFunctions(context, { countryOf }) : undefined,
+  ])
+  const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
+  const origins = await openReaderOrigins(context, {
+    isOurs: address => hosts.edgeAddresses.has(address),
+    labelOf: host => labelOfHost(host, suffix, hosts),
+    secretsOf: functions?.secretsOf,
+    tenureOf,
+    openApplication,
+  })
+  const content = functions?.withGuardedFiles(stored.content) ?? stored.content
+  const versions = new SiteVersions(content)
+  stored.onDenyListChange(() => versions.clear())
+  const hasGateway = settings['gateway.domain'] !== ''
+  const isForMain = isForMainThread({
+    suffix,
+    ownHosts,
+    isElsewhere: host =>
+      hosts.tunnelHosts.has(host) ||
+      (hasGateway && resolveHost(host, [suffix], labelOfDomain).kind === 'foreign'),
+  })
+  const route: Handler = request => (isForMain(request) ? askMain(request) : own(request))
+  const ingress: Handler = request => hosts.catchUp()?.then(() => route(request)) ?? route(request)
+  // A version on trial asks for its files before any reader has asked for the site.
+  const forFunctions: Handler = request => {
+    const label = request.filesOf?.label
+    const loading = label !== undefined && hosts.recordOf(label) === undefined ? pending(label) : undefined
+    return loading?.then(() => own(request)) ?? own(request)
+  }
+  const own = createIngress({
+    ...origins,
+    suffixes: [suffix],
+    ownHosts: [],
+    routes: {},
+    sites: {
+      find,
+      pending,
+      earlierRoots,
+      labelOfDomain,
+      findVersion,
+      mayRun,
+      keepsFiles,
+      isStale: () => hosts.facts.isStale,
+      refusesPath: stored.refusesPath,
+    },
+    privacy: { isTeam: () => hosts.facts.isTeam, accessTo },
+    gateway: {
+      denied: (cid, path) => (stored.denied(cid, path) ? 'legal' : undefined),
+      ...(settings['gateway.subdomains'] === 'on' && { isServed }),
+    },
+    functions: functions && { ...functions, connect: () => functions.connect(forFunctions) },
+    content,
+    versions,
+    variants: stored.variants,
+    countryOf: countryOf.awaited,
+    challenges,
+    meter,
+    httpsPort: settings['http.tlsPort'],
+    hstsS: settings['site.hstsS'],
+    edgeName: settings['edge.address'],
+  })
+  return { ingress, onResponse: openTraffic(context, suffix, hosts) }
+}

@@ -1,0 +1,40 @@
+// The request pipeline of `inxt serve files` in a reader thread. standalone/site-folder.ts is the main thread's side.
+
+import type { Sites } from '../../edge/dependencies.ts'
+import { createIngress } from '../../edge/ingress.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
+import { openThreadCountries } from '../usage/io/country-database.ts'
+import { openReaderOrigins } from './origins.ts'
+import { openReaderContent } from './reader-content.ts'
+import type { ReaderContext } from './reader-context.ts'
+import { folderVersion } from './reader-setup.ts'
+
+export async function openFolderPipeline(context: ReaderContext): Promise<Handler> {
+  const { link, settings, meter } = context
+  let site: ReturnType<Sites['find']> = 'empty'
+  link.handle(folderVersion, version => {
+    site = version
+  })
+  const { content, variants } = await openReaderContent(context)
+  const functions = await openReaderFunctions(context)
+  const labelOf = (): string => 'site'
+  const { pull } = await openReaderOrigins(context, {
+    isOurs: () => false,
+    labelOf,
+    secretsOf: functions.secretsOf,
+  })
+  return createIngress({
+    suffixes: ['invalid'],
+    ownHosts: [],
+    routes: {},
+    sites: { find: () => site, labelOfDomain: labelOf },
+    countryOf: (await openThreadCountries(link)).awaited,
+    content,
+    variants,
+    functions,
+    pull,
+    meter,
+    hstsS: settings['site.hstsS'],
+  })
+}

@@ -1,0 +1,26 @@
+// What a reader thread learns from the main thread in order to build its pipeline.
+
+import { topic } from '../../base/io/threads/link.ts'
+import type { Settings } from '../../config/all-settings.ts'
+
+/** The threads of a `relay` have only the connections, and pass every request on. */
+export type ReaderRole =
+  | { readonly kind: 'edge' | 'folder' | 'relay' }
+  | { readonly kind: 'proxy'; readonly origin: string }
+
+export interface ReaderData {
+  readonly role: ReaderRole
+  readonly settings: Settings
+  readonly folder: string
+}
+
+export interface EdgeSetup {
+  readonly ownHosts: readonly string[]
+  readonly hasFunctions: boolean
+  readonly hasApplications: boolean
+}
+
+export const settingsChanged = topic<Settings>('readers.settings')
+/** Answered once the main thread shares all its parts. */
+export const edgeSetup = topic<undefined, EdgeSetup>('readers.edge')
+export const folderVersion = topic<{ readonly root: string; readonly sequence: number }>('readers.folder')

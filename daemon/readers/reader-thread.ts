@@ -1,0 +1,38 @@
+// The entry point of a reader thread. Every thread loads what this imports, so that must stay small.
+
+import { workerData } from 'node:worker_threads'
+import { HttpThread, type Pipeline } from '../../edge/io/workers/http-thread.ts'
+import { openEdgePipeline } from './edge-pipeline.ts'
+import { openFolderPipeline } from './folder-pipeline.ts'
+import { openReaderProxy } from './origins.ts'
+import type { ReaderContext } from './reader-context.ts'
+import { type ReaderData, settingsChanged } from './reader-setup.ts'
+
+const { role, settings, folder } = workerData as ReaderData
+const thread = new HttpThread()
+const reloaded: (() => void)[] = []
+const context: ReaderContext = {
+  ...thread.context,
+  settings,
+  folder,
+  onReload: apply => void reloaded.push(apply),
+}
+
+context.link.handle(settingsChanged, changed => {
+  Object.assign(settings, changed)
+  for (const apply of reloaded) apply()
+})
+
+async function openPipeline(): Promise<Pipeline> {
+  const { askMain } = thread
+  if (role.kind === 'edge') return openEdgePipeline(context, askMain)
+  if (role.kind === 'relay') return { ingress: askMain }
+  const own =
+    role.kind === 'proxy' ? await openReaderProxy(role.origin, context) : await openFolderPipeline(context)
+  // The main thread orders the certificates of a single server.
+  return {
+    ingress: request => (request.target.startsWith('/.well-known/acme-challenge/') ? askMain : own)(request),
+  }
+}
+
+thread.serve(await openPipeline())

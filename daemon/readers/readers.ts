@@ -1,0 +1,24 @@
+// Starts the reader threads (decision 0070). They load their code while the main thread opens its parts.
+
+import { Worker } from 'node:worker_threads'
+import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import { withLimitLog } from '../http/refused-requests-log.ts'
+import { type ReaderData, type ReaderRole, settingsChanged } from './reader-setup.ts'
+import { readerThreadCount } from './thread-count.ts'
+
+export function startReaders(context: EdgeContext, role: ReaderRole): HttpWorkers {
+  const { settings, folder, log, meter, stack } = context
+  const data: ReaderData = { role, settings, folder }
+  const readers = new HttpWorkers({
+    count: readerThreadCount(settings),
+    log,
+    meter: withLimitLog(meter, log),
+    spawn(given) {
+      const options = { ...given, workerData: { ...given.workerData, ...data } }
+      return new Worker(new URL('./reader-thread.ts', import.meta.url), options)
+    },
+  })
+  context.onReload(() => void readers.group.broadcast(settingsChanged, settings))
+  return stack.use(readers)
+}

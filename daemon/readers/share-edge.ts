@@ -1,0 +1,102 @@
+// Gives the reader threads of an edge its hosts and decisions, and takes their traffic.
+
+import { edgeApi } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { Route, Routes, Sites } from '../../edge/dependencies.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { collectMeters, type ServiceContext } from '../edge-context.ts'
+import { isForReaders } from '../health/failing-sites.ts'
+import type { HttpSources } from '../http/http-sources.ts'
+import { TrafficDetails } from '../usage/traffic-details.ts'
+import { storeTraffic } from '../usage/traffic-usage.ts'
+import { countCountries } from '../usage/visitor-countries.ts'
+import { SharedHosts } from './share-hosts.ts'
+import { shareTraffic } from './traffic.ts'
+import { shareDecisions } from './version-decisions.ts'
+
+/** Returns a function that makes routes answer only when every thread has the state that they report. */
+export function shareSites(
+  context: ServiceContext,
+  sources: HttpSources,
+  sites: Required<Sites>,
+): (routes: Routes) => Routes {
+  const { network, privacy, services, tenures, subdomains, certificates } = sources
+  const { group } = sources.readers
+  const { registry } = network.follower
+  const hosts = new SharedHosts(group, {
+    sites,
+    *labels() {
+      for (const { label } of registry.names()) yield label
+    },
+    termOf: label => ({ tenure: tenures.keyOf(label), expiresAt: network.name(label)?.expiresAt ?? 0 }),
+    domains: sources.domains.sitesByDomain,
+    facts: () => ({
+      isTeam: privacy.isTeam(),
+      isStale: sites.isStale(),
+      tunnelHosts: services.tunnels?.hosts() ?? [],
+    }),
+    edgeAddresses: memoize(network.liveEdges, edges =>
+      edges.flatMap(({ address, ipv6 }) => (ipv6 ? [address, ipv6] : address)),
+    ),
+    clock: realClock,
+  })
+  context.stack.use(hosts)
+  const revoke = shareDecisions(group, {
+    ...sites,
+    isServed: root => subdomains?.isServed(root) === true,
+    accessTo: (hostLabel, tokens, request) => privacy.accessTo(hostLabel, tokens, request),
+    challenges: async (host, token) => certificates?.challengeText(host, token),
+  })
+  // All other subscribers of an event must have run before the sites are read.
+  const afterEvent = (publish: () => void): void =>
+    queueMicrotask(() => {
+      revoke()
+      publish()
+    })
+  network.onChain(({ labels }) => afterEvent(() => hosts.namesChanged(labels)))
+  network.onChange(() => afterEvent(() => hosts.networkChanged()))
+  sources.content.onDenyListChange(() => afterEvent(() => hosts.refresh()))
+  sources.payments.onChange(() => afterEvent(() => hosts.refresh()))
+  sources.domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
+  const withCounts: readonly string[] = [edgeApi.status.path, publisherApi.logs.path]
+  const confirmed = ({ definition, answer }: Route): Route => ({
+    definition,
+    async answer(request) {
+      if (withCounts.includes(definition.path)) await collectMeters(context)
+      const result = await answer(request)
+      const { name } = request.params
+      hosts.refresh(name === undefined ? [] : [name])
+      await group.settled()
+      return result
+    },
+  })
+  return routes => Object.fromEntries(Object.entries(routes).map(([key, route]) => [key, confirmed(route)]))
+}
+
+/** The returned function resolves when the stores of usage have all that the threads have counted. */
+export function receiveTraffic(
+  context: ServiceContext,
+  sources: HttpSources,
+  sites: Sites,
+  ingress: Handler,
+): () => Promise<unknown> {
+  const { settings, usage, trafficDetails } = context
+  const { countryOfClient, watch, reachability, services, tenures, readers } = sources
+  const startPages = reachability.connect(ingress)
+  const store = storeTraffic({
+    usage,
+    tenureOf: site => tenures.keyOf(site),
+    isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,
+    countries: countCountries(usage, countryOfClient, Date.now, realRandom),
+    details: new TrafficDetails(trafficDetails, Date.now),
+    onAnswers(site, requests, errors, host) {
+      watch.onAnswers(site, requests, errors, host)
+      if (isForReaders(host, settings['edge.suffix'])) startPages.add(site, requests, errors)
+    },
+  })
+  const collect = shareTraffic(readers.group, store)
+  return () => Promise.all([collect(), readers.meters.collect()])
+}

@@ -1,0 +1,77 @@
+// Brings the traffic of sites from the reader threads to the main thread.
+
+import { withoutFault } from '../../base/fault.ts'
+import { topic } from '../../base/io/threads/link.ts'
+import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import type { OnResponse } from '../../edge/io/client-limits.ts'
+import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
+import { resolveHost } from '../../edge/sites/host-names.ts'
+import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
+import { type Payer, TrafficCounter, type TrafficReport } from '../usage/traffic-counter.ts'
+import type { HostTable } from './host-table.ts'
+import type { ReaderContext } from './reader-context.ts'
+
+const counted = topic<TrafficReport>('traffic.counted')
+const reportAll = topic<undefined>('traffic.report')
+
+const intervalMs = 1000
+/** The paths and clients of a host are summed for up to ten intervals, since most of them repeat. */
+const detailedShare = 0.1
+
+type Hosts = Pick<HostTable, 'labelOfDomain' | 'tunnelHosts' | 'recordOf' | 'mayExist' | 'find' | 'epoch'>
+
+/** The returned function resolves when `store` has had all responses that have ended. */
+export function shareTraffic(
+  group: ThreadGroup,
+  store: (report: TrafficReport) => void,
+): () => Promise<unknown> {
+  group.handle(counted, store)
+  return () => group.broadcast(reportAll, undefined)
+}
+
+export function openTraffic(
+  { link, stack }: Pick<ReaderContext, 'link' | 'stack'>,
+  suffix: string,
+  hosts: Hosts,
+): OnResponse {
+  const counter = new TrafficCounter({
+    payerOf(text) {
+      try {
+        return payerOf(parseAuthority(text).host, suffix, hosts)
+      } catch (error) {
+        return withoutFault(error)
+      }
+    },
+    epoch: () => hosts.epoch,
+    send: report => link.send(counted, report),
+  })
+  link.handle(reportAll, () => counter.report())
+  stack.use(setInterval(() => counter.report(detailedShare), intervalMs).unref())
+  stack.defer(() => counter.report())
+  return counter.count
+}
+
+/** Returns the label that a host names, whether or not it is registered. */
+export function labelOfHost(
+  host: string,
+  suffix: string,
+  hosts: Pick<Hosts, 'labelOfDomain'>,
+): string | undefined {
+  const place = resolveHost(host, [suffix], hosts.labelOfDomain)
+  return place.kind === 'site' ? place.label : siteOfVersionHost(host, suffix)
+}
+
+function payerOf(host: string, suffix: string, hosts: Hosts): Payer | undefined {
+  if (hosts.tunnelHosts.has(host))
+    return {
+      site: host
+        .slice(0, -suffix.length - 1)
+        .split('.')
+        .at(-1)!,
+      tenure: undefined,
+    }
+  const site = labelOfHost(host, suffix, hosts)
+  if (site === undefined || !hosts.mayExist(site)) return undefined
+  const tenure = hosts.recordOf(site)?.tenure
+  return tenure !== undefined && typeof hosts.find(site) === 'string' ? undefined : { site, tenure }
+}

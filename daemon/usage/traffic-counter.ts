@@ -1,0 +1,141 @@
+// Sums the responses of a reader thread by host. The main thread stores the sums (traffic-usage.ts).
+
+import { probePath } from '../../base/api/edge.ts'
+import { cacheResultOf } from '../../edge/cache/cache-result.ts'
+import type { OnResponse } from '../../edge/io/client-limits.ts'
+import { detachedString } from '../../edge/semantics/detached-string.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
+
+export interface Payer {
+  readonly site: string
+  /** Key of the owner at the time of the requests; undefined if the thread has no record of the site. */
+  readonly tenure: string | undefined
+}
+
+const noSums = () => ({
+  requests: 0,
+  bytes: 0,
+  hits: 0,
+  functions: 0,
+  errors: 0,
+  serverErrors: 0,
+  /** Server errors that no client can choose to get. */
+  failures: 0,
+})
+
+/** Numbers of requests. Paths have no query, and `missing` has those with status 404. */
+export interface RequestDetails
+  extends Readonly<Record<'results' | 'path' | 'missing' | 'clients', Map<string, number>>> {
+  readonly statuses: Map<number, number>
+}
+
+export interface TrafficReport extends Payer {
+  readonly host: string
+  readonly sums: ReturnType<typeof noSums>
+  readonly details: RequestDetails | undefined
+}
+
+export interface TrafficCounterOptions {
+  /** Takes a `Host` field. Returns undefined if that names no site. */
+  readonly payerOf: (host: string) => Payer | undefined
+  /** Returns another number whenever `payerOf` may have changed. */
+  readonly epoch: () => number
+  readonly send: (report: TrafficReport) => void
+}
+
+interface HostCounts {
+  readonly host: string
+  readonly payer: Payer
+  readonly details: RequestDetails
+  sums: TrafficReport['sums']
+  epoch: number
+}
+
+/** Strangers choose hosts, paths and addresses, so more than these are reported early. */
+const hostsMax = 5000
+const detailsMax = 50_000
+const pathLengthMax = 200
+
+export class TrafficCounter {
+  readonly #options: TrafficCounterOptions
+  readonly #hosts = new Map<string, HostCounts>()
+  #detailCount = 0
+
+  constructor(options: TrafficCounterOptions) {
+    this.#options = options
+  }
+
+  readonly count: OnResponse = (host, response, bytes, client, path) => {
+    const counts = path === probePath ? undefined : this.#countsOf(host)
+    if (counts === undefined) return
+    const { status, fields, source } = response
+    const { sums, details } = counts
+    sums.requests++
+    sums.bytes += bytes
+    if (status >= 400) sums.errors++
+    const isComputed = source?.()?.from === 'function'
+    if (isComputed) sums.functions++
+    if (status >= 500 && status !== 501 && status !== 505) sums.failures++
+    if (status >= 500) sums.serverErrors++
+    // RFC 9211: a cache that forwarded a request says `fwd`.
+    else if (!isComputed && fieldValue(fields, 'cache-status')?.includes('fwd=') !== true) sums.hits++
+    details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
+    this.#add(details.results, cacheResultOf(response))
+    this.#add(details.clients, client)
+    this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
+    // One large message would hold up both threads.
+    if (sizeOf(details) >= detailsMax / 10) this.#finish(counts)
+    else if (this.#detailCount > detailsMax || this.#hosts.size > hostsMax)
+      this.#finish(this.#hosts.values().next().value!)
+  }
+
+  /** Sends all sums, and the details of this share of the hosts, beginning with the oldest. */
+  report(detailedShare = 1): void {
+    let detailed = Math.ceil(this.#hosts.size * detailedShare)
+    for (const counts of this.#hosts.values()) {
+      if (detailed-- > 0) this.#finish(counts)
+      else if (counts.sums.requests > 0) {
+        this.#options.send({ ...counts.payer, host: counts.host, sums: counts.sums, details: undefined })
+        counts.sums = noSums()
+      }
+    }
+  }
+
+  #add(counts: Map<string, number>, key: string): void {
+    const before = counts.get(key)
+    if (before === undefined) this.#detailCount++
+    counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + 1)
+  }
+
+  #countsOf(host: string): HostCounts | undefined {
+    const known = this.#hosts.get(host)
+    const epoch = this.#options.epoch()
+    if (known?.epoch === epoch && known.payer.tenure !== undefined) return known
+    const payer = this.#options.payerOf(host)
+    if (known !== undefined) {
+      known.epoch = epoch
+      if (known.payer.site === payer?.site && known.payer.tenure === payer.tenure) return known
+      this.#finish(known)
+    }
+    if (payer === undefined) return undefined
+    const details = {
+      statuses: new Map(),
+      results: new Map(),
+      path: new Map(),
+      missing: new Map(),
+      clients: new Map(),
+    }
+    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
+    this.#hosts.set(counts.host, counts)
+    return counts
+  }
+
+  #finish({ host, payer, sums, details }: HostCounts): void {
+    this.#hosts.delete(host)
+    this.#detailCount -= sizeOf(details)
+    this.#options.send({ ...payer, host, sums, details })
+  }
+}
+
+const sizeOf = ({ results, path, missing, clients }: RequestDetails): number =>
+  results.size + path.size + missing.size + clients.size

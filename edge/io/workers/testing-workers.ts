@@ -1,0 +1,18 @@
+// Starts real reader threads for a test (testing-thread.ts).
+
+import { Worker } from 'node:worker_threads'
+import { silentLog } from '../../../base/io/log.ts'
+import { createMeter } from '../../../base/meter.ts'
+import type { Handler } from '../../semantics/message.ts'
+import { HttpWorkers } from './http-workers.ts'
+
+export function startTestWorkers(count: number, ingress: Handler, meter = createMeter()): HttpWorkers {
+  const workers = new HttpWorkers({
+    count,
+    meter,
+    log: silentLog,
+    spawn: options => new Worker(new URL('./testing-thread.ts', import.meta.url), options),
+  })
+  workers.answerWith(ingress)
+  return workers
+}

@@ -1,0 +1,28 @@
+// How the main thread (http-workers.ts) controls the listeners of a reader thread (http-thread.ts).
+
+import type { ListenAddress } from '../../../base/io/listen.ts'
+import { topic } from '../../../base/io/threads/link.ts'
+import type { HttpLimits } from '../http-limits.ts'
+import type { SharedLimits } from './cross-thread-limits.ts'
+
+export interface ThreadData {
+  readonly threadCount: number
+  readonly threadIndex: number
+}
+
+export interface ListenRequest extends ListenAddress {
+  readonly server: number
+  readonly limits: HttpLimits
+  readonly isSecure: boolean
+  /** Absent for a single thread. */
+  readonly shared: SharedLimits | undefined
+}
+
+export type RoundTrip = readonly [server: number, client: string, rttMs: number]
+
+/** The answer is the port. */
+export const listen = topic<ListenRequest, number>('http.listen')
+export const setLimits = topic<{ server: number; limits: Partial<HttpLimits> }>('http.limits')
+export const closeServer = topic<{ server: number; deadlineMs: number }>('http.close')
+export const stopThread = topic<undefined>('http.stop')
+export const roundTrips = topic<readonly RoundTrip[]>('http.roundTrips')
