@@ -53,3 +53,16 @@ test('a starting edge is named if it is the last one, and after a minute', async
   await pass(1)
   assert.ok(isNamed(1000))
 })
+
+test('an edge that returns in gossip without a restart is named only when its port answers', async () => {
+  const { world, pass, isNamed } = setUp()
+  assert.ok(isNamed(100))
+  await pass(100)
+  isNamed(100, edges.slice(0, 1))
+  assert.ok(!isNamed(101))
+  await pass(10)
+  assert.ok(!isNamed(101))
+  world.isOpen = true
+  await pass(1)
+  assert.ok(isNamed(101))
+})

@@ -1,6 +1,7 @@
-// Keeps an edge out of DNS answers from the start of its gossip until its HTTP port answers.
+// Keeps an edge out of DNS answers from its arrival or return in gossip until its HTTP port answers.
 //
-// An edge needs the other edges to open its services, so it is a member seconds before it listens.
+// An edge needs the other edges to open its services, so it is a member seconds before it listens. An edge behind a
+// closed firewall can still send, so each of its announcements revives it for a few seconds.
 
 import { edgeApi } from '../base/api/edge.ts'
 import { isFault } from '../base/fault.ts'
@@ -17,7 +18,7 @@ interface Options {
 }
 
 type Member = { readonly id: PeerId; readonly incarnation: number }
-type Run = { incarnation: number; isStarting: boolean }
+type Run = { readonly seenAt: number; incarnation: number; isStarting: boolean }
 
 /** After this time, a closed port is left to the probes, where no single edge decides. */
 const startMsMax = 60_000
@@ -27,11 +28,13 @@ const restartStep = 5
 
 export class StartingEdges {
   readonly #options: Options
+  readonly #openedAt: number
   #runs = new Map<PeerId, Run>()
   #isClosed = false
 
   constructor(options: Options) {
     this.#options = options
+    this.#openedAt = options.clock.now()
   }
 
   /** Returns `edges` itself if none or all of them are starting. `others` lacks this edge. */
@@ -55,13 +58,15 @@ export class StartingEdges {
     const known = this.#runs.get(edge.peer)
     if (known !== undefined && incarnation < known.incarnation + restartStep)
       return Object.assign(known, { incarnation })
-    const run = { incarnation, isStarting: this.#isRecent(incarnation) }
+    // At its own start, this edge meets all others for the first time.
+    const isStarting = !this.#isRecent(this.#openedAt) || this.#isRecent(1000 * incarnation)
+    const run = { seenAt: this.#options.clock.now(), incarnation, isStarting }
     if (run.isStarting) void this.#awaitPort(edge, run)
     return run
   }
 
-  #isRecent(incarnation: number): boolean {
-    return Math.abs(this.#options.clock.now() - 1000 * incarnation) < startMsMax
+  #isRecent(at: number): boolean {
+    return Math.abs(this.#options.clock.now() - at) < startMsMax
   }
 
   async #awaitPort(edge: LiveEdge, run: Run): Promise<void> {
@@ -69,7 +74,7 @@ export class StartingEdges {
     if (this.#isClosed) return
     const isOpen = await isListening(edge)
     if (this.#isClosed || this.#runs.get(edge.peer) !== run) return
-    run.isStarting = !isOpen && this.#isRecent(run.incarnation)
+    run.isStarting = !isOpen && this.#isRecent(run.seenAt)
     if (run.isStarting) clock.after(pauseMs, () => void this.#awaitPort(edge, run))
     else onReady()
   }
