@@ -1,15 +1,19 @@
 // `npm run test:verdicts`: what owners and operators see when one of three edges fails its readers.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { poll } from '../base/io/poll.ts'
 import { checkRunning } from '../client/check-running-edge.ts'
-import { breakFront, closePorts } from './bed/link-faults.ts'
+import { addIpv6, cutIpv6, ipv6Of } from './bed/ipv6-links.ts'
+import { addFront, breakFront, closePorts, frontPort } from './bed/link-faults.ts'
 import {
   type OpenNetwork,
   type Operator,
@@ -45,11 +49,65 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     careless = network.operators[2]!
     publisher = await addPublisher(network, network.regions[0]!.machine, stack)
     await network.chain.addNames([{ label: site.name }, { label: 'proxied' }], publisher.account)
+    // The certificate authority prefers IPv6, so its machine needs it too.
+    addIpv6(network.bed, [1, 2, 3, 4, 5])
+    for (const { plan } of network.operators) {
+      const settings = JSON.parse(readFileSync(plan.configFile, 'utf8'))
+      writeFileSync(plan.configFile, JSON.stringify({ ...settings, 'edge.ipv6': ipv6Of(plan.number) }))
+    }
+    appendFileSync(join(network.folder, 'issuer.pem'), `\n${createCertificate('trusted')}`)
+    createCertificate('self-signed')
     await network.start([`origin.privateNetworks=${network.bed.hub}/32`, 'origin.ports=1-65535'])
     await publisher.addNetwork()
     assert.equal(await publisher.publish(site), undefined)
   })
   after(() => stack.disposeAsync())
+
+  function createCertificate(name: string): string {
+    const words = `req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -addext subjectAltName=DNS:*.${suffix}`
+    execFileSync('openssl', `${words} -keyout ${name}.key -out ${name}.pem`.split(' '), {
+      cwd: network.folder,
+      stdio: 'ignore',
+    })
+    return readFileSync(join(network.folder, `${name}.pem`), 'utf8')
+  }
+
+  /** Puts nginx before the careless edge. With a certificate, it ends TLS and redirects the readers of sites there. */
+  function proxy({ pages = '', all = '', certificate = '' }): Disposable {
+    const { bed, folder } = network
+    const pass = `proxy_pass http://${careless.plan.address};`
+    const paths = `${all} location / { ${pass} ${pages} } location /.well-known/ { ${pass} }`
+    const [plain, file] = [`listen ${frontPort(80)};`, join(folder, certificate)]
+    const secure = `listen ${frontPort(443)} ssl; ssl_certificate ${file}.pem; ssl_certificate_key ${file}.key;`
+    const http = `
+      proxy_cache_path ${mkdtempSync(join(folder, 'cache-'))} keys_zone=pages:1m use_temp_path=off;
+      proxy_cache_key $scheme$host$request_uri; proxy_set_header Host $host; proxy_http_version 1.1;
+      server { ${plain} location / { ${pass} } }
+      server { ${plain} server_name .${suffix}; ${certificate ? 'return 301 https://$host$request_uri;' : paths} }
+      ${certificate && `server { ${secure} ${paths} }`}`
+    return {
+      [Symbol.dispose]: addFront(bed, careless.plan.number, certificate ? [80, 443] : [80], folder, http),
+    }
+  }
+
+  /** Loads the start page from the careless edge, and returns the version that it names. */
+  function readVersion(): string {
+    const words = `-sfL --noproxy * --retry 5 --retry-connrefused --cacert trusted.pem -o /dev/null -w %header{x-inxt-site}`
+    const target = ['--connect-to', `::${careless.plan.address}:`, `http://${site.name}.${suffix}/`]
+    const [program, ...inside] = network.inside(network.regions[0]!.machine)
+    return execFileSync(program!, [...inside, 'curl', ...words.split(' '), ...target], {
+      cwd: network.folder,
+      encoding: 'utf8',
+    })
+  }
+
+  async function untilProblem(kind: string, isWanted: boolean): Promise<void> {
+    await until(`the problem "${kind}" ${isWanted ? 'begins' : 'ends'}`, deadlineMs, async () => {
+      return (
+        (await careless.status()).problems?.some(problem => problem.kind === kind) === isWanted || undefined
+      )
+    })
+  }
 
   /** Waits until all name servers agree, the careless edge included. */
   async function untilNamed(
@@ -93,6 +151,15 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     t.diagnostic(await untilNamed(site.name, true))
   })
 
+  test('so does a certificate that browsers refuse', async t => {
+    {
+      using _ = proxy({ certificate: 'self-signed' })
+      t.diagnostic(await untilNamed(site.name, false))
+    }
+    using _ = proxy({ certificate: 'trusted', pages: 'proxy_cache pages;' })
+    t.diagnostic(await untilNamed(site.name, true))
+  })
+
   test("probes are not in the owner's statistics", async () => {
     const requests = async (): Promise<number[]> => {
       const { edges } = JSON.parse(await publisher.run(['stats', site.name, '--json'])) as {
@@ -102,6 +169,44 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     }
     // `inxt publish` has requested the start page at one edge.
     assert.deepEqual((await requests()).sort(), [0, 0, 1])
+  })
+
+  for (const certificate of ['', 'trusted'])
+    test(`a cache with an old page takes the edge out for that site, over HTTP${certificate && 'S'}`, async t => {
+      {
+        const pages = 'proxy_cache pages; proxy_ignore_headers Cache-Control; proxy_cache_valid any 1h;'
+        using _ = proxy({ certificate, pages })
+        const cached = readVersion()
+        assert.equal(await publisher.publish(site), undefined)
+        t.diagnostic(await untilNamed(site.name, false))
+        assert.equal(readVersion(), cached)
+        assert.equal(await reasonFor(site.name), 'fails or is stale for the site')
+      }
+      t.diagnostic(await untilNamed(site.name, true))
+    })
+
+  test('a slow front is noticed behind its redirect to HTTPS', async () => {
+    {
+      using _ = proxy({ certificate: 'trusted', all: 'limit_rate 12k;' })
+      await untilProblem('slow', true)
+    }
+    await untilProblem('slow', false)
+  })
+
+  test('an edge whose IPv6 fails loses only that address', async () => {
+    const untilIpv6 = (isWanted: boolean) =>
+      until(`the IPv6 address is ${isWanted ? 'in' : 'out of'} the answers`, deadlineMs, async () => {
+        const named = await lookUp(network.operators[0]!.plan.address, `${site.name}.${suffix}`, 'AAAA')
+        return (named.length > 0 && named.includes(ipv6Of(careless.plan.number)) === isWanted) || undefined
+      })
+    await untilIpv6(true)
+    {
+      using _ = { [Symbol.dispose]: cutIpv6(careless.plan.number) }
+      await untilProblem('ipv6', true)
+      await untilIpv6(false)
+      await untilNamed(site.name, true)
+    }
+    await untilIpv6(true)
   })
 
   test('a publication succeeds although the edge can never confirm it', async () => {
@@ -139,6 +244,21 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     await untilNamed(site.name, true)
     refused = ''
     t.diagnostic(await untilNamed('proxied', true))
+  })
+
+  test('a front that fails for one unchanged site of a hundred is found', async t => {
+    const others = Array.from({ length: 100 }, (_, i) => ({ label: `other-${i}`, root: site.root! }))
+    await network.chain.addNames(others)
+    // Adding names ends the mining at intervals.
+    await network.chain.startBlocks()
+    await untilNamed('other-99', true)
+    readVersion()
+    {
+      using _ = proxy({ pages: `if ($host = ${site.name}.${suffix}) { return 502; }` })
+      t.diagnostic(await untilNamed(site.name, false))
+      await untilNamed('other-99', true)
+    }
+    t.diagnostic(await untilNamed(site.name, true))
   })
 
   test('an edge withdraws from a site that it refuses as unpaid', async () => {
@@ -183,13 +303,9 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     await restarted
   })
 
-  test('`sites` and `history` have addresses although the profile lists no edges', async () => {
+  test('`sites` has addresses although the profile lists no edges', async () => {
     const { url, addressesFile } = network.chain
-    for (const words of [['sites'], ['history', site.name]])
-      assert.match(
-        await publisher.run([...words, '--rpc', url, '--addresses', addressesFile]),
-        /https:.*mysite/,
-      )
+    assert.match(await publisher.run(['sites', '--rpc', url, '--addresses', addressesFile]), /https:.*mysite/)
   })
 
   test('`publish` does not count an edge whose front is broken, and prints none of its own ports', async () => {

@@ -7,7 +7,8 @@ import type { Testbed } from './testbed.ts'
 
 type Undo = () => void
 
-const frontPort = 8502
+/** Port at which nginx gets the connections for a port of the edge. */
+export const frontPort = (port: number): number => 18_000 + port
 
 function run(bed: Testbed, machine: number, words: readonly string[], input = ''): void {
   const [program, ...inside] = bed.inside(machine)
@@ -26,18 +27,30 @@ export function closePorts(bed: Testbed, machine: number, ports: readonly number
   return addRules(bed, machine, [`type filter hook input priority 0\n${rule}`])
 }
 
-/** Puts nginx before the port, which answers 502 and speaks no TLS. Earlier connections are reset. */
+/** Puts nginx before the port, which answers 502 and speaks no TLS. */
 export function breakFront(bed: Testbed, machine: number, port: number, folder: string): Undo {
+  return addFront(bed, machine, [port], folder, `server { listen ${frontPort(port)}; return 502; }`)
+}
+
+/** Puts nginx before the ports, with `http` in that block of its configuration. Earlier connections are reset. */
+export function addFront(
+  bed: Testbed,
+  machine: number,
+  ports: readonly number[],
+  folder: string,
+  http: string,
+): Undo {
   const file = join(folder, `front-${machine}.conf`)
-  const server = `http { access_log off; server { listen ${frontPort}; return 502; } }`
+  const server = `http { access_log off; ${http} }`
   writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {} ${server}`)
   const [program, ...inside] = bed.inside(machine)
   const front = spawn(program!, [...inside, 'nginx', '-e', 'stderr', '-c', file], {
     stdio: ['ignore', 'ignore', 'inherit'],
   })
+  const redirects = ports.map(port => `iifname != lo tcp dport ${port} redirect to :${frontPort(port)}`)
   const removeRules = addRules(bed, machine, [
-    `type nat hook prerouting priority dstnat\niifname != lo tcp dport ${port} redirect to :${frontPort}`,
-    `type filter hook input priority 0\niifname != lo tcp dport ${port} reject with tcp reset`,
+    `type nat hook prerouting priority dstnat\n${redirects.join('\n')}`,
+    `type filter hook input priority 0\niifname != lo tcp dport { ${ports.join()} } reject with tcp reset`,
   ])
   return () => {
     front.kill('SIGKILL')

@@ -72,7 +72,7 @@ export async function prepareOpenNetwork(
   const start = async (set?: readonly string[]): Promise<void> => {
     await Promise.all(operators.map(operator => operator.start(set)))
     await chain.startBlocks()
-    const rpc = createRpc({ url: chain.url })
+    const rpc = createRpc({ url: chain.url, timeoutMs: 120_000 })
     const registered = await edgesOn(rpc, chain.addresses).finally(() => rpc.close())
     await world.setRecords(delegationRecords(suffix, nameServersOf(suffix, registered)))
     for (const { plan, status } of operators)

@@ -42,7 +42,7 @@ export async function openPublicChain(
   stack.defer(() => anvil.stop())
   await bed.own(anvil.pid)
   const { url } = anvil
-  const rpc = createRpc({ url })
+  const rpc = createRpc({ url, timeoutMs: 120_000 })
   stack.defer(() => rpc.close())
   const wallet = await createWallet({ rpc, chainId, key: { mnemonic: devnetMnemonic, account: 0 } })
   const parameters = { ...deploymentPresets.production, token: { kind: 'deployer' } } as const

@@ -52,11 +52,13 @@ export class Browser {
 }
 
 /** Returns the addresses or texts of the name. Rejects if the server fails. */
-export async function lookUp(server: string, name: string, type: 'A' | 'TXT'): Promise<string[]> {
+export async function lookUp(server: string, name: string, type: 'A' | 'AAAA' | 'TXT'): Promise<string[]> {
   const resolver = new Resolver(stubOptions)
   resolver.setServers([server])
   try {
-    return type === 'A' ? await resolver.resolve4(name) : (await resolver.resolveTxt(name)).flat()
+    return type === 'TXT'
+      ? (await resolver.resolveTxt(name)).flat()
+      : await resolver[type === 'A' ? 'resolve4' : 'resolve6'](name)
   } catch (error) {
     if (/^(ENOTFOUND|ENODATA)$/.test((error as NodeJS.ErrnoException).code ?? '')) return []
     throw error

@@ -3,6 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
+import { atBrowserPorts } from '../../../base/browser-ports.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
@@ -166,24 +167,14 @@ function ownClientOf({ settings }: EdgeContext): ProbeClient | undefined {
   return new ProbeClient(settings['edge.suffix'], () => ({ address: settings['edge.address'], browserPorts }))
 }
 
-/** Where most edges use the standard ports, browsers use them at all edges, whatever one has registered. */
 function probeTargets(
   edges: readonly LiveEdge[],
   addressOf: AddressFamily['addressOf'],
 ): ReadonlyMap<PeerId, ProbeTarget> {
-  const usual = (key: 'httpPort' | 'httpsPort', port: number): number | undefined =>
-    2 * edges.filter(edge => edge[key] === port).length > edges.length ? port : undefined
-  const [http, https] = [usual('httpPort', 80), usual('httpsPort', 443)]
-  return new Map(
-    edges.filter(addressOf).map(edge => [
-      edge.peer,
-      {
-        ...edge,
-        address: addressOf(edge),
-        browserPorts: { http: http ?? edge.httpPort, https: https ?? edge.httpsPort },
-      },
-    ]),
-  )
+  const targets = atBrowserPorts(edges).map(({ peer, httpPort: http, httpsPort: https }, i) => {
+    return [peer, { ...edges[i]!, address: addressOf(edges[i]!), browserPorts: { http, https } }] as const
+  })
+  return new Map(targets.filter(([, { address }]) => address !== ''))
 }
 
 /** Each observer begins at a random site, so that together they cover the sites sooner. */

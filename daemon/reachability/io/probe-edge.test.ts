@@ -78,3 +78,26 @@ test('the port of HTTPS must speak TLS', async t => {
     assert.equal(await probe(t, current, current, await portOf(t, server)), expected)
   }
 })
+
+test("what a proxy answers for the start page counts, unless it is the site's own failure", async t => {
+  const edge = { 'x-inxt-edge': 'edge' }
+  const passedOn: RequestListener = (request, response) =>
+    answer(412, '', { ...edge, 'x-inxt-probe': `${request.headers['x-inxt-probe']}` })(request, response)
+  const rows: [page: RequestListener, expected: string, isSiteAsked: boolean][] = [
+    [passedOn, '', true],
+    [answer(200, '', { ...edge, 'x-inxt-site': 'shop;sequence=7' }), '', true],
+    [answer(500, ''), '', true],
+    [answer(200, '', { ...edge, 'x-inxt-site': 'shop;sequence=6' }), 'shop', true],
+    [badGateway, 'HTTP', true],
+    [answer(412, '', { ...edge, 'x-inxt-probe': '1' }), 'HTTP', false],
+  ]
+  for (const [i, [page, ...expected]] of rows.entries()) {
+    let isSiteAsked = false
+    const found = await probe(t, (request, response) => {
+      if (request.url !== '/') return current(request, response.setHeader('server', 'nginx'))
+      isSiteAsked ||= request.headers.host === 'shop.inxt'
+      page(request, response)
+    })
+    assert.deepEqual([found, isSiteAsked], expected, `row ${i}`)
+  }
+})
