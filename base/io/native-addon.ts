@@ -17,11 +17,11 @@ export const addOnHint =
 
 /** Returns the names of the add-ons that this process cannot load. */
 export function missingAddOns(): string[] {
-  return ['udp', 'tcp'].filter(name => loadAddOn(name) === undefined)
+  return ['udp', 'tcp', 'memory'].filter(name => loadAddOn(name) === undefined)
 }
 
 /**
- * `name` is `udp` or `tcp`; `file` is another build. Undefined with `INXT_NATIVE=off`, if there is none for this
+ * `name` is such as `udp`; `file` is another build. Undefined with `INXT_NATIVE=off`, if there is none for this
  * machine, or if it was compiled from other sources: after `git pull`, for example, an old add-on would misread its
  * arguments.
  */

@@ -6,10 +6,7 @@ import type { Work } from '../work-in-steps.ts'
 const workMs = 15
 /** Reading the clock takes as long as a small unit. */
 const unitsPerLook = 16
-/**
- * This suits a thread that answers queries. libuv reads at most 32 datagrams from a socket in one turn. With slices of
- * 1 ms the server still answers 32,000 queries a second.
- */
+/** Gossip, and calls from the threads of readers, take several turns of the main thread's event loop. */
 const sliceMs = 1
 
 /** The returned function is called between units of work; it gives a promise to await if it is time for a break. */
@@ -35,23 +32,16 @@ export async function runInSlices<T>(work: Work<T>): Promise<T> {
   }
 }
 
-/** All work that waits in `inSlice` shares this time in each turn of the event loop. */
-const sharedSliceMs = 1
 const waiting: (() => void)[] = []
 let nextWaiting = 0
 /** It is undefined while no such work has run in this turn. */
 let sliceEndsAt: number | undefined
 let isReleasing = false
-let prepareSlice: (() => void) | undefined
-
-/** `action` runs at the start of each slice of `inSlice`, and counts as its time. */
-export function beforeEachSlice(action: () => void): void {
-  prepareSlice = action
-}
 
 /**
- * Await it before each unit of bulk work that consists of many concurrent tasks, such as the blocks of a site. The
- * tasks continue in order and one at a time, so the promise callbacks that follow from a unit count as its time.
+ * Await it before each unit of bulk work that consists of many concurrent tasks, such as the blocks of a site. All
+ * tasks share one slice in each turn. They continue in order and one at a time, so the promise callbacks that follow
+ * from a unit count as its time.
  */
 export function inSlice(): Promise<void> {
   return new Promise(resolve => {
@@ -62,8 +52,7 @@ export function inSlice(): Promise<void> {
 }
 
 function beginSlice(): void {
-  sliceEndsAt = performance.now() + sharedSliceMs
-  prepareSlice?.()
+  sliceEndsAt = performance.now() + sliceMs
   globalThis.setImmediate(() => {
     sliceEndsAt = undefined
     if (waiting.length > 0) beginSlice()

@@ -1,28 +1,34 @@
-// Keeps the heap of a server small and its pauses short, without flags on the command line that an operator must know.
-//
-// Under load V8 doubles the young generation up to 128 MiB on a large machine, and lets the old one grow to four times
-// its live size. Its limits are fixed when the process starts, but it reads its factors of growth each time.
+// Keeps the memory of an edge small, without flags or variables that an operator must know.
 
-import { PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { setFlagsFromString } from 'node:v8'
+import { loadAddOn } from '../../base/io/native-addon.ts'
 import { lowerEnginePriority } from '../../base/io/thread-priority.ts'
-import { collectYoungBuffers } from './young-buffers.ts'
+import { collectWhenIdle } from './idle-collection.ts'
 
-/** This is for both halves. With less, responses that wait for an origin would be moved to the old generation. */
-const youngBytesMax = 16 * 1024 * 1024
+/** The add-on of native/memory.cc. */
+interface NativeMemory {
+  setThresholds(mmapBytes: number, trimBytes: number): void
+  trim(): void
+}
+
+const mib = 1024 * 1024
+const trimIntervalMs = 10_000
 
 export function limitHeapGrowth(): void {
-  collectYoungBuffers()
   lowerEnginePriority(5)
   // A short pause must not wait for a thread of lower priority.
   setFlagsFromString('--no-parallel-scavenge')
+  // V8 would let the old generation grow to four times its live size.
   setFlagsFromString('--heap-growing-percent=50')
-  let mayGrow = true
-  new PerformanceObserver(() => {
-    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
-    // V8 shrinks the young generation of an idle process.
-    if (young === undefined || mayGrow === young.space_size < youngBytesMax * 0.75) return
-    mayGrow = !mayGrow
-    setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`)
-  }).observe({ entryTypes: ['gc'] })
+  collectWhenIdle(128 * mib)
+  releaseFreedMemory()
+}
+
+/** After one large buffer, glibc would keep up to 64 MiB at the end of each arena, and all free pages within it. */
+function releaseFreedMemory(): void {
+  const native = loadAddOn<NativeMemory>('memory')
+  if (native === undefined) return
+  // Blocks stay below both thresholds, so that their memory is reused without page faults.
+  native.setThresholds(4 * mib, 16 * mib)
+  setInterval(native.trim, trimIntervalMs).unref()
 }

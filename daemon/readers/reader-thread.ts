@@ -2,6 +2,7 @@
 
 import { workerData } from 'node:worker_threads'
 import { HttpThread, type Pipeline } from '../../edge/io/workers/http-thread.ts'
+import { collectWhenIdle } from '../io/idle-collection.ts'
 import { openEdgePipeline } from './edge-pipeline.ts'
 import { openFolderPipeline } from './folder-pipeline.ts'
 import { openReaderProxy } from './origins.ts'
@@ -35,4 +36,5 @@ async function openPipeline(): Promise<Pipeline> {
   }
 }
 
+collectWhenIdle(64 * 1024 * 1024)
 thread.serve(await openPipeline())

@@ -95,6 +95,10 @@ export class PrivateNetwork implements AsyncDisposable {
     return this.#run(inBackground, [inxtPath, ...words, '--json'])
   }
 
+  async putValue(site: string, key: string, value: Uint8Array): Promise<void> {
+    await this.#run(inBackground, [inxtPath, 'kv', 'put', key, site, '--json'], value)
+  }
+
   /** In this process, the publication would have the priority of the probe, and delay it. */
   publishElsewhere(folder: string, name: string): Promise<{ root: string; uploadedTo: string }> {
     const program = join(import.meta.dirname, 'publish-elsewhere.ts')
@@ -146,8 +150,13 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   peakMib(): number {
-    const kib = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.sequencer.pid}/status`, 'utf8'))![1])
-    return Math.max(this.#earlierPeakMib, Math.round(kib / 1024))
+    return Math.max(this.#earlierPeakMib, this.memoryMib('VmHWM'))
+  }
+
+  /** Reads a field of proc_pid_status(5) for the sequencer. */
+  memoryMib(field: 'VmRSS' | 'VmHWM'): number {
+    const status = readFileSync(`/proc/${this.sequencer.pid}/status`, 'utf8')
+    return Math.round(Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)![1]) / 1024)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -161,10 +170,15 @@ export class PrivateNetwork implements AsyncDisposable {
     return [...place, ...settings.flatMap(setting => ['--set', setting])]
   }
 
-  async #run<T>([program, ...node]: readonly string[], words: readonly string[]): Promise<T> {
+  async #run<T>(
+    [program, ...node]: readonly string[],
+    words: readonly string[],
+    input?: Uint8Array,
+  ): Promise<T> {
     const options = { cwd: this.folder, maxBuffer: 2 ** 28 }
     const running = promisify(execFile)(program!, [...node, ...words], options)
     this.#children.push(running.child)
+    running.child.stdin!.end(input)
     return JSON.parse((await running).stdout)
   }
 

@@ -40,6 +40,8 @@ export function rowsOf({ records, sites }: { readonly records: number; readonly 
     row('file', 'a file of 400 MB is published', network => publication(network, 'file', largeFile(400))),
     row('files', '10,000 files are published', network => publication(network, 'files', pages(10_000))),
     row('replication', '100 MB and 5,000 files come from another edge', replication),
+    row('values', '18 values of 25 MiB are stored', largeValues),
+    row('rest', 'a minute without work, in which memory is released', rest),
     {
       ...row('zone', `a signed zone of ${records} records is imported and changed`, one =>
         zone(one, records),
@@ -113,6 +115,23 @@ async function replication(network: PrivateNetwork): Promise<Work> {
       (await network.status()).content.holds.includes(root),
     )
     return { endUs: await network.settle() }
+  }
+}
+
+async function largeValues(network: PrivateNetwork): Promise<Work> {
+  const value = randomBytes(25 * 2 ** 20)
+  await network.publishPage('values')
+  return async () => {
+    for (let i = 0; i < 18; i++) await network.putValue('values', `value-${i}`, value)
+    return undefined
+  }
+}
+
+async function rest(network: PrivateNetwork): Promise<Work> {
+  return async () => {
+    const beforeMib = network.memoryMib('VmRSS')
+    await delay(60_000)
+    return { beforeMib, residentMib: network.memoryMib('VmRSS') }
   }
 }
 

@@ -3,7 +3,6 @@
 
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto'
 import { noise } from '@chainsafe/libp2p-noise'
-import { inSlice } from '../../base/io/yield.ts'
 
 type CreateEncrypter = ReturnType<typeof noise>
 type Encrypter = ReturnType<CreateEncrypter>
@@ -23,8 +22,6 @@ const algorithm = 'chacha20-poly1305'
 const tagBytes = 16
 /** The package's WebAssembly is faster for shorter messages. */
 const nativeBytesMin = 1200
-/** A read of this size belongs to a transfer, and more is likely to follow. */
-const bulkBytesMin = 32 * 1024
 const keyObjects = new WeakMap<Uint8Array, KeyObject>()
 
 export const tunedNoise: CreateEncrypter = components => {
@@ -44,22 +41,8 @@ function tuned(secure: Encrypter['secureInbound']): Encrypter['secureInbound'] {
     // Its decoder learns that a packet has ended from an exception, whose stack trace is expensive.
     const { decoder } = secured.connection as unknown as Decoding
     decoder.lengthDecoder = unread => (unread.byteLength < 2 ? 0 : unread.getUint16(0))
-    readInSlices(plain)
     return secured
   }
-}
-
-/** Node.js reads up to 2 MiB from a socket in one turn of the event loop, and all of it would be decrypted at once. */
-function readInSlices(connection: Parameters<Encrypter['secureInbound']>[0]): void {
-  const plain = connection as typeof connection & { readonly readStatus: string }
-  const resume = (): void => {
-    if (plain.readStatus === 'paused') plain.resume()
-  }
-  plain.addEventListener('message', ({ data }) => {
-    if (data.byteLength < bulkBytesMin || plain.readStatus !== 'readable') return
-    plain.pause()
-    void inSlice().then(resume)
-  })
 }
 
 /** Node.js 24 throws and catches an exception whenever it gets a key as bytes. */

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads'
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { passSockets } from '../../../base/io/inherited-sockets.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
@@ -80,6 +81,7 @@ export class DnsThread implements AsyncDisposable {
     const lastSent = new Int32Array(new SharedArrayBuffer(4))
     const worker = new Worker(new URL('./main.ts', import.meta.url), {
       name: 'dns',
+      env: envWithCompileCache(),
       workerData: { settings, protection, hasStartPage, lastSent } satisfies ThreadData,
       // The thread closes descriptors that the process has inherited.
       trackUnmanagedFds: false,
