@@ -127,8 +127,10 @@ class Running {
 
   release(): void {
     this.#cancelTimer()
-    this.#enter('stream')
-    this.#slot.release()
+    this.#counts.atomically(() => {
+      this.#enter('stream')
+      this.#slot.release()
+    })
   }
 
   #enter(next: 'short' | 'held' | 'stream'): void {

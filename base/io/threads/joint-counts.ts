@@ -56,7 +56,10 @@ export class SharedCounts {
   }
 
   get(key: number): number {
-    return this.atomically(() => this.#sum(key))
+    const isOutermost = this.#table.begin()
+    const sum = this.#sum(key)
+    if (isOutermost) this.#table.end()
+    return sum
   }
 
   /** Returns how many other threads have a part above zero and below `bound`. */
@@ -75,7 +78,10 @@ export class SharedCounts {
    * there is no room for another count.
    */
   add(key: number, amount: number, group = 0): boolean {
-    return this.atomically(() => this.#add(key, this.member, amount, group))
+    const isOutermost = this.#table.begin()
+    const isAdded = this.#add(key, this.member, amount, group)
+    if (isOutermost) this.#table.end()
+    return isAdded
   }
 
   limit(name: string, max: number): Share {

@@ -75,18 +75,28 @@ export class SharedTable {
 
   /** An exception undoes the changes. A nested call is part of the outer transaction. */
   transact<Result>(action: () => Result): Result {
-    if (this.#isLocked) return action()
-    this.#mutex.lockWithoutTimeout()
-    this.#isLocked = true
+    if (!this.begin()) return action()
     try {
-      const result = action()
-      this.commit()
-      return result
-    } finally {
+      return action()
+    } catch (error) {
       this.#rollBack()
-      this.#isLocked = false
-      this.#mutex.unlock()
+      throw error
+    } finally {
+      this.end()
     }
+  }
+
+  /** For frequent code that cannot throw. Returns false within a transaction; otherwise `end` must follow. */
+  begin(): boolean {
+    if (this.#isLocked) return false
+    this.#mutex.lockWithoutTimeout()
+    return (this.#isLocked = true)
+  }
+
+  end(): void {
+    this.commit()
+    this.#isLocked = false
+    this.#mutex.unlock()
   }
 
   /** Makes the changes so far final. A loop calls this after each step, because the undo log is short. */
@@ -99,11 +109,16 @@ export class SharedTable {
     return this.#words[address]!
   }
 
+  /** For addresses and page numbers, which V8 would otherwise box and convert at each use. */
+  integer(address: number): number {
+    return this.#words[address]! | 0
+  }
+
   set(address: number, value: number): void {
     const before = this.#words[address]!
     if (before === value) return
     const log = this.#undoLog
-    const length = log[0]!
+    const length = log[0]! | 0
     assert(this.#isLocked && length < 2 * changesMax, 'changes belong to a short transaction')
     log[length + 1] = address
     log[length + 2] = before
@@ -124,20 +139,20 @@ export class SharedTable {
 
   /** Returns the newest row with this key, or `noRow`. */
   first(key: number): number {
-    return this.#search(this.get(this.#bucketOf(key)), key)
+    return this.#search(this.integer(this.#bucketOf(key)), key)
   }
 
   /** Returns the next older row with the same key, or `noRow`. */
   next(row: number): number {
-    return this.#search(this.get(row + nextColumn), this.get(row + keyColumn))
+    return this.#search(this.integer(row + nextColumn), this.get(row + keyColumn))
   }
 
   /** Returns a row of zeros, or `noRow` if the table is full. */
   insert(key: number): number {
     const { rowsMax, columns } = this.#memory
-    let row = this.get(freeRowAt)
+    let row = this.integer(freeRowAt)
     if (row !== noRow) this.set(freeRowAt, this.get(row + nextColumn))
-    else if (this.get(rowsAt) < rowsMax) row = this.#firstRow + (this.add(rowsAt, 1) - 1) * columns
+    else if (this.get(rowsAt) < rowsMax) row = this.#firstRow + ((this.add(rowsAt, 1) - 1) | 0) * columns
     else return noRow
     const bucket = this.#bucketOf(key)
     this.set(row + keyColumn, key)
@@ -151,7 +166,7 @@ export class SharedTable {
     const key = this.get(row + keyColumn)
     if (key === 0) return
     let link = this.#bucketOf(key)
-    while (this.get(link) !== row) link = this.get(link) + nextColumn
+    while (this.get(link) !== row) link = this.integer(link) + nextColumn
     this.set(link, this.get(row + nextColumn))
     this.set(row + keyColumn, 0)
   }
@@ -178,7 +193,7 @@ export class SharedTable {
 
   #search(from: number, key: number): number {
     let row = from
-    while (row !== noRow && this.get(row + keyColumn) !== key) row = this.get(row + nextColumn)
+    while (row !== noRow && this.get(row + keyColumn) !== key) row = this.integer(row + nextColumn)
     return row
   }
 

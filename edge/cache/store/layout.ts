@@ -90,6 +90,8 @@ export const pageBytes = 2048
 const columns = entry.newerFile + 1
 /** Rows beyond one for each page, for requests that wait for their origin. */
 const requestsMax = 65_536
+/** Addresses have 31 bits. */
+const rowsMax = 2 ** 26
 /** Memory for removed responses that may still be read, relative to that for stored ones. */
 export const retiredShare = 1 / 4
 
@@ -100,7 +102,7 @@ export const memoryFor = (headBytes: number, bodyBytes: number): number =>
 
 export function allocateStore(storedBytesMax: number, arrivingBytesMax: number): StoreMemory {
   const pages = pagesFor(storedBytesMax * (1 + retiredShare) + arrivingBytesMax)
-  const shape = { variables: pageLinksAt + pages, columns, rowsMax: pages + requestsMax }
+  const shape = { variables: pageLinksAt + pages, columns, rowsMax: Math.min(pages + requestsMax, rowsMax) }
   return {
     table: allocateTable({ ...shape, buckets: 1024 + Math.ceil(pages / 4) }),
     pages: new SharedArrayBuffer(pages * pageBytes),

@@ -26,7 +26,7 @@ export class Pages {
 
   /** Returns the first page. The caller has checked `freeBytes`. */
   allocate(bytes: number): number {
-    const first = this.#table.get(variable.freePage)
+    const first = this.#table.integer(variable.freePage)
     this.#table.set(variable.freePage, this.#skip(first, pagesFor(bytes)))
     this.#table.add(variable.usedPages, pagesFor(bytes))
     return first
@@ -56,7 +56,7 @@ export class Pages {
   /** A link is the gap to the next page, so untouched memory is one chain of free pages. */
   #skip(from: number, count: number): number {
     let page = from
-    for (let i = 0; i < count; i++) page += 1 + this.#table.get(pageLinksAt + page)
+    for (let i = 0; i < count; i++) page += 1 + this.#table.integer(pageLinksAt + page)
     return page
   }
 }

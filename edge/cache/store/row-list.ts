@@ -15,20 +15,20 @@ export class RowList {
   }
 
   get oldest(): number {
-    return this.#table.get(this.#oldestAt)
+    return this.#table.integer(this.#oldestAt)
   }
 
   after(row: number): number {
-    return this.#table.get(row + this.#olderColumn + 1)
+    return this.#table.integer(row + this.#olderColumn + 1)
   }
 
   push(row: number): void {
-    this.#link(this.#table.get(this.#oldestAt + 1), row)
+    this.#link(this.#table.integer(this.#oldestAt + 1), row)
     this.#link(row, noRow)
   }
 
   remove(row: number): void {
-    this.#link(this.#table.get(row + this.#olderColumn), this.after(row))
+    this.#link(this.#table.integer(row + this.#olderColumn), this.after(row))
   }
 
   makeNewest(row: number): void {
