@@ -128,6 +128,30 @@ describe('HTTP/2 connections', () => {
     await new Promise<void>(resolve => socket.once('close', () => resolve()).resume())
   })
 
+  test('a connection whose requests all end between two checks is not idle', () => {
+    let now = 0
+    const meter = createMeter()
+    const context = createServerContext({
+      ingress: () => ({ status: 204, fields: [], body: undefined, sizeBytes: 0 }),
+      log: console as never,
+      meter,
+      limits: defaultLimits,
+      clock: { ...realClock, now: () => now },
+    })
+    const socket = new Duplex({ read() {}, write() {} }) as Socket
+    const client = clientOf(context, { address: '127.0.0.1', isForwarder: false }, true)
+    const connection = new Http2Connection(context, socket, client)
+    socket.emit('data', Buffer.concat([preface, settingsFrame({})]))
+    for (let id = 1; id < 20; id += 2) {
+      socket.emit('data', frame(frameTypes.headers, 5, id, fields))
+      connection.checkTimeouts((now += defaultLimits.keepAliveMs / 2))
+    }
+    assert.equal(meter.read()['http.idle'], undefined)
+    connection.checkTimeouts(now + defaultLimits.keepAliveMs)
+    assert.equal(meter.read()['http.idle'], 1)
+    socket.destroy()
+  })
+
   test('an idle connection gets a GOAWAY', async () => {
     const { port, counts } = await start(createTestIngress(), { keepAliveMs: 60 })
     const socket = await greet(port, 65_535)

@@ -170,6 +170,7 @@ export class Http2Connection implements HttpConnection {
       trailers: body === undefined ? noTrailers : () => body.trailers,
       interim: (status, more) => this.#interim(stream, status, more),
     })
+    this.#timeouts.restartIdleTime(exchange.begunAt)
     const { response } = exchange
     if (!(response instanceof Promise) && this.#sendNow(stream, method, response)) {
       exchange.end()

@@ -58,6 +58,11 @@ export class ConnectionTimeouts {
     this.#isSlowUpload = false
   }
 
+  /** HTTP/2 only samples its phase, and most requests begin and end between two samples. */
+  restartIdleTime(now: number): void {
+    if (this.#phase === 'idle') this.#since = now
+  }
+
   /** The limit that is exceeded, if any. */
   exceeded(now: number, progress: Progress): Phase | 'rate' | undefined {
     const { headTimeoutMs, bodyTimeoutMs, keepAliveMs, lingerMs } = this.#limits
