@@ -174,9 +174,9 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
       await edge.endpoint.setState('working')
       await untilFrom(undefined)
     })
-    await untilFrom('records')
     assert.equal(await publisher.publish(site), undefined)
     await until('it serves the new version', 30_000, () => requireServed(edge).then(() => true))
+    await untilFrom('records')
   })
 
   clause(
