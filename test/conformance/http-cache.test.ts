@@ -74,6 +74,10 @@ const onLoopback = `import net from 'node:net'
 const { listen } = net.Server.prototype
 net.Server.prototype.listen = function () { return listen.call(this, { port: 0, host: '127.0.0.1' }) }`
 
+/** With a connection for each request, the requests of one case reach both threads. */
+const withoutKeepAlive = `import http from 'node:http'
+http.globalAgent = new http.Agent()`
+
 describe('the tests of http-cache-tests', () => {
   const suite = join(projectRoot, 'node_modules', 'http-cache-tests')
   const children: ChildProcess[] = []
@@ -111,7 +115,7 @@ describe('the tests of http-cache-tests', () => {
     )
     // The suite follows RFC 9111 §7.3, which lets a cache share responses that set a cookie.
     const config = join(folder, 'config.json')
-    await writeFile(config, JSON.stringify({ 'cache.setCookie': 'on' }))
+    await writeFile(config, JSON.stringify({ 'cache.setCookie': 'on', 'http.workers': 2 }))
     const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', origin, '--config', config]
     const proxy = await started([join(projectRoot, 'cli', 'inxt.mjs'), ...words], projectRoot, {})
     runAgain = async () => {
@@ -157,7 +161,8 @@ describe('the tests of http-cache-tests', () => {
 /** The suite's client, which prints its results as JSON at the end. */
 async function runClient(suite: string, base: string): Promise<Record<string, true | [string, string]>> {
   const env = { ...process.env, npm_config_base: base, npm_package_config_id: '', npm_config_id: '' }
-  const client = spawn(process.execPath, ['--no-warnings', 'cli.mjs'], {
+  const preload = `data:text/javascript,${encodeURIComponent(withoutKeepAlive)}`
+  const client = spawn(process.execPath, ['--no-warnings', '--import', preload, 'cli.mjs'], {
     cwd: suite,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],

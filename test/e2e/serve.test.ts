@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { on, once } from 'node:events'
 import { mkdir, mkdtemp, readdir, rename, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -178,6 +179,47 @@ describe('inxt serve', () => {
       assert.equal(await stop(child), 0)
       assert.deepEqual(await readdir(folder), before, 'nothing is left behind')
     })
+
+  test('proxy: two threads have one cache, for pages, files and slices', async t => {
+    const film = randomBytes(5_000_000)
+    const requested: string[] = []
+    const origin = createServer(({ method, url, headers }, to) => {
+      if (method === 'GET') requested.push(url!)
+      const whole = film.subarray(0, Number(url!.slice(1)))
+      const [from = 0, last = whole.length] = headers.range?.match(/\d+/g)?.map(Number) ?? []
+      const part = whole.subarray(from, last + 1)
+      const range = headers.range && {
+        'Content-Range': `bytes ${from}-${from + part.length - 1}/${whole.length}`,
+      }
+      const fields = { 'Cache-Control': 'max-age=600', ETag: '"a"', 'Content-Length': part.length, ...range }
+      to.writeHead(range ? 206 : 200, fields).end(part)
+    })
+    await once(origin.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`
+    const { child, listeners } = await start('serve', 'proxy', url, '--http', '127.0.0.1:0', threadFlags[1]!)
+    // Each request has its own connection, for which the kernel chooses a thread.
+    const dispatcher = new Agent({ pipelining: 0 })
+    t.after(() => origin.close())
+    for (const [size, from] of [
+      [1000, 0],
+      [600_000, 0],
+      [film.length, 100],
+    ] as const) {
+      const visit = async (method = 'GET'): Promise<void> => {
+        const headers = from > 0 ? { range: `bytes=${from}-` } : {}
+        const response = await fetch(`http://${listeners['HTTP']}/${size}`, { method, headers, dispatcher })
+        assert(film.subarray(from, size).equals(Buffer.from(await response.arrayBuffer())))
+      }
+      for (let round = 0; round < 2; round++) {
+        await visit()
+        assert.equal(requested.splice(0).length, from > 0 ? 3 : 1)
+        await Promise.all(Array.from({ length: 6 }, () => visit()))
+        assert.deepEqual(requested, [])
+        await visit('POST')
+      }
+    }
+    assert.equal(await stop(child), 0)
+  })
 
   for (const threads of threadFlags)
     test(`proxy ${threads}, in the earlier form of the command: cached responses when the origin fails`, async () => {
