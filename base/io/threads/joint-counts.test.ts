@@ -4,18 +4,18 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import { FairShare } from '../../limits/fair-share.ts'
-import { openCounts, SharedCounts, shareCounts } from './joint-counts.ts'
+import { type CountsMemory, openCounts, SharedCounts, shareCounts } from './joint-counts.ts'
 import { SharedFairShare } from './joint-fair-share.ts'
 import { linkPair } from './testing-link.ts'
 import { ThreadGroup } from './thread-group.ts'
 
-function inThread(counts: SharedCounts, code: string, flag?: Int32Array): Worker {
-  const source = `const { workerData: { memory, flag } } = require('node:worker_threads')
+function inThread(counts: SharedCounts, code: string, flag?: Int32Array, other?: CountsMemory): Worker {
+  const source = `const { workerData: { memory, flag, other } } = require('node:worker_threads')
     import('${import.meta.resolve('./joint-counts.ts')}').then(({ SharedCounts }) => {
       const counts = new SharedCounts(memory)
       ${code}
     })`
-  return new Worker(source, { eval: true, workerData: { memory: counts.invite(), flag } })
+  return new Worker(source, { eval: true, workerData: { memory: counts.invite(), flag, other } })
 }
 
 test('threads that come and go decide like one FairShare', () => {
@@ -88,4 +88,16 @@ test('a transaction whose thread ends is undone, also while the main thread wait
   inThread(counts, code, flag)
   assert.notEqual(Atomics.wait(flag, 0, 0, 60_000), 'timed-out')
   assert.deepEqual([counts.get(1), counts.get(2)], [5, 0])
+})
+
+test('the main thread gets a lock whose holder waits for that of an ended thread', () => {
+  const [outer, inner] = [new SharedCounts(), new SharedCounts()]
+  const flag = new Int32Array(new SharedArrayBuffer(8))
+  const signal = (at: number) => `Atomics.store(flag, ${at}, 1), Atomics.notify(flag, ${at})`
+  inThread(inner, `counts.atomically(() => (${signal(0)}, process.exit()))`, flag)
+  const code = `Atomics.wait(flag, 0, 0)
+    counts.atomically(() => (${signal(1)}, counts.add(1, 5 + new SharedCounts(other).get(1))))`
+  inThread(outer, code, flag, inner.invite())
+  assert.notEqual(Atomics.wait(flag, 1, 0, 60_000), 'timed-out')
+  assert.equal(outer.get(1), 5)
 })

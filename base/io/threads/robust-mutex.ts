@@ -73,14 +73,18 @@ export class SharedMutex {
     }
   }
 
-  /** A blocked main thread gets no `exit` event, so it asks the kernel whether the holder still exists. */
+  /**
+   * Asks the kernel whether the holder still exists. The main thread gets no `exit` event while it waits, be it for
+   * this lock or for another one that the caller holds.
+   */
   lockWithoutTimeout(): void {
     const state = this.#state
     for (let timeouts = 1; !this.lock(); timeouts++) {
       const holder = Atomics.load(state, 0)
-      if (!isMainThread || holder <= free) continue
+      if (holder <= free) continue
       const [known, task] = state.subarray(taskAt(holder))
-      const hasEnded = known === holder ? !existsSync(`/proc/self/task/${task}`) : timeouts >= timeoutsMax
+      const hasEnded =
+        known === holder ? !existsSync(`/proc/self/task/${task}`) : isMainThread && timeouts >= timeoutsMax
       if (hasEnded) Atomics.compareExchange(state, 0, holder, abandoned)
     }
   }
