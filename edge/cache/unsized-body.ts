@@ -27,6 +27,8 @@ type Keep = (whole: Body, sizeBytes: number) => Arriving | undefined
 const readerWaitMs = 1000
 /** Memory that is reserved before the first byte. */
 const firstBytes = 256 * 1024
+/** Approximate heap of a chunk, however few bytes it has. */
+const chunkBytesMin = 200
 
 export class UnsizedBody {
   readonly wholeBytes = undefined
@@ -116,9 +118,11 @@ export class UnsizedBody {
       this.#chunks.push(trimmed(value))
       this.#wakeReader?.()
       sizeBytes += value.length
-      if (sizeBytes <= this.#reservedBytes) continue
-      if (sizeBytes > bodyBytesMax || !arriving.acquire(sizeBytes - this.#reservedBytes)) return undefined
-      this.#reservedBytes = sizeBytes
+      if (sizeBytes > bodyBytesMax) return undefined
+      const heldBytes = Math.max(sizeBytes, this.#chunks.length * chunkBytesMin)
+      if (heldBytes <= this.#reservedBytes) continue
+      if (!arriving.acquire(heldBytes - this.#reservedBytes)) return undefined
+      this.#reservedBytes = heldBytes
     }
   }
 

@@ -7,7 +7,6 @@ import { chunksOf, exactly } from '../../semantics/body.ts'
 import type { Body } from '../../semantics/message.ts'
 import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
-import { writeRuns } from './pages.ts'
 import type { Arrival, StoredBody } from './stored-body.ts'
 
 /** Limit on the chunks that wait for the disk, and on the written ones that stay for readers who keep up. */
@@ -21,6 +20,9 @@ export class BodyWriter implements Arrival {
   #recent: Uint8Array[] = []
   #recentStart = 0
   #writtenBytes = 0
+  /** The run of pages for the next byte, and the offset in it. A search for each chunk would take quadratic time. */
+  #runIndex = 0
+  #runOffset = 0
 
   constructor(entries: Entries, body: StoredBody) {
     this.#entries = entries
@@ -63,7 +65,16 @@ export class BodyWriter implements Arrival {
   }
 
   #toPages(chunk: Uint8Array): void {
-    writeRuns(this.#body.runs, this.#writtenBytes, chunk)
+    for (let at = 0; at < chunk.length; ) {
+      const run = this.#body.runs[this.#runIndex]!
+      const copiedBytes: number = Buffer.prototype.copy.call(
+        chunk.subarray(at),
+        run.subarray(this.#runOffset),
+      )
+      at += copiedBytes
+      this.#runOffset = (this.#runOffset + copiedBytes) % run.length
+      if (this.#runOffset === 0) this.#runIndex++
+    }
     this.#advance(chunk.length)
   }
 

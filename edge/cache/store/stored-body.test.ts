@@ -8,7 +8,7 @@ import type { BodyPart } from '../../../base/file-part.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createBodyFiles } from '../../io/body-files.ts'
 import type { IngressRequest } from '../../semantics/message.ts'
-import { cacheable, createTestCache } from '../testing-cache.ts'
+import { cacheable, createTestCache, stream } from '../testing-cache.ts'
 import type { BodyFiles } from './body-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'inxt-body-files-'))
@@ -124,6 +124,24 @@ test('slow readers of removed bodies are cut off beyond their share of the memor
   for (let i = 0; i < 10; i++) await download(cache.other, `/${i}`)
   await readers[0]!()
   await assert.rejects(readers[1]!(), { code: 'net/unreachable' })
+})
+
+test('a body fills the scattered pages that others have left', async () => {
+  const text = Array.from({ length: 8000 }, (_, i) => i).join()
+  const cache = createTestCache(({ target }) =>
+    target === '/' ? { ...cacheable(text), body: stream(...text.match(/.{1,3072}/g)!) } : cacheable('small'),
+  )
+  for (let i = 0; i < 30; i++) await cache.get(`/${i}`)
+  cache.state.storeOf('shop').purge(() => true)
+  cache.pass(60_000)
+  assert.equal((await cache.get('/')).text, text)
+})
+
+test('tiny chunks count with their objects against the memory for arriving bodies', async () => {
+  const text = 'ab'.repeat(1000)
+  const cache = createTestCache(() => ({ ...cacheable(''), body: stream(...text), sizeBytes: undefined }))
+  assert.equal((await cache.get('/')).text, text)
+  assert.equal(cache.state.storeOf('shop').usage().entries, 0)
 })
 
 describe('a file', () => {
