@@ -34,7 +34,7 @@ test('threads that run in parallel', { timeout: 120_000 }, async t => {
     state.storeOf('shop').purge(() => true)
     now += 60_000
     for (let i = 0; i < 10; i++) timers.shift()?.()
-    assert.equal(memory.store.table.words[variable.usedPages], 0, 'no page has leaked')
+    assert.equal(new Float64Array(memory.store.table.words)[variable.usedPages], 0, 'no page has leaked')
     return pages.map(page => page[fetchesAt])
   }
   await t.test('fetch each page once', async () => {

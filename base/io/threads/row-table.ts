@@ -19,7 +19,8 @@ interface Shape {
 }
 
 export interface TableMemory extends Shape {
-  readonly words: Float64Array<SharedArrayBuffer>
+  /** A buffer, because the clone of a typed array keeps only 32 bits of its size. */
+  readonly words: SharedArrayBuffer
   /** Its used length, followed by pairs of an address and the earlier value. */
   readonly undoLog: Float64Array<SharedArrayBuffer>
   readonly mutex: MutexMemory
@@ -41,7 +42,7 @@ export function allocateTable(shape: Shape): TableMemory {
   const numbers = (count: number) => new Float64Array(new SharedArrayBuffer(8 * count))
   return {
     ...shape,
-    words: numbers(firstVariable + variables + buckets + rowsMax * columns),
+    words: numbers(firstVariable + variables + buckets + rowsMax * columns).buffer,
     undoLog: numbers(1 + 2 * changesMax),
     mutex: allocateMutex(),
     seeds: [randomInt(2 ** 30), randomInt(2 ** 30)],
@@ -59,7 +60,7 @@ export class SharedTable {
 
   constructor(memory: TableMemory) {
     this.#memory = memory
-    this.#words = memory.words
+    this.#words = new Float64Array(memory.words)
     this.#undoLog = memory.undoLog
     this.#mutex = new SharedMutex(memory.mutex, () => this.#rollBack())
     this.#bucketsAt = firstVariable + memory.variables

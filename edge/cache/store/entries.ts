@@ -176,7 +176,7 @@ export class Entries {
   #writeHead(row: number, head: Uint8Array): void {
     const { table, pages } = this
     const page = pages.allocate(head.length)
-    writeRuns(pages.runsOf(page, head.length), 0, head)
+    writeRuns(pages.runsOf(page, head.length), head)
     this.#freeHead(row)
     table.set(row + entry.headPage, page)
     table.set(row + entry.headBytes, head.length)

@@ -66,16 +66,14 @@ export function readRuns(runs: Runs, start: number, target: Uint8Array): void {
   let at = -start
   for (const run of runs) {
     if (at >= target.length) return
-    if (at + run.length > 0) run.copy(target, Math.max(0, at), Math.max(0, -at))
+    // `copy` keeps only 32 bits of an offset.
+    if (at >= 0) run.copy(target, at)
+    else if (at + run.length > 0) run.subarray(-at).copy(target)
     at += run.length
   }
 }
 
-export function writeRuns(runs: Runs, start: number, source: Uint8Array): void {
-  let at = -start
-  for (const run of runs) {
-    if (at >= source.length) return
-    if (at + run.length > 0) Buffer.prototype.copy.call(source, run, Math.max(0, -at), Math.max(0, at))
-    at += run.length
-  }
+export function writeRuns(runs: Runs, source: Uint8Array): void {
+  let at = 0
+  for (const run of runs) at += Buffer.prototype.copy.call(source, run, 0, at)
 }
