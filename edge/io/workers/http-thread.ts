@@ -20,6 +20,7 @@ import {
   stopThread,
   type ThreadData,
 } from './thread-protocol.ts'
+import { ping } from './watch-thread.ts'
 
 export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse'>
 
@@ -43,6 +44,7 @@ export class HttpThread {
     onReport(() => {
       if (this.#roundTrips.length > 0) link.send(roundTrips, this.#roundTrips.splice(0))
     })
+    link.handle(ping, () => {})
     link.handle(stopThread, async () => {
       // A part that fails to close must not cost the last counts.
       this.#meter.report()

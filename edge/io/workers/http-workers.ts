@@ -5,7 +5,7 @@
 
 import { createServer } from 'node:net'
 import type { Worker, WorkerOptions } from 'node:worker_threads'
-import { keepAliveClock } from '../../../base/io/clock.ts'
+import { keepAliveClock, realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { takeSockets } from '../../../base/io/inherited-sockets.ts'
 import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
@@ -29,6 +29,7 @@ import {
   stopThread,
   type ThreadData,
 } from './thread-protocol.ts'
+import { watchThread } from './watch-thread.ts'
 
 export interface HttpWorkersOptions extends Pick<ServeOptions, 'log' | 'meter'> {
   readonly count: number
@@ -164,11 +165,12 @@ export class HttpWorkers implements AsyncDisposable {
       thread.cancelRestart = keepAliveClock.after(waitMs, () => this.#start(threadIndex))
     })
     this.group.add(thread.link)
-    for (const request of this.#servers.values())
-      listenIn(thread, request).catch(error => {
-        thread.error = error
-        void worker.terminate()
-      })
+    const replace = (error: unknown): void => {
+      thread.error = error
+      void worker.terminate()
+    }
+    watchThread(thread.link, realClock, () => replace(new Error('the thread has not answered for a minute')))
+    for (const request of this.#servers.values()) listenIn(thread, request).catch(replace)
   }
 }
 

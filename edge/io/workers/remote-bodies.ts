@@ -3,6 +3,7 @@
 // Each side has at most one source and one reader for a request: the client's body goes one way, and that of the
 // response the other.
 
+import { Fault } from '../../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../../base/file-part.ts'
 import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'
 import type { Field } from '../../semantics/message.ts'
@@ -95,7 +96,8 @@ export class RemoteBodies {
   }
 
   #refuse(id: number): void {
-    this.#post({ kind: 'broken', id, error: { name: 'Error', message: 'the body is no longer available' } })
+    const error = sentError(new Fault('net/unreachable', 'The request ended before its body was read.'))
+    this.#post({ kind: 'broken', id, error })
   }
 
   #end(id: number, source: Source): void {
