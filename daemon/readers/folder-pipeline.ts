@@ -4,6 +4,7 @@ import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
+import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { openReaderOrigins } from './origins.ts'
 import { openReaderContent } from './reader-content.ts'
@@ -21,6 +22,7 @@ export async function openFolderPipeline(context: ReaderContext): Promise<Handle
   const labelOf = (): string => 'site'
   const { pull } = await openReaderOrigins(context, {
     isOurs: () => false,
+    rules: originRulesOf(settings),
     labelOf,
     secretsOf: functions.secretsOf,
   })

@@ -2,7 +2,7 @@
 
 import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
-import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
 import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
@@ -29,16 +29,18 @@ export function shareOrigins(group: ThreadGroup, context: Part, proxy?: Service[
 interface ReaderSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | 'openApplication'> {
   /** Whether an address belongs to an edge of this network. */
   readonly isOurs: (address: string) => boolean
+  /** Rules in place of those of an edge. */
+  readonly rules?: OriginRules
   readonly labelOf: (host: string) => string | undefined
 }
 
 export async function openReaderOrigins(
   context: ReaderContext,
-  { isOurs, labelOf, ...sources }: ReaderSources,
+  { isOurs, labelOf, rules: given, ...sources }: ReaderSources,
 ): Promise<{ pull: OriginPull | undefined; requestLog: RequestLog | undefined }> {
   const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
   const otherEdges = hasOtherEdges ? await openReaderProxyService(context, labelOf) : undefined
-  const rules = createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
+  const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
   const shared = openOriginState(context, memory)
   return {
     pull: openOrigins(context, rules, { ...sources, otherEdges, shared }),

@@ -20,7 +20,6 @@ import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
 import { fileStamp, scanFiles, scanFolder, skipText } from '../../content/io/scan-folder.ts'
 import { createIngress } from '../../edge/ingress.ts'
-import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
@@ -34,6 +33,7 @@ import { shareOrigins } from '../readers/origins.ts'
 import { folderVersion } from '../readers/reader-setup.ts'
 import { shareContent } from '../readers/share-content.ts'
 import { openCountries } from '../usage/io/country-database.ts'
+import { originRulesOf } from './folder-origin-rules.ts'
 
 export interface SiteOptions {
   readonly folder: string
@@ -128,7 +128,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     await readers?.broadcast(folderVersion, site)
   }
   const stored = storedContent(store, settings['store.memoryBytesMax'])
-  const rules = originRulesOf(options)
+  const rules = originRulesOf(settings, options.reachesLocalhost)
   const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
   const countries = await openCountries(settings['clients.countries'], log)
   const variants = variantsFrom({ settings, meter, log })
@@ -157,13 +157,4 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     return hash('sha256', [...own, ...sourcesElsewhere.map(fileStamp)].join('\n'))
   }
   return { handler, root: () => site.root, reload, version }
-}
-
-function originRulesOf({ settings, reachesLocalhost }: SiteOptions): OriginRules {
-  const opened = { 'origin.ports': '1-65535', 'origin.privateNetworks': '127.0.0.0/8,::1/128' }
-  const configured = { settings: reachesLocalhost ? opened : settings, onReload() {} }
-  const { guard, refuses } = createOriginRules(configured, { suffix: 'invalid', isOurs: () => false })
-  const resolve: typeof guard.resolve = async host =>
-    host === 'localhost' ? ['127.0.0.1', '::1'] : guard.resolve(host)
-  return { guard: { ...guard, resolve }, refuses }
 }
