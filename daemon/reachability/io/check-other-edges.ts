@@ -31,7 +31,7 @@ import type { Reputation } from '../../reputation/reputation.ts'
 import { compareStartPages } from './compare-start-pages.ts'
 import { ProbeClient, type ProbeTarget } from './probe-client.ts'
 import { EdgeProber } from './probe-edge.ts'
-import { ipv6Prober } from './probe-ipv6.ts'
+import { ipv6EdgesMin, ipv6Prober } from './probe-ipv6.ts'
 import { reportQuietSites } from './report-quiet-sites.ts'
 
 const turnMs = 1000
@@ -56,7 +56,7 @@ interface Parts {
 
 export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachability {
   const { settings, log, meter, stack } = context
-  const { network, reputation } = parts
+  const { network, reputation, isPrivate } = parts
   const { peer: self } = network.overlay
   const suffix = settings['edge.suffix']
   const ownClient = ownClientOf(context)
@@ -68,6 +68,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
       new EdgeProber({
         suffix,
         target,
+        isPrivate,
         own: ownClient,
         nextSite: sitesInTurn(network),
         sequenceOf: label => expectedSequence(parts, peer, label),
@@ -78,7 +79,8 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
   const ipv6Reports = openReports(context, parts, {
     name: 'ipv6-faults',
     addressOf: ({ ipv6 }) => ipv6,
-    proberOf: (_, target) => ipv6Prober(suffix, target),
+    edgesMin: ipv6EdgesMin,
+    proberOf: (_, target) => ipv6Prober({ suffix, target, isPrivate, ownAddress: settings['edge.ipv6'] }),
     recordedPorts: () => new Map(),
     ownSites: () => [],
   })
@@ -124,6 +126,8 @@ interface AddressFamily extends Pick<FaultReportsOptions, 'recordedPorts' | 'own
   readonly name: string
   /** Returns '' for an edge that has no such address. It only receives reports. */
   readonly addressOf: (edge: LiveEdge) => string
+  /** Number of edges with such an address below which none is probed. */
+  readonly edgesMin?: number
   readonly proberOf: (peer: PeerId, target: () => ProbeTarget) => Prober
 }
 
@@ -137,7 +141,7 @@ function openReports(
   const reports: FaultReports = new FaultReports({
     ...family,
     self,
-    members: memoize(targets, all => [...all.keys()]),
+    members: memoize(targets, all => (all.size < (family.edgesMin ?? 0) ? [] : [...all.keys()])),
     receivers: memoize(network.members, edges => edges.map(({ peer }) => peer)),
     draw: () => reputation.draws()[0],
     proberOf(peer) {
@@ -163,6 +167,8 @@ function openReports(
 /** An edge with a local authority is no measure for the certificates of others. */
 function ownClientOf({ settings }: EdgeContext): ProbeClient | undefined {
   if (['local', 'none'].includes(settings['certificates.authority'])) return undefined
+  // No public authority certifies hosts below a suffix of one label.
+  if (!settings['edge.suffix'].includes('.')) return undefined
   const browserPorts = { http: settings['http.port'], https: settings['http.tlsPort'] }
   return new ProbeClient(settings['edge.suffix'], () => ({ address: settings['edge.address'], browserPorts }))
 }

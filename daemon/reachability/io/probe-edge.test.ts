@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
 import { type TestContext, test } from 'node:test'
-import { EdgeProber } from './probe-edge.ts'
+import { EdgeProber, type ProberOptions } from './probe-edge.ts'
+import { ipv6Prober } from './probe-ipv6.ts'
 
 async function portOf(t: TestContext, server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -23,13 +24,21 @@ const current = answer(200, { state: 'served', sequence: 7 })
 const badGateway = answer(502, 'Bad Gateway', {})
 
 /** The registered port answers as `edge`, and the port of browsers as `front`. */
-async function probe(t: TestContext, front: RequestListener, edge = current, https = 0): Promise<string> {
+async function probe(
+  t: TestContext,
+  front: RequestListener,
+  edge = current,
+  https = 0,
+  options: Partial<ProberOptions> = {},
+): Promise<string> {
   const [httpPort, http] = [await portOf(t, createServer(edge)), await portOf(t, createServer(front))]
   const { closed, failing, failedSite } = await new EdgeProber({
     suffix: 'inxt',
     target: () => ({ address: '127.0.0.1', dnsPort: 0, httpPort, browserPorts: { http, https } }),
     nextSite: () => 'shop',
     sequenceOf: () => 7,
+    isPrivate: false,
+    ...options,
   }).ports()
   return [...closed.map(port => `closed ${port}`), ...failing, failedSite].join('')
 }
@@ -100,4 +109,59 @@ test("what a proxy answers for the start page counts, unless it is the site's ow
     })
     assert.deepEqual([found, isSiteAsked], expected, `row ${i}`)
   }
+})
+
+/** A proxy that answers the start page of `shop` itself. */
+const proxyWith =
+  (page: RequestListener): RequestListener =>
+  (request, response) =>
+    (request.url === '/' && request.headers.host === 'shop.inxt' ? page : current)(
+      request,
+      response.setHeader('server', 'nginx'),
+    )
+
+test('only a team may put its own login in front of pages', async t => {
+  for (const status of [401, 403]) {
+    const front = proxyWith(answer(status, '', {}))
+    assert.equal(await probe(t, front, current, 0, { isPrivate: true }), '')
+    assert.equal(await probe(t, front), 'HTTP')
+  }
+})
+
+test('one failing site among withdrawn ones is no failure of the edge', async t => {
+  for (const withdrawn of [2, 500]) {
+    const labels = ['shop', ...Array.from({ length: withdrawn }, (_, i) => `unpaid-${i}`), 'blog']
+    let turn = 0
+    const found = await probe(t, proxyWith(badGateway), current, 0, {
+      nextSite: () => labels[turn++ % labels.length],
+      sequenceOf: label => (label.startsWith('unpaid') ? undefined : 7),
+    })
+    assert.equal(found, 'shop')
+  }
+})
+
+test('a proxy in front of release 0.4.0 need only pass on hosts below the suffix', async t => {
+  const earlier = answer(404, '')
+  const front: RequestListener = (request, response) =>
+    (request.headers.host?.endsWith('.inxt') ? earlier : answer(404, '', {}))(request, response)
+  assert.equal(await probe(t, front, earlier), '')
+  assert.equal(await probe(t, badGateway, earlier), 'HTTP')
+})
+
+test("a stranger's IPv6 address cannot lead a probe into the prober's machine", async t => {
+  let connections = 0
+  const http = await portOf(
+    t,
+    createServer(current).on('connection', () => connections++),
+  )
+  const target = () => ({
+    address: '::ffff:7f00:1',
+    dnsPort: 0,
+    httpPort: http,
+    browserPorts: { http, https: http },
+  })
+  const failing = async (isPrivate: boolean) =>
+    (await ipv6Prober({ suffix: 'inxt', target, ownAddress: 'fd00::1', isPrivate }).ports(false)).failing
+  assert.deepEqual([await failing(false), connections], [['HTTP', 'HTTPS'], 0])
+  assert.deepEqual(await failing(true), [])
 })

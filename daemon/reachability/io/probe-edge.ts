@@ -23,6 +23,8 @@ export interface ProberOptions {
   readonly nextSite: () => string | undefined
   /** Returns the sequence number that the edge must have reached, or undefined if it need not serve the site. */
   readonly sequenceOf: (label: string) => number | undefined
+  /** Whether the edges belong to one team, which may put its own login in front of its pages. */
+  readonly isPrivate: boolean
   /** Client for the prober's own edge. Without it, certificates are not checked. */
   readonly own?: ProbeClient | undefined
 }
@@ -39,6 +41,8 @@ const releaseCheckMs = 120_000
 const frontCheckMs = { proxied: 32_000, direct: 300_000 }
 /** A fault of so many sites in a row is taken for one of the whole edge. */
 const sampleSize = 3
+/** Limits the search for sites that the edge has not withdrawn from. */
+const drawsMax = 100
 
 /** What the responses to a probe and to a request for a receipt have in common. */
 const versionSchema = v.pipe(
@@ -123,31 +127,41 @@ export class EdgeProber implements Prober {
   }
 
   async #front(label: string | undefined): Promise<{ port?: WebPort; site?: string }> {
-    const { nextSite, sequenceOf } = this.#options
     const first = this.#sample[0] ?? label
     const fault = first && (await this.#frontFault(first, false))
     const before = this.#sample
     this.#sample = []
     if (!fault) return {}
     if (fault === 'stale') return { site: first }
-    const sample =
-      before.length > 0
-        ? before
-        : [first, ...Array.from({ length: sampleSize - 1 }, () => nextSite() ?? first)]
-    const others = sample.filter(one => one !== first && sequenceOf(one) !== undefined)
-    const faults = await Promise.all(others.map(one => this.#frontFault(one, false)))
+    const sample = before.length > 0 ? before : this.#sampleFrom(first)
+    if (sample === undefined) return { site: first }
+    const faults = await Promise.all(sample.slice(1).map(one => this.#frontFault(one, false)))
     if (faults.some(other => other !== fault)) return { site: first }
     this.#sample = sample
     return { port: fault }
   }
 
+  /** Returns fewer sites only if the edge serves no others, and undefined if the search is given up. */
+  #sampleFrom(first: string): string[] | undefined {
+    const { nextSite, sequenceOf } = this.#options
+    const sample = [first]
+    for (let i = 0; i < drawsMax; i++) {
+      const label = nextSite() ?? first
+      if (sample.includes(label)) return sample
+      if (sequenceOf(label) !== undefined) sample.push(label)
+      if (sample.length === sampleSize) return sample
+    }
+    return undefined
+  }
+
   async #frontFault(label: string, isThorough: boolean): Promise<WebPort | 'stale' | undefined> {
-    const { sequenceOf, own } = this.#options
+    const { sequenceOf, own, isPrivate } = this.#options
     const [client, host, sequence] = [this.#client, this.#hostOf(label), sequenceOf(label)]
     if (sequence === undefined) return undefined
     if (this.#hasRoute && (this.#isProxied || (isThorough && client.hasTlsFront))) {
       const state = await probeStartPage(client, host, sequence, isThorough)
-      if (state !== 'current') return state === 'stale' ? state : 'HTTP'
+      if (state === 'stale') return state
+      if (state !== 'current' && !(state === 'guarded' && isPrivate)) return 'HTTP'
     }
     if (own === undefined) return undefined
     // An edge would order a certificate for the host, so it is asked only if one that it already has is bad.
@@ -176,8 +190,10 @@ export class EdgeProber implements Prober {
     if (isDeferred(reply)) return { port: 'open', site: reply.status === 429 ? 'unclear' : 'passed' }
     const version = versionIn(reply)
     if (version === undefined) {
+      // A receipt is requested at the edge's address, which a proxy for the hosts of sites need not pass on.
+      const site = this.#hasRoute || isFromEdge(reply) ? 'failed' : 'passed'
       const port = await this.#withoutSite()
-      return { port, site: port === 'open' ? 'failed' : 'unclear' }
+      return { port, site: port === 'open' ? site : 'unclear' }
     }
     return {
       port: 'open',

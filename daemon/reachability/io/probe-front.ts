@@ -5,8 +5,8 @@ import type { HttpResponse } from '../../../base/io/http-client.ts'
 import { probeField } from '../../../edge/pipeline/page-probes.ts'
 import { type CertificateState, isDeferred, type ProbeClient, type Reply } from './probe-client.ts'
 
-/** `stored` is the response to an earlier probe. */
-type PageState = 'current' | 'stale' | 'failing' | 'stored'
+/** `stored` is the response to an earlier probe, and `guarded` a proxy's refusal of strangers. */
+type PageState = 'current' | 'stale' | 'failing' | 'stored' | 'guarded'
 
 /** A cache has an entry for each value: that of browsers over HTTPS, that over HTTP, and none for programs. */
 const codings = ['gzip, deflate, br, zstd', 'gzip, deflate', undefined]
@@ -51,6 +51,7 @@ function stateOf(reply: Reply | undefined, number: string, sequence: number): Pa
   if (reply === undefined || isDeferred(reply)) return 'current'
   const { headers } = reply
   if (probeField in headers) return headers[probeField] === number ? 'current' : 'stored'
+  if (!('x-inxt-edge' in headers) && [401, 403].includes(reply.status)) return 'guarded'
   // A proxy may replace the bodies and fields of errors.
   if (!('x-inxt-edge' in headers)) return reply.status === 412 ? 'current' : 'failing'
   // What a function or an origin has answered names no version, and its errors are the site's own.

@@ -1,11 +1,25 @@
 // Probes the IPv6 address of an edge. Its sites and its speed are those of the IPv4 address.
 
 import { probePath } from '../../../base/api/edge.ts'
+import { addressTowards } from '../../../base/io/source-address.ts'
+import { isPrivateAddress, parseIpv6 } from '../../../base/ip-address.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
+import { isPublic } from '../../../resolver/selection/client-network.ts'
 import { isDeferred, isFromEdge, ProbeClient, type ProbeTarget, timeoutMs } from './probe-client.ts'
 import { reachesTcp } from './probe-port.ts'
 
-export function ipv6Prober(suffix: string, target: () => ProbeTarget): Prober {
+export interface Ipv6ProberOptions {
+  readonly suffix: string
+  readonly target: () => ProbeTarget
+  readonly ownAddress: string
+  readonly isPrivate: boolean
+}
+
+/** Of two edges, each would be the whole jury of the other, however large the network is. */
+export const ipv6EdgesMin = 3
+
+export function ipv6Prober(options: Ipv6ProberOptions): Prober {
+  const { suffix, target } = options
   const client = new ProbeClient(suffix, target)
   const answersHttp = async (): Promise<boolean> => {
     const reply = await client.getPlainly(client.neutralHost, probePath, { method: 'HEAD' })
@@ -14,6 +28,9 @@ export function ipv6Prober(suffix: string, target: () => ProbeTarget): Prober {
   return {
     async ports() {
       const { address, browserPorts } = target()
+      if (!mayContact(address, options)) return { closed: [], failing: ['HTTP', 'HTTPS'] }
+      // In a container or behind a load balancer, an edge may have readers over IPv6 and no route of its own.
+      if ((await addressTowards(address)) === undefined) return { closed: [], failing: [] }
       const works = await Promise.all([
         browserPorts.http === 0 || answersHttp(),
         browserPorts.https === 0 || reachesTcp(address, browserPorts.https, timeoutMs),
@@ -23,4 +40,11 @@ export function ipv6Prober(suffix: string, target: () => ProbeTarget): Prober {
     site: async () => 'passed',
     speed: async () => 'passed',
   }
+}
+
+/** Gossip confirms only IPv4 addresses, so a stranger can register one inside the prober's machine or network. */
+function mayContact(address: string, { ownAddress, isPrivate }: Ipv6ProberOptions): boolean {
+  if (isPrivate || (isPrivateAddress(address) && isPrivateAddress(ownAddress))) return true
+  const octets = parseIpv6(address)
+  return octets !== undefined && isPublic(octets)
 }
