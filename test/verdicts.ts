@@ -92,7 +92,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
 
   /** Loads the start page from the careless edge, and returns the version that it names. */
   function readVersion(): string {
-    const words = `-sfL --noproxy * --retry 5 --retry-connrefused --cacert trusted.pem -o /dev/null -w %header{x-inxt-site}`
+    const words = `-sfL --noproxy * --retry 5 --retry-connrefused --cacert trusted.pem -o page -w %header{x-inxt-site}`
     const target = ['--connect-to', `::${careless.plan.address}:`, `http://${site.name}.${suffix}/`]
     const [program, ...inside] = network.inside(network.regions[0]!.machine)
     return execFileSync(program!, [...inside, 'curl', ...words.split(' '), ...target], {
