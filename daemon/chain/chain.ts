@@ -74,6 +74,7 @@ export async function openChain(
   const turns = takesTurns ? new ChainTurns({ settings, log }, records) : undefined
   const teams = builtIn && new TeamFollower(builtIn)
   await teams?.read()
+  const reportTeams = (): void => onChanges({ labels: [], edges: false, claims: false, teams: true, gaps: 0 })
   const contract = addresses.contracts.TeamRegistry?.address
   const openTeams =
     contract === undefined
@@ -83,7 +84,7 @@ export async function openChain(
           contract,
           file: join(folder, 'teams.json'),
           log,
-          onChange: () => onChanges({ labels: [], edges: false, claims: false, teams: true, gaps: 0 }),
+          onChange: reportTeams,
         })
   const noTeam = new Team()
   let claims: unknown
@@ -114,7 +115,11 @@ export async function openChain(
       changeBlocks.add(block, labels)
       if (changes.teams) turns?.changed(block)
     },
-    afterRound: openTeams && (head => openTeams.catchUp(head)),
+    async afterRound(head) {
+      // The registry sees no log of a private team, and reader threads must drop what the old rights allowed.
+      if (teams?.hasChangedAt(head.number)) reportTeams()
+      await openTeams?.catchUp(head)
+    },
     onProgress: createProgressLog(log, addresses),
     onFault: fault => log.warn({ code: fault.code, what: fault.message }, 'the chain'),
     onRecovered: () => log.info('names are saved to disk again'),

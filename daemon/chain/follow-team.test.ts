@@ -54,6 +54,18 @@ describe('the team of a private network', () => {
   })
   after(() => network[Symbol.asyncDispose]())
 
+  test('a change of the members is reported once, when the registry reaches its block', async () => {
+    const latest = async () => Number(await edge.rpc.call('eth_blockNumber', []))
+    const earlier = await latest()
+    await follower.read()
+    follower.hasChangedAt(earlier)
+    await join('newcomer')
+    const joined = await latest()
+    await follower.read()
+    const reported = [earlier, joined, joined, earlier].map(height => follower.hasChangedAt(height))
+    assert.deepEqual(reported, [false, true, false, true])
+  })
+
   test('an heir gets the data and the claims, from the block of the assignment on', async () => {
     const ben = await join('ben')
     await names(ben).register('shop')

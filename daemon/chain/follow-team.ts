@@ -13,6 +13,7 @@ export class TeamFollower {
   #hash: string | undefined
   #team = new Team()
   #applied = 0
+  #lastReported: TeamEvent | undefined
 
   constructor(rpc: Rpc) {
     this.#rpc = rpc
@@ -34,6 +35,13 @@ export class TeamFollower {
     while ((this.#events[this.#applied]?.block ?? Number.POSITIVE_INFINITY) <= height)
       this.#team.apply(this.#events[this.#applied++]!)
     return this.#team
+  }
+
+  /** Whether the team after this block differs from that of the last call. */
+  hasChangedAt(height: number): boolean {
+    const before = this.#lastReported
+    this.#lastReported = this.#events.findLast(({ block }) => block <= height)
+    return this.#lastReported !== before
   }
 
   /** Returns the endpoint for the registry, which calls `onRound` whenever the registry looks for new blocks. */

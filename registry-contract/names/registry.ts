@@ -64,7 +64,7 @@ export interface Changes {
   readonly labels: readonly string[]
   readonly edges: boolean
   readonly claims: boolean
-  /** A team of an open network may have changed (open-teams.ts). */
+  /** Whether a team may have changed. */
   readonly teams?: true
   /** Logs are missing at this many points. */
   readonly gaps: number
