@@ -49,3 +49,12 @@ test('after a burst, 2,000 questions a second reach the main thread', () => {
   for (let i = 0; i < 3000; i++) void pace()
   assert.deepEqual([clock.timers.length, clock.timers.at(-1)!.delayMs], [2000, 1000])
 })
+
+test('a flood delays a question by two seconds at most, and leaves no backlog', () => {
+  const clock = manualClock()
+  const pace = createPacer(clock)
+  for (let i = 0; i < 20_000; i++) void pace()
+  assert.equal(clock.timers.at(-1)!.delayMs, 2000)
+  clock.at += 2001
+  assert.equal(pace(), undefined)
+})
