@@ -40,9 +40,12 @@ export interface ServiceContext extends StorageContext {
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
 }
 
-/** Resolves when the meter has what all threads have counted so far. */
-export async function collectMeters({ threadMeters }: Pick<ServiceContext, 'threadMeters'>): Promise<void> {
-  await Promise.all(threadMeters.map(threads => threads.collect()))
+/** Waits until the meter has the counts of all threads. Resolves to false if a group of them does not answer. */
+export async function collectMeters(
+  { threadMeters }: Pick<ServiceContext, 'threadMeters'>,
+  waitMs?: number,
+): Promise<boolean> {
+  return (await Promise.all(threadMeters.map(threads => threads.collect(waitMs)))).every(Boolean)
 }
 
 /** Returns the addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { linkPair } from '../../base/io/threads/testing-link.ts'
+import { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import { openThreadMeter, shareMeter } from '../../base/io/threads/thread-meter.ts'
 import { createMeter } from '../../base/meter.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, type Handler, type IngressRequest } from '../../edge/semantics/message.ts'
@@ -100,4 +103,20 @@ test('all other paths are those of the dashboard', async () => {
   assert.equal(await bodyOf('/'), 'page /')
   assert.equal(await bodyOf('/network?'), 'page /network?')
   assert.equal(await bodyOf('/healthz'), 'ok\n')
+})
+
+test('health checks fail while a thread for readers is missing or hangs', async t => {
+  const [group, { main, thread }] = [new ThreadGroup(), linkPair(t)]
+  const { collect } = shareMeter(group, createMeter())
+  const lifecycle: Lifecycle = { phase: 'serving', status: undefined, collect: () => collect(1) }
+  const handler = createAdminHandler(lifecycle, silentLog)
+  const statusOf = async (target: string): Promise<number> =>
+    (await handler({ method: 'GET', target, fields: [] } as unknown as IngressRequest)).status
+  const check = () => Promise.all(['/healthz', '/readyz'].map(statusOf))
+  assert.deepEqual(await check(), [503, 503])
+  group.add(main)
+  assert.deepEqual(await check(), [503, 503])
+  openThreadMeter(thread)
+  lifecycle.collect = collect
+  assert.deepEqual(await check(), [200, 200])
 })

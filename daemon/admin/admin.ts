@@ -3,8 +3,8 @@
 // It is a listener of its own, on loopback by default, because it has no authentication. Requests from web pages are
 // rejected: a page in the operator's browser could otherwise reach it, also by a host name that resolves to loopback.
 //
-//   GET /healthz            200 while the process answers
-//   GET /readyz             200 while the edge serves; 503 while it starts or stops
+//   GET /healthz            200 while the process and its threads for HTTP and DNS answer
+//   GET /readyz             200 while the edge serves; 503 while it starts or stops, or if /healthz fails
 //   GET /status             what /inxt/status shows to this machine
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`
@@ -35,6 +35,8 @@ export interface Dashboard extends AsyncDisposable {
 }
 
 const plainText = ['Content-Type', 'text/plain; charset=utf-8'] as const
+/** A thread that is only busy must not cause a restart. */
+const silenceMsMax = 10_000
 const levels = settingDefinitions['log.level'].pattern
 
 /**
@@ -75,9 +77,14 @@ export function createAdminHandler(
   dashboard?: Handler,
 ): Handler {
   let metrics: Promise<Metrics> | undefined
+  const checkThreads = async (): Promise<IngressResponse | undefined> => {
+    if (lifecycle.phase !== 'serving' || (await lifecycle.collect?.(silenceMsMax)) !== false) return undefined
+    return text(503, 'a thread for HTTP or DNS does not answer')
+  }
   const routes: Readonly<Record<string, () => IngressResponse | Promise<IngressResponse>>> = {
-    '/healthz': () => text(200, 'ok'),
-    '/readyz': () => text(lifecycle.phase === 'serving' ? 200 : 503, lifecycle.phase),
+    '/healthz': async () => (await checkThreads()) ?? text(200, 'ok'),
+    '/readyz': async () =>
+      (await checkThreads()) ?? text(lifecycle.phase === 'serving' ? 200 : 503, lifecycle.phase),
     '/status': () =>
       lifecycle.status === undefined ? text(503, lifecycle.phase) : json(200, lifecycle.status()),
     // Loaded for the first request, since many edges have no monitoring.

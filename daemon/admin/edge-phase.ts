@@ -6,6 +6,6 @@ export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
   /** It is set once all parts run. */
   status: (() => EdgeStatus) | undefined
-  /** Brings the counters of the other threads up to date. */
-  collect?: () => Promise<unknown>
+  /** Brings the counters of the other threads up to date. Resolves to whether those threads answer. */
+  collect?: (waitMs?: number) => Promise<boolean>
 }

@@ -1,5 +1,6 @@
 // The counters of a thread, which the main thread adds to its own once a second and on demand.
 
+import { within } from '../../concurrency/within.ts'
 import { createMeter, type Meter } from '../../meter.ts'
 import { realClock } from '../clock.ts'
 import { type Link, topic } from './link.ts'
@@ -13,8 +14,8 @@ const intervalMs = 1000
 const collectMsMax = 1000
 
 export interface ThreadMeters {
-  /** Resolves when the threads have reported what they have counted so far. */
-  collect(): Promise<void>
+  /** Waits until the threads have reported their counts. Resolves to false if one is late, or none runs. */
+  collect(waitMs?: number): Promise<boolean>
   /** Returns the mean CPU time of the threads up to their last reports. */
   cpuMs(): number
 }
@@ -27,12 +28,10 @@ export function shareMeter(group: ThreadGroup, meter: Meter): ThreadMeters {
   })
   return {
     cpuMs: () => meanMs,
-    async collect() {
-      const late = Promise.withResolvers<void>()
-      const cancel = realClock.after(collectMsMax, late.resolve)
+    async collect(waitMs = collectMsMax) {
       const reports = [...group.links].map(link => link.call(reportNow, undefined))
-      await Promise.race([Promise.allSettled(reports), late.promise])
-      cancel()
+      const results = await within(realClock, waitMs, Promise.allSettled(reports))
+      return results?.some(({ status }) => status === 'fulfilled') === true
     },
   }
 }
