@@ -2,7 +2,7 @@
 
 import type { SettingName, Settings } from './all-settings.ts'
 
-export const reloadableSettings = [
+const reloadableSettings = [
   'log.level',
   'log.file',
   'edge.shutdownDelayMs',
@@ -38,6 +38,19 @@ const names: ReadonlySet<string> = new Set(reloadableSettings)
 
 export function isReloadable(name: string): boolean {
   return names.has(name)
+}
+
+/** Copies the reloadable values of `given` and calls `apply`. If that throws, the previous values are applied again. */
+export function reloadSettings(settings: Settings, given: Settings, apply: () => void): void {
+  const before = { ...settings }
+  Object.assign(settings, Object.fromEntries(reloadableSettings.map(name => [name, given[name]])))
+  try {
+    apply()
+  } catch (error) {
+    Object.assign(settings, before)
+    apply()
+    throw error
+  }
 }
 
 /** Returns the names of the settings whose values differ, in the order of their definitions. */

@@ -15,7 +15,7 @@ import { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
-import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
+import { changedSettings, isReloadable, reloadSettings } from '../config/reloadable-settings.ts'
 import type { Routes } from '../edge/dependencies.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import { siteOfVersionHost } from '../edge/sites/version-hosts.ts'
@@ -149,7 +149,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
       threadMeters: [],
       stack,
     }
-    lifecycle.collect = () => collectMeters(context)
+    lifecycle.collect = waitMs => collectMeters(context, waitMs)
     await openAdmin(context, lifecycle, dashboard)
     const { peer, ...leaving } = await start(context, lifecycle, checkSuffix)
     lifecycle.phase = 'serving'
@@ -167,9 +167,10 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
       },
       reload(given) {
         const changed = changedSettings(settings, given)
-        Object.assign(settings, Object.fromEntries(reloadableSettings.map(name => [name, given[name]])))
-        options.log.level = settings['log.level']
-        for (const apply of reloaded) apply()
+        reloadSettings(settings, given, () => {
+          options.log.level = settings['log.level']
+          for (const apply of reloaded) apply()
+        })
         return {
           applied: changed.filter(isReloadable),
           needRestart: changed.filter(name => !isReloadable(name)),

@@ -19,6 +19,11 @@ export function startReaders(context: EdgeContext, role: ReaderRole): HttpWorker
       return new Worker(new URL('./reader-thread.ts', import.meta.url), options)
     },
   })
-  context.onReload(() => void readers.group.broadcast(settingsChanged, settings))
+  const sendSettings = (): void =>
+    void readers.group
+      .broadcast(settingsChanged, settings)
+      .catch(err => log.error({ err }, 'a reader thread could not apply the new settings'))
+  // A later subscriber may refuse the settings, which restores the previous ones.
+  context.onReload(() => queueMicrotask(sendSettings))
   return stack.use(readers)
 }
