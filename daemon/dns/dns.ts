@@ -6,6 +6,7 @@ import { withQueryLog } from '../../resolver/io/query-log.ts'
 import { withClaimedDomains } from '../../services/domains/claimed-domains.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
+import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { createEdgeResponder, ttlsOf } from './edge-responder.ts'
 import { createProtection, type SharedProtection } from './responder-options.ts'
@@ -32,7 +33,10 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   const { network, clients, admission, names, discovery, domainZones } = parts
   const protection = createProtection(settings)
   const respond = await createMainResponder(context, parts, protection)
-  const handlers = domainZones.protocols.wrap(withQueryLog(respond, () => settings['dns.logPer1000'], log))
+  const handlers = handlersOf(
+    domainZones,
+    withQueryLog(respond, () => settings['dns.logPer1000'], log),
+  )
   const state = publishedState(settings, parts)
   const hasStartPage = names.hasStartPage === true
   const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage }))
@@ -53,6 +57,16 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
       thread.changed()
       return respond(...query)
     },
+  }
+}
+
+/** Updates and transfers are offered over UDP and TCP only. */
+function handlersOf({ protocols }: DomainZones, respond: Respond): DnsHandlers {
+  const plain = protocols.wrap(respond)
+  return {
+    transfer: plain.transfer,
+    respond: (packet, client, transport) =>
+      (transport === 'udp' || transport === 'tcp' ? plain.respond : respond)(packet, client, transport),
   }
 }
 
