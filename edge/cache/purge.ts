@@ -8,15 +8,28 @@ import { fieldValue } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
 import type { Head } from './stored-response.ts'
 
-export function purgeMatcher({ all, urls = [], prefixes = [], tags = [] }: Purge): (stored: Head) => boolean {
-  if (all) return () => true
+/** The parts of a stored response that a purge compares. */
+export interface PurgeNames {
+  readonly publicTarget: string
+  readonly tags: string
+}
+
+export function purgeNamesOf({ fields, publicTarget = '' }: Head): PurgeNames {
+  const tags = `${fieldValue(fields, 'cache-tag') ?? ''},${fieldValue(fields, 'surrogate-key') ?? ''}`
+  return { publicTarget, tags }
+}
+
+export type PurgeMatcher = 'all' | ((names: PurgeNames) => boolean)
+
+export function purgeMatcher({ all, urls = [], prefixes = [], tags = [] }: Purge): PurgeMatcher {
+  if (all) return 'all'
   const byPath = Map.groupBy(urls.map(partsOf), ({ path }) => withoutSlash(path))
   const starts = prefixes.map(prefix => textOf(partsOf(prefix)))
   const wanted = new Set(tags.map(tag => octetsOf(tag).toLowerCase()))
   return stored => {
     if (wanted.size > 0 && tagsOf(stored).some(tag => wanted.has(tag))) return true
     if (byPath.size + starts.length === 0) return false
-    const own = partsOf(stored.publicTarget ?? '')
+    const own = partsOf(stored.publicTarget)
     const text = textOf(own)
     const same = byPath.get(withoutSlash(own.path)) ?? []
     return (
@@ -26,9 +39,8 @@ export function purgeMatcher({ all, urls = [], prefixes = [], tags = [] }: Purge
 }
 
 /** Cloudflare separates the values of Cache-Tag by commas, and Fastly those of Surrogate-Key by spaces. */
-function tagsOf({ fields }: Head): string[] {
-  const text = `${fieldValue(fields, 'cache-tag') ?? ''},${fieldValue(fields, 'surrogate-key') ?? ''}`
-  return text.toLowerCase().split(/[ \t,]+/)
+function tagsOf({ tags }: PurgeNames): string[] {
+  return tags.toLowerCase().split(/[ \t,]+/)
 }
 
 interface UrlParts {

@@ -1,13 +1,14 @@
 // One site's part of the cache: responses by URL, with several variants each. All threads see a change at once, because
 // the data is in shared memory (store/).
 
-import { noRow } from '../../base/io/threads/row-table.ts'
+import { keyColumn, noRow } from '../../base/io/threads/row-table.ts'
 import type { Field } from '../semantics/message.ts'
 import { variantOf } from './match-vary.ts'
+import type { PurgeMatcher } from './purge.ts'
 import type { Address } from './store/entries.ts'
 import { invalidationsAt, JoinedFlight, OwnFlight, type StoreParts } from './store/flights.ts'
 import { entry, state, variable } from './store/layout.ts'
-import { type Head, matches, type Stored } from './stored-response.ts'
+import { matches, type Stored } from './stored-response.ts'
 
 /** No URL has a line break. */
 const sliceMark = '\n#'
@@ -73,9 +74,38 @@ export class Store {
 
   /** Removes all variants (RFC 9111 §4.4) and slices. Responses in progress are not stored either. */
   invalidate(key: string): void {
+    this.#invalidate(this.#addressOf(key))
+  }
+
+  /** Removes the URLs of which a variant matches. No response in progress is stored. */
+  purge(isPurged: PurgeMatcher): void {
+    const { entries, heads } = this.#parts
+    const { table } = entries
+    table.transact(() => table.add(invalidationsAt(this.#site), 1))
+    const rows: number[] = []
+    table.forEachWith(entry.site, this.#site, row =>
+      isPurged !== 'all' && entries.isIn(row, state.stored) ? rows.push(row) : entries.invalidate(row),
+    )
+    if (isPurged === 'all') return
+    // The comparison runs outside the lock, so that readers hardly wait.
+    for (const row of rows) {
+      const found = table.transact(() => {
+        if (!entries.isIn(row, state.stored) || table.get(row + entry.site) !== this.#site) return undefined
+        const names = heads.purgeNamesAt(row)
+        return { names, url: table.get(row + keyColumn), slice: table.get(row + entry.slice) }
+      })
+      if (found !== undefined && isPurged(found.names)) this.#invalidate(found)
+    }
+  }
+
+  usage(): { readonly entries: number; readonly bytes: number } {
+    const { table, shares } = this.#parts.entries
+    return table.transact(() => shares.usageOf(this.#site))
+  }
+
+  #invalidate({ url, slice }: Omit<Address, 'site'>): void {
     const { entries } = this.#parts
     const { table } = entries
-    const { url, slice } = this.#addressOf(key)
     table.transact(() => {
       table.add(invalidationsAt(url), 1)
       for (let next = table.first(url); next !== noRow; ) {
@@ -84,29 +114,6 @@ export class Store {
         if (slice === 0 || table.get(row + entry.slice) === slice) entries.invalidate(row)
       }
     })
-  }
-
-  /** Removes the URLs of which a variant matches. No response in progress is stored. */
-  purge(isPurged: (head: Head) => boolean): void {
-    const { entries, heads } = this.#parts
-    const { table } = entries
-    table.transact(() => table.add(invalidationsAt(this.#site), 1))
-    const rows: number[] = []
-    table.forEachWith(entry.site, this.#site, row =>
-      entries.isIn(row, state.stored) ? rows.push(row) : entries.invalidate(row),
-    )
-    for (const row of rows) {
-      const stored = table.transact(
-        () =>
-          entries.isIn(row, state.stored) && table.get(row + entry.site) === this.#site && heads.parse(row),
-      )
-      if (stored && isPurged(stored)) this.invalidate(stored.key)
-    }
-  }
-
-  usage(): { readonly entries: number; readonly bytes: number } {
-    const { table, shares } = this.#parts.entries
-    return table.transact(() => shares.usageOf(this.#site))
   }
 
   #variants(key: string): Stored[] {

@@ -1,6 +1,12 @@
 // The heads of responses as JSON in shared memory, and one thread's parsed copies of those that it used last.
+//
+// A head has two lines. A purge reads all heads of a site, and needs only the short first line of each.
 
 import { LRUCache } from 'lru-cache'
+import { memoized } from '../../semantics/memoized.ts'
+import type { Field } from '../../semantics/message.ts'
+import { controlOf } from '../cdn-cache-control.ts'
+import { type PurgeNames, purgeNamesOf } from '../purge.ts'
 import type { Head, Stored } from '../stored-response.ts'
 import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
@@ -9,14 +15,20 @@ import { StoredBody } from './stored-body.ts'
 /** Heap of a parsed head beside its texts (response-store-memory.test.ts), and of a view of pages. */
 const [overheadBytes, runBytes] = [1500, 110]
 
+const lineFeed = 0x0a
+
+/** Most fields recur. One object for each saves memory, and the server encodes it only once in a row. */
+const fieldOf = memoized((line): Field => {
+  const colon = line.indexOf(':')
+  return [sameName(line.slice(0, colon)), line.slice(colon + 1)]
+})
+const sameName = memoized(name => name)
+
 export function encodeHead(key: string, head: Head): Uint8Array {
   const { status, fields, freshness, names, variant, publicTarget } = head
-  const directives = [...freshness.directives].map(([name, value]) =>
-    value === undefined ? [name] : [name, value],
-  )
-  return Buffer.from(
-    JSON.stringify([key, status, fields, { ...freshness, directives }, names, variant, publicTarget]),
-  )
+  const lines = fields.map(([name, value]) => `${name}:${value}`)
+  const all = [key, status, lines, { ...freshness, directives: null }, names, variant, publicTarget]
+  return Buffer.from(`${JSON.stringify(purgeNamesOf(head))}\n${JSON.stringify(all)}`)
 }
 
 /** Its methods need a transaction. */
@@ -33,19 +45,30 @@ export class Heads {
     const { table } = this.#entries
     const known = this.#parsed.get(row)
     if (known?.version === table.get(row + entry.version)) return known
-    const stored = this.parse(row)
+    const stored = this.#parse(row)
     const size = overheadBytes + 2 * table.get(row + entry.headBytes) + runBytes * stored.body.runs.length
     this.#parsed.set(row, stored, { size })
     return stored
   }
 
-  /** Keeps no copy. */
-  parse(row: number): Stored {
+  purgeNamesAt(row: number): PurgeNames {
+    const bytes = this.#bytesAt(row)
+    return JSON.parse(bytes.toString('utf8', 0, bytes.indexOf(lineFeed)))
+  }
+
+  #bytesAt(row: number): Buffer {
     const { table, pages } = this.#entries
-    const runs = pages.runsOf(table.get(row + entry.headPage), table.get(row + entry.headBytes))
-    const text = (runs.length === 1 ? runs[0]! : Buffer.concat(runs)).toString()
-    const [key, status, fields, freshness, names, variant, publicTarget] = JSON.parse(text)
-    freshness.directives = new Map(freshness.directives)
+    const runs = pages.runsOf(table.integer(row + entry.headPage), table.integer(row + entry.headBytes))
+    return runs.length === 1 ? runs[0]! : Buffer.concat(runs)
+  }
+
+  #parse(row: number): Stored {
+    const { table } = this.#entries
+    const bytes = this.#bytesAt(row)
+    const text = bytes.toString('utf8', bytes.indexOf(lineFeed) + 1)
+    const [key, status, lines, freshness, names, variant, publicTarget] = JSON.parse(text)
+    const fields = (lines as string[]).map(fieldOf)
+    freshness.directives = controlOf(fields).directives
     const body = new StoredBody(this.#entries, row)
     return {
       key,
