@@ -14,6 +14,7 @@ import { after, before, beforeEach, describe, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
+import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import { createMeter } from '../../base/meter.ts'
 import { buildDirectory, buildFile } from '../../content/dag/build-dag.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -21,7 +22,10 @@ import { noise } from '../../content/dag/testing-dags.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
 import { createIngress } from '../../edge/ingress.ts'
+import { sendersMax } from '../../edge/io/file-sender.ts'
+import { defaultLimits } from '../../edge/io/http-limits.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
+import { createSharedLimits, openSharedLimits } from '../../edge/io/workers/cross-thread-limits.ts'
 import { storedContent } from '../content/stored-content.ts'
 
 const address = '127.0.0.1'
@@ -30,7 +34,7 @@ const content = noise(1, 3_200_000)
 const path = '/large.bin'
 let folder = ''
 let store: BlockStore
-let [server, secureServer]: HttpServer[] = []
+let [server, secureServer, busyServer]: HttpServer[] = []
 let leaves: string[] = []
 
 before(async () => {
@@ -51,10 +55,14 @@ before(async () => {
   const where = { address, port: 0, ingress, log: silentLog, meter }
   server = await serveHttp(where)
   secureServer = await serveHttp({ ...where, secure: { certificates: { find: () => certificate } } })
+  const counts = new SharedCounts()
+  const limitsOf = (thread: SharedCounts) => openSharedLimits(createSharedLimits(1, 2), thread, defaultLimits)
+  assert.ok(limitsOf(new SharedCounts(counts.invite())).fileSenders!.acquire(sendersMax))
+  busyServer = await serveHttp({ ...where, budgets: limitsOf(counts) })
   leaves = store.keys().filter(key => key.startsWith('bafkrei'))
 })
 after(async () => {
-  await Promise.all([server!.close(0), secureServer!.close(0)])
+  await Promise.all([server!.close(0), secureServer!.close(0), busyServer!.close(0)])
   await rm(folder, { recursive: true })
 })
 
@@ -71,6 +79,10 @@ const downloads: Record<string, Download> = {
   async 'HTTP/1.1'(headers = {}) {
     const request = get({ host: address, port: server!.port, path, headers })
     const [response] = await once(request, 'response')
+    return bodyOf(response)
+  },
+  async 'HTTP/1.1 while another thread has all senders'(headers = {}) {
+    const [response] = await once(get({ host: address, port: busyServer!.port, path, headers }), 'response')
     return bodyOf(response)
   },
   async 'HTTP/1.1 over TLS'(headers = {}) {

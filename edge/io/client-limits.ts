@@ -4,7 +4,7 @@ import type { Clock } from '../../base/io/clock.ts'
 import type { ConnectionCounts } from '../../base/io/connection-limits.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isInNetworks, isIpAddress, networkOf } from '../../base/ip-address.ts'
-import { FairShare } from '../../base/limits/fair-share.ts'
+import { FairShare, type Share } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Field, fieldValue, type Handler, type IngressResponse } from '../semantics/message.ts'
@@ -31,6 +31,8 @@ export interface Budgets {
   readonly handshakes: ClientRates
   /** Bytes that wait until their client reads, by client network. */
   readonly unsentBytes: Pick<FairShare, 'acquire' | 'release'>
+  /** Threads of the pool that are in `sendfile`. */
+  readonly fileSenders?: Share
   readonly connections?: ConnectionCounts
 }
 
@@ -55,7 +57,7 @@ export function createServerContext(
   parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse'>,
   budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {
-  return { ...parts, ...budgets, files: new FileSender(), isClosing: false }
+  return { ...parts, ...budgets, files: new FileSender(budgets.fileSenders), isClosing: false }
 }
 
 function ownBudgets(limits: HttpLimits): Budgets {

@@ -6,6 +6,7 @@
 
 import type { FileRun } from '../../base/file-part.ts'
 import { fileArguments, type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
+import type { Share } from '../../base/limits/fair-share.ts'
 import type { ClientSocket } from './connections/client-socket.ts'
 import { readFiles } from './file-reader.ts'
 
@@ -13,14 +14,20 @@ import { readFiles } from './file-reader.ts'
 const results = ['sent', 'clientWaits', 'fileDiffers', 'changedWhileSent', 'clientLeft'] as const
 
 /** Threads that send files, of the four that also read files and look up names. */
-const sendersMax = 2
+export const sendersMax = 2
 /** How long a thread waits for the client if nobody waits for the thread. */
 const waitMs = 10
 
 export class FileSender {
   readonly #native = nativeTcp()
   readonly #waiting: (() => void)[] = []
+  readonly #pool: Share | undefined
   #senders = 0
+
+  /** All threads of a process have one thread pool. `pool` counts their senders together. */
+  constructor(pool?: Share) {
+    this.#pool = pool
+  }
 
   /**
    * Sets `sentBytes` of `run`. Returns how many bytes the socket object has not seen. `write` resolves to false if the
@@ -31,7 +38,10 @@ export class FileSender {
     run: FileRun,
     write: (bytes: Uint8Array) => boolean | Promise<boolean>,
   ): Promise<number> {
-    if (this.#native !== undefined && !socket.isSecure) return this.#sendByKernel(this.#native, socket, run)
+    if (this.#native !== undefined && !socket.isSecure) {
+      const sentBytes = await this.#sendByKernel(this.#native, socket, run)
+      if (sentBytes !== undefined) return sentBytes
+    }
     for await (const bytes of readFiles(run)) {
       if (!(await write(bytes))) break
       await socket.flushed()
@@ -39,12 +49,15 @@ export class FileSender {
     return 0
   }
 
-  async #sendByKernel(native: NativeTcp, socket: ClientSocket, run: FileRun): Promise<number> {
+  /** Returns undefined if other threads occupy the senders. */
+  async #sendByKernel(native: NativeTcp, socket: ClientSocket, run: FileRun): Promise<number | undefined> {
     // The kernel gets the files directly, so it must have all that was written before.
     await socket.flushed()
     if (this.#senders < sendersMax) this.#senders++
     else await new Promise<void>(resolve => this.#waiting.push(resolve))
+    const hasSender = this.#pool?.acquire(1) ?? true
     try {
+      if (!hasSender) return undefined
       const { descriptor } = socket
       if (descriptor === undefined) return 0
       const patienceMs = this.#waiting.length > 0 ? 0 : waitMs
@@ -54,6 +67,7 @@ export class FileSender {
         throw new Error('a file of the block store changed while it was sent')
       return sentBytes
     } finally {
+      if (hasSender) this.#pool?.release(1)
       const next = this.#waiting.shift()
       if (next === undefined) this.#senders--
       else next()

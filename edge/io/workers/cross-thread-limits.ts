@@ -10,6 +10,7 @@ import {
 } from '../../../base/limits/concurrent-rate-limiter.ts'
 import { TransientMap } from '../../../base/transient-map.ts'
 import type { Budgets } from '../client-limits.ts'
+import { sendersMax } from '../file-sender.ts'
 import type { HttpLimits } from '../http-limits.ts'
 
 export interface SharedLimits
@@ -39,6 +40,7 @@ export function openSharedLimits(shared: SharedLimits, counts: SharedCounts, lim
       limits.handshakesPerClientBurst,
     ),
     responses: new ShareWithReserve(counts, `responses ${server}`, threadCount, limits.answersMax),
+    fileSenders: counts.limit('file senders', sendersMax),
     unsentBytes: new ShareWithReserve(counts, `unsent ${server}`, threadCount, limits.waitingBytesMax),
     connections: {
       add: (network, by) =>
