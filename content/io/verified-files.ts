@@ -11,7 +11,6 @@
 
 import { type Stats, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
@@ -58,10 +57,7 @@ export class VerifiedFiles {
   }
 
   get(key: string): FileVersion | undefined {
-    const bytes = this.#versions.lend(key)
-    if (bytes === undefined) return undefined
-    numberBytes.set(bytes)
-    endLoan(bytes)
+    if (!this.#versions.readInto(key, numberBytes)) return undefined
     return { inode: numbers[0]!, sizeBytes: numbers[1]!, changedAt: numbers[2]! }
   }
 

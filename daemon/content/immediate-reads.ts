@@ -50,6 +50,11 @@ export class ImmediateReads {
     return this.#leaf?.key === key ? this.#takeLeaf() : this.#sources.blocks.fromDisk?.(key, root)
   }
 
+  /** Keeps a block that a slower look-up has read from the disk. */
+  setLeaf(key: string, bytes: Uint8Array): void {
+    this.#leaf = { key, bytes, isCached: false }
+  }
+
   #takeLeaf(): Uint8Array {
     const { bytes } = this.#leaf!
     this.#leaf = undefined
@@ -60,9 +65,9 @@ export class ImmediateReads {
     const { blocks, denied } = this.#sources
     if (denied?.hasBlock(cid)) return undefined
     const key = formatCid(cid)
-    // The decoder keeps the bytes of a node, so their loan never ends.
+    // The decoder keeps the bytes of a node, and counts their length, not that of a pooled buffer.
     if (cid.code !== rawCodec)
-      return this.#decode.blockOf(key) ?? blocks.inMemory(key) ?? blocks.fromDisk?.(key, root)
+      return this.#decode.blockOf(key) ?? (blocks.inMemory(key) ?? blocks.fromDisk?.(key, root))?.slice()
     if (this.#leaf !== undefined) endLoan(this.#takeLeaf())
     const cached = blocks.inMemory(key)
     const bytes = cached ?? blocks.fromDisk?.(key, root)

@@ -33,8 +33,6 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
   const decode = createDecoder({ bytesMax: directoryBytesMax })
   const now = new ImmediateReads({ blocks, denied }, decode)
   const arrivals = new LRUCache<string, Source>({ max: arrivalsMax })
-  /** `read` reports the source of a file that has just arrived. */
-  const mayLend = (cid: string): boolean => isRawCid(cid) && !arrivals.has(cid)
   async function* readFrom(
     [root, cid, { start, end }, signal, onSource]: Parameters<Content['read']>,
     findFile?: Blocks['file'],
@@ -75,14 +73,19 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
       if (source?.from !== 'peer') source = from
     }
     const visited: CID[] = []
-    const get: GetOnPath = (cid, rest) => {
+    const get: GetOnPath = async (cid, rest) => {
       visited.push(cid)
-      return blocks.get(cid, {
+      const key = formatCid(cid)
+      const decoded = denied?.hasRoot?.(root) || denied?.hasBlock(cid) ? undefined : decode.blockOf(key)
+      if (decoded !== undefined) return decoded
+      const bytes = await blocks.get(cid, {
         root: site,
         signal,
         onSource,
         ...(rest !== undefined && { position: { path, rest } }),
       })
+      if (source?.from === 'disk' && isRawCid(key)) now.setLeaf(key, bytes)
+      return bytes
     }
     const found = await resolvePath(get, site, path, decode)
     // A request may have joined this look-up after the list changed.
@@ -104,10 +107,13 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
     resolve: (root, path, signal) => lookUps.join(`${root}/${path}`, all => resolve(root, path, all), signal),
     resolveNow: (root, path) =>
       lookUps.size() > 0 && lookUps.has(`${root}/${path}`) ? undefined : now.resolve(root, path),
-    inMemory: cid => (mayLend(cid) ? now.inMemory(cid) : undefined),
+    inMemory: cid => (isRawCid(cid) && !arrivals.has(cid) ? now.inMemory(cid) : undefined),
     fromDisk(root, cid) {
-      const bytes = mayLend(cid) ? now.fromDisk(root, cid) : undefined
-      if (bytes !== undefined) replication.siteRequested(root)
+      // Only `read` can name a peer as the source.
+      const bytes = isRawCid(cid) && arrivals.get(cid)?.from !== 'peer' ? now.fromDisk(root, cid) : undefined
+      if (bytes === undefined) return undefined
+      arrivals.delete(cid)
+      replication.siteRequested(root)
       return bytes
     },
     read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,

@@ -1,9 +1,11 @@
 // The content of a reader thread. It reads memory and disk itself, and asks the main thread for the rest
 // (share-content.ts).
 
+import type { CID } from 'multiformats/cid'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Link } from '../../base/io/threads/link.ts'
+import { TransientMap } from '../../base/transient-map.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { DenyChecks } from '../../content/deny/deny-checks.ts'
 import { guardFiles } from '../../content/deny/guard-blocks.ts'
@@ -68,16 +70,24 @@ export async function openReaderContent({
 }
 
 function createGet(link: Link, local: LocalBlocks, denied: DenyChecks): Blocks['get'] {
-  const loads = createSingleFlight<Found>()
+  // A read from the disk cannot be aborted, so it is shared without the cost of a signal.
+  const reads = new TransientMap<string, Promise<Found | undefined>>()
+  const read = (cid: CID, key: string): Promise<Found | undefined> => {
+    const reading = local.find(cid).finally(() => reads.delete(key))
+    reads.set(key, reading)
+    return reading
+  }
+  const fetches = createSingleFlight<Found>()
   return async (cid, { root = cid, position, signal, onSource } = {}) => {
-    const question = { cid: formatCid(cid), root: formatCid(root), position }
-    const fetch = (signal?: AbortSignal) => link.call(topics.fetch, question, { signal })
-    const load = async (signal: AbortSignal) => (await local.find(cid)) ?? fetch(signal)
+    const [key, site] = [formatCid(cid), formatCid(root)]
+    const fetch = (signal?: AbortSignal) =>
+      link.call(topics.fetch, { cid: key, root: site, position }, { signal })
     // The main thread refuses a denied block, and deletes it.
     const { bytes, source } =
-      denied.hasRoot(question.root) || denied.hasBlock(cid)
+      denied.hasRoot(site) || denied.hasBlock(cid)
         ? await fetch(signal)
-        : (local.cached(cid) ?? (await loads.join(`${question.cid} ${question.root}`, load, signal)))
+        : ((await (reads.get(key) ?? read(cid, key))) ??
+          (await fetches.join(`${key} ${site}`, fetch, signal)))
     onSource?.(source)
     return bytes
   }

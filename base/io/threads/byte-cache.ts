@@ -11,7 +11,7 @@
 
 import { randomInt } from 'node:crypto'
 import { totalmem } from 'node:os'
-import { lendBytes } from '../../buffer-pool.ts'
+import { endLoan, lendBytes } from '../../buffer-pool.ts'
 import { BytesInUse, inUseBytesMin } from '../../bytes-in-use.ts'
 import { seededHash } from '../../seeded-hash.ts'
 import { allocateMutex, type MutexMemory, SharedMutex } from './robust-mutex.ts'
@@ -109,6 +109,15 @@ export class SharedCache {
   /** Like `get`, but makes no garbage. The rules of `lendBytes` apply. */
   lend(key: string, start = 0, end = int32Max): Uint8Array | undefined {
     return this.#read(key, start, end, true)
+  }
+
+  /** Copies a value of a known size. Returns false if there is none. */
+  readInto(key: string, target: Uint8Array): boolean {
+    const bytes = this.lend(key)
+    if (bytes === undefined) return false
+    target.set(bytes)
+    endLoan(bytes)
+    return true
   }
 
   /** Returns false, and leaves the key without a value, above a quarter of the cache or if the lock times out. */

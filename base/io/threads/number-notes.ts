@@ -1,6 +1,5 @@
 // Numbers by name that all threads see, and that may be forgotten when there are too many.
 
-import { endLoan } from '../../buffer-pool.ts'
 import type { SharedCache } from './byte-cache.ts'
 
 export interface Notes {
@@ -16,13 +15,7 @@ const numberBytes = new Uint8Array(number.buffer)
 export function notesIn(cache: SharedCache, scope: number): Notes {
   const prefix = `${scope.toString(36)} `
   return {
-    get(name) {
-      const bytes = cache.usedBytes === 0 ? undefined : cache.lend(prefix + name)
-      if (bytes === undefined) return 0
-      numberBytes.set(bytes)
-      endLoan(bytes)
-      return number[0]!
-    },
+    get: name => (cache.usedBytes > 0 && cache.readInto(prefix + name, numberBytes) ? number[0]! : 0),
     set(name, value) {
       number[0] = value
       if (value !== 0) cache.set(prefix + name, numberBytes)
