@@ -30,6 +30,8 @@ const clients = ['192.0.2.1', '198.51.100.2'] as const
 
 /** Each check costs the site three more requests. */
 export const sampledShare = 0.01
+/** Least mean time between two samples of an edge, because the main thread runs the checks. */
+export const sampleIntervalMs = 10_000
 
 /** A request that was answered with status 200. */
 export interface Sample {

@@ -11,7 +11,7 @@ import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import type { ReaderHost } from '../../host.ts'
 import type { Binding } from '../binding-messages.ts'
-import { isComparable, sampledShare } from '../compare-responses.ts'
+import { isComparable, sampledShare, sampleIntervalMs } from '../compare-responses.ts'
 import { withGuardedFiles } from '../guarded-files.ts'
 import { RouteTable } from '../route-table.ts'
 import { countSent, type SentRequests, sentBy } from '../sent-requests.ts'
@@ -52,6 +52,7 @@ export async function openReaderFunctions(
     use: sumUsage(host),
     elsewhere: otherEdgesOf(host).request,
   })
+  let nextSampleAt = 0
   return {
     find,
     secretsOf: label => secrets.get(label),
@@ -59,8 +60,9 @@ export async function openReaderFunctions(
     withGuardedFiles: content =>
       withGuardedFiles(content, (root, signal) => link.call(toMain.guardedFiles, root, { signal })),
     request(site, route, request) {
-      if (Math.random() >= sampledShare || !isComparable(request))
+      if (Math.random() >= sampledShare || realClock.now() < nextSampleAt || !isComparable(request))
         return requests.answer(site, route, request)
+      nextSampleAt = realClock.now() + sampleIntervalMs * host.threadCount
       const sample = {
         label: site.label,
         root: site.root,
