@@ -73,6 +73,7 @@ export class HttpRows {
       }),
       this.#row('origin-hits', 'the 4,000 files from the cache of an origin', async at => {
         await this.#application()
+        await this.#requestOnce(at, 'application', await images())
         return this.#h2load(at, 'application', await images())
       }),
       {
@@ -230,6 +231,14 @@ export class HttpRows {
       await run('curl', ['-sk', ...retries, `https://${nginxAddress}:${ports.https}/`])
       return { address: nginxAddress, pid }
     })
+  }
+
+  /** The first round would leave most rare files out of the cache. */
+  async #requestOnce(at: Target, site: string, paths: readonly string[]): Promise<void> {
+    const file = join(this.#network.folder, 'urls')
+    writeFileSync(file, paths.map(path => this.#url(site, path)).join('\n'))
+    await this.#nginx()
+    await h2load(at, ['-m10', `-n${paths.length}`, '-i', file])
   }
 
   /** All connections of one h2load request the same sequence, so each connection has a process of its own. */
