@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, type TestContext, test } from 'node:test'
+import { after, before, type TestContext, test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -14,10 +14,11 @@ import { createMeter } from '../../base/meter.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { blockOf } from '../../content/dag/block.ts'
 import { cidOf, formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
-import { buildFixture, noise } from '../../content/dag/testing-dags.ts'
+import { buildFixture, type Fixture, noise } from '../../content/dag/testing-dags.ts'
 import { DeniedContent } from '../../content/deny/denied-content.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
 import { guardBlocks } from '../../content/deny/guard-blocks.ts'
+import type { Provider } from '../../content/fetch/provider-lookup.ts'
 import { blockPathOf } from '../../content/io/block-files.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { blocksFrom, closeProviders, listenAsProvider } from '../../content/io/testing-providers.ts'
@@ -38,11 +39,16 @@ const files = {
 }
 const partBytes = 50_000
 const keyOf = (bytes: Uint8Array): string => formatCid(cidOf(rawCodec, bytes))
-const fixture = await buildFixture(files, partBytes)
-const root = formatCid(fixture.root)
-const provider = await listenAsProvider((request, response) => {
-  const block = fixture.blocks.get(/^\/ipfs\/(\w+)\?format=raw$/.exec(request.url!)?.[1] ?? '')
-  response.writeHead(block === undefined ? 404 : 200).end(block?.bytes)
+let fixture: Fixture
+let root: string
+let provider: Provider
+before(async () => {
+  fixture = await buildFixture(files, partBytes)
+  root = formatCid(fixture.root)
+  provider = await listenAsProvider((request, response) => {
+    const block = fixture.blocks.get(/^\/ipfs\/(\w+)\?format=raw$/.exec(request.url!)?.[1] ?? '')
+    response.writeHead(block === undefined ? 404 : 200).end(block?.bytes)
+  })
 })
 after(closeProviders)
 after(stopAll)
