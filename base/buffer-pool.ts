@@ -3,38 +3,37 @@
 // V8 collects its whole heap whenever some 64 MB of buffers have been allocated. With a new buffer for each write, that
 // took as much CPU time as all else of a large download.
 
-/** Sizes are powers of two up to this one, then its multiples, so a slow client holds little more than it is sent. */
-const stepBytes = 16 * 1024
 const smallestBytes = 1024
-/** Total size of unused buffers. */
-const freeBytesMax = 4 * 1024 * 1024
+/** Total size of unused buffers: enough for a hundred concurrent responses and their writes. */
+const freeBytesMax = 16 * 1024 * 1024
 
-/** Unused buffers, by their size in units of `smallestBytes`. */
-const free: Buffer[][] = []
+/** Unused buffers, by the logarithm of their size. Finer sizes would each need spare buffers. */
+const free = Array.from({ length: 32 }, (): Buffer[] => [])
 let freeBytes = 0
+
+const classOf = (sizeBytes: number): number => 32 - Math.clz32(Math.max(sizeBytes, smallestBytes) - 1)
 
 /** Returns a buffer of at least this size, with old content. */
 export function takeBuffer(sizeBytes: number): Buffer {
-  const roundedBytes =
-    sizeBytes > stepBytes
-      ? Math.ceil(sizeBytes / stepBytes) * stepBytes
-      : 1 << (32 - Math.clz32(Math.max(sizeBytes, smallestBytes) - 1))
-  const buffer = free[roundedBytes / smallestBytes]?.pop()
-  if (buffer === undefined) return Buffer.allocUnsafeSlow(roundedBytes)
+  const sizeClass = classOf(sizeBytes)
+  const buffer = free[sizeClass]!.pop()
+  if (buffer === undefined) return Buffer.allocUnsafeSlow(2 ** sizeClass)
   freeBytes -= buffer.length
   return buffer
 }
 
 /** Nothing may refer to the buffer any more. */
 export function releaseBuffer(buffer: Buffer): void {
-  // Sizes that are no longer needed would otherwise fill the pool for ever.
-  if (freeBytes + buffer.length > freeBytesMax) {
-    free.length = 0
-    freeBytes = 0
-  }
-  ;(free[buffer.length / smallestBytes] ??= []).push(buffer)
+  free[classOf(buffer.length)]!.push(buffer)
   freeBytes += buffer.length
+  // Sizes that are no longer needed would otherwise fill the pool for ever.
+  while (freeBytes > freeBytesMax) {
+    const fullest = free.reduce((a, b) => (bytesIn(b) > bytesIn(a) ? b : a))
+    freeBytes -= fullest.pop()!.length
+  }
 }
+
+const bytesIn = (buffers: readonly Buffer[]): number => buffers.length * (buffers[0]?.length ?? 0)
 
 /** Only the object that was lent ends its loan, and only once. */
 const loans = new WeakMap<ArrayBufferLike, { readonly buffer: Buffer; bytes: Uint8Array | undefined }>()
