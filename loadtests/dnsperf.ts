@@ -72,7 +72,8 @@ const clientCookie = cookieQuery.subarray(-8)
 export async function cookieOf({ name, address, port }: DnsTarget): Promise<string> {
   const socket = createSocket('udp4')
   socket.send(cookieQuery, port, address)
-  const [answer] = (await once(socket, 'message', { signal: AbortSignal.timeout(5000) })) as [Buffer]
+  // Meanwhile, this process may encode the queries for another server, which takes seconds.
+  const [answer] = (await once(socket, 'message', { signal: AbortSignal.timeout(60_000) })) as [Buffer]
   socket.close()
   const at = answer.indexOf(clientCookie)
   if (at < 0) throw new Error(`${name} has no cookies`)
