@@ -86,6 +86,16 @@ test('the output of a project gets its functions also if it is named as a folder
   assert.ok(generated?.has('_functions.json'))
 })
 
+test('functions two levels above a folder are its own only in a project', async t => {
+  const files = {
+    'work/pages/index.html': '',
+    'functions/api.js': 'export const onRequest = () => new Response()',
+  }
+  const [bare, marked] = [await projectOf(t, files), await projectOf(t, { ...files, 'package.json': '{}' })]
+  assert.equal(await Project.around(join(bare.root, 'work/pages')), undefined)
+  assert.equal((await Project.around(join(marked.root, 'work/pages')))?.root, marked.root)
+})
+
 test('a public file with a private value of .env is refused', async t => {
   const env = 'PAY_KEY=pay-4f9a1c7e2b\nVITE_KEY=shown-4f9a1c7e2b\nTITLE=My shop'
   const { root } = await projectOf(t, {

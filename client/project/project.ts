@@ -87,6 +87,17 @@ const toolFiles = [
   'tsconfig.json',
 ]
 
+/**
+ * For a project that names no output. A bare `functions/` two levels up may be unrelated, and must not be uploaded.
+ * Wrangler takes that of the working folder, and leaving out a middleware could open the files behind it.
+ */
+function hasFunctionsFor(root: string, folder: string): boolean {
+  const isRelated =
+    [dirname(folder), resolve()].includes(root) ||
+    firstExisting(root, [...hostFiles, ...toolFiles, '.git']) !== undefined
+  return pagesFunctionsOf(root).some(path => isRelated || basename(path).startsWith('_middleware.'))
+}
+
 export class Project {
   readonly root: string
   readonly target: BuildTarget
@@ -137,7 +148,7 @@ export class Project {
       const project = await Project.open(root, target)
       const output = await project.#findOutput(await readWrangler(root))
       if (output !== undefined && pathWithin(path, output) !== undefined) return project
-      if (output === undefined && pagesFunctionsOf(root).length > 0) return project
+      if (output === undefined && hasFunctionsFor(root, path)) return project
     }
     return isHosted(path) || pagesFunctionsOf(path).length > 0 ? Project.open(path, target) : undefined
   }
