@@ -14,6 +14,7 @@
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
 // Every request takes these steps. What they compute from a version of a site is kept (sites/site-versions.ts).
 
+import type { SharedRates } from '../base/limits/concurrent-rate-limiter.ts'
 import type { Meter } from '../base/meter.ts'
 import { joinSteps } from '../base/pipeline.ts'
 import type { Content, Privacy, Routes, SiteFunctions, Sites } from './dependencies.ts'
@@ -81,6 +82,8 @@ export interface IngressOptions {
   readonly leavesProxyingToEdges?: boolean
   /** Without it, an access rule that names a country refuses everybody. */
   readonly countryOf?: CountryOf
+  /** Budgets of the access rules, shared with the pipelines of other threads. */
+  readonly accessRates?: SharedRates
   readonly requestLog?: RequestLog | undefined
   readonly findTunnelled?: FindTunnelledService | undefined
   readonly meter: Meter
@@ -116,7 +119,7 @@ export function createIngress(options: IngressOptions): Handler {
   const pull = limitPreviews(pullByName(options.pull, { isByHash, suffixes, atEdge }), sites, ruleCache)
   const { countryOf, httpsPort } = options
   const accessSources = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
-  const guard = new AccessGuard(accessSources)
+  const guard = new AccessGuard(accessSources, options.accessRates)
   const access = accessRules(accessSources, guard)
   const otherHosts = options.findSite ?? cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(

@@ -23,6 +23,7 @@ import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
+import { shareAccessRates } from '../readers/access-rates.ts'
 import { shareOrigins } from '../readers/origins.ts'
 import { edgeSetup } from '../readers/reader-setup.ts'
 import { shareContent } from '../readers/share-content.ts'
@@ -99,6 +100,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const confirmed = shareSites(context, sources, sites)
   const variants = variantsFrom(context)
   const ingress = createIngress({
+    accessRates: shareAccessRates(group),
     suffixes: [settings['edge.suffix']],
     ownHosts,
     sites,

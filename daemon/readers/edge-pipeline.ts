@@ -8,6 +8,7 @@ import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
 import { openReaderApplications } from '../../services/hosting/io/reader-applications.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
+import { accessRates } from './access-rates.ts'
 import { HostTable } from './host-table.ts'
 import { openReaderOrigins } from './origins.ts'
 import { openReaderContent } from './reader-content.ts'
@@ -83,6 +84,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     content,
     versions,
     variants: stored.variants,
+    accessRates: await link.call(accessRates, undefined),
     countryOf: countryOf.awaited,
     challenges,
     meter,

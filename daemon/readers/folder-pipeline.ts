@@ -6,6 +6,7 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
 import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
+import { accessRates } from './access-rates.ts'
 import { openReaderOrigins } from './origins.ts'
 import { openReaderContent } from './reader-content.ts'
 import type { ReaderContext } from './reader-context.ts'
@@ -31,6 +32,7 @@ export async function openFolderPipeline(context: ReaderContext): Promise<Handle
     ownHosts: [],
     routes: {},
     sites: { find: () => site, labelOfDomain: labelOf },
+    accessRates: await link.call(accessRates, undefined),
     countryOf: (await openThreadCountries(link)).awaited,
     content,
     variants,

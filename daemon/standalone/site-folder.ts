@@ -29,6 +29,7 @@ import { storedContent } from '../content/stored-content.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { openOrigins } from '../http/origins.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
+import { shareAccessRates } from '../readers/access-rates.ts'
 import { shareOrigins } from '../readers/origins.ts'
 import { folderVersion } from '../readers/reader-setup.ts'
 import { shareContent } from '../readers/share-content.ts'
@@ -139,6 +140,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   }
   const shared = readers && shareOrigins(readers, options)
   const handler = createIngress({
+    accessRates: shareAccessRates(readers),
     functions,
     countryOf: countries.awaited,
     suffixes: ['invalid'],

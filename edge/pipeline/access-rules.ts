@@ -4,17 +4,16 @@
 // sent by Basic authentication (RFC 7617), and is not passed on.
 
 import { hash, timingSafeEqual } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { isInNetworks, networkOf } from '../../base/ip-address.ts'
-import { TokenBucket } from '../../base/limits/token-bucket.ts'
+import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
+import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/keyed-rates.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { readSecrets } from '../proxy/origin-server.ts'
 import { destinationOf, isCopyOrMove } from '../proxy/webdav-destination.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
-import { detachedString } from '../semantics/detached-string.ts'
 import {
   type Answer,
   emptyResponse,
@@ -39,12 +38,10 @@ export interface AccessSources {
   readonly atEdge: ((context: RequestContext) => Answer) | undefined
 }
 
-/** The limit applies to all sites together. A forgotten client starts with a full bucket. */
-const bucketsMax = 100_000
 /** A client may try this many wrong passwords at one site. */
 const wrongPasswords = { count: 20, periodS: 60 }
 
-export function accessRules(sources: AccessSources, guard = new AccessGuard(sources)): IngressStep {
+export function accessRules(sources: AccessSources, guard: AccessGuard): IngressStep {
   return (context, next) => {
     const { proxy } = required(context, 'rules')
     if (proxy === undefined || context.request.isForFiles || context.request.filesOf) return next(context)
@@ -105,15 +102,13 @@ function toHttps(context: RequestContext, port: number | undefined): IngressResp
   ])
 }
 
-type Rate = NonNullable<AccessRule['rate']>
-
 export class AccessGuard {
   readonly #sources: AccessSources
-  /** Most edges never need it, and it allocates its tables at once. */
-  #buckets: LRUCache<string, TokenBucket> | undefined
+  readonly #rates: KeyedRates
 
-  constructor(sources: AccessSources) {
+  constructor(sources: AccessSources, rates: SharedRates = allocateKeyedRates(0)) {
     this.#sources = sources
+    this.#rates = new KeyedRates(rates)
   }
 
   /** Requests with a wrong password count against the rate limits too. `password` is the field Authorization. */
@@ -133,7 +128,7 @@ export class AccessGuard {
       return closed(error.message)
     }
     for (const { rate, number } of rules)
-      if (rate !== undefined && !this.#bucket(context, `${number}`, rate).take(receivedAt))
+      if (rate !== undefined && !this.#rates.take(budgetKey(context, `${number}`, rate), rate, receivedAt))
         return tooMany(rate)
     for (const { passwordSecret } of rules) {
       const refusal = passwordSecret && (await this.#checkPassword(context, passwordSecret, password))
@@ -166,22 +161,16 @@ export class AccessGuard {
     if (!Object.hasOwn(secrets, secret)) return closed(`the secret ${secret} is not set`)
     const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(password)?.[1]
     if (sent === undefined) return passwordRequired(host)
-    const tries = this.#bucket(context, 'password', wrongPasswords)
-    if (!tries.take(receivedAt)) return tooMany(wrongPasswords)
+    const tries = budgetKey(context, 'password', wrongPasswords)
+    if (!this.#rates.take(tries, wrongPasswords, receivedAt)) return tooMany(wrongPasswords)
     if (!isAccepted(Buffer.from(sent, 'base64').toString(), secrets[secret]!)) return passwordRequired(host)
-    tries.refund(1)
+    this.#rates.refund(tries, wrongPasswords)
     return undefined
   }
+}
 
-  #bucket(context: RequestContext, purpose: string, { count, periodS }: Rate): TokenBucket {
-    const { client, receivedAt } = context.request
-    const key = `${required(context, 'site').label} ${purpose} ${count}/${periodS} ${networkOf(client, 32)}`
-    const buckets = (this.#buckets ??= new LRUCache({ max: bucketsMax }))
-    let bucket = buckets.get(key)
-    if (bucket === undefined)
-      buckets.set(detachedString(key), (bucket = new TokenBucket(count / periodS, receivedAt, count)))
-    return bucket
-  }
+function budgetKey(context: RequestContext, purpose: string, { count, periodS }: Rate): string {
+  return `${required(context, 'site').label} ${purpose} ${count}/${periodS} ${networkOf(context.request.client, 32)}`
 }
 
 /** Each line of `secret` is "user:password", or a password without a colon, which any user name may use. */
