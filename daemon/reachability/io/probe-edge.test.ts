@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
 import { type TestContext, test } from 'node:test'
+import { realClock } from '../../../base/io/clock.ts'
 import { EdgeProber, type ProberOptions } from './probe-edge.ts'
 import { ipv6Prober } from './probe-ipv6.ts'
 
@@ -16,7 +17,7 @@ const answer =
   (
     status: number,
     body: unknown,
-    headers: Record<string, string> = { 'x-inxt-edge': 'edge' },
+    headers: Record<string, string> = { 'x-inxt-edge': 'edge', via: '1.1 edge' },
   ): RequestListener =>
   (_, response) =>
     response.writeHead(status, headers).end(JSON.stringify(body))
@@ -108,6 +109,49 @@ test("what a proxy answers for the start page counts, unless it is the site's ow
       page(request, response)
     })
     assert.deepEqual([found, isSiteAsked], expected, `row ${i}`)
+  }
+})
+
+function proberAt(httpPort: number, http: number): EdgeProber {
+  return new EdgeProber({
+    suffix: 'inxt',
+    target: () => ({ address: '127.0.0.1', dnsPort: 0, httpPort, browserPorts: { http, https: 0 } }),
+    nextSite: () => 'shop',
+    sequenceOf: () => 7,
+    isPrivate: false,
+  })
+}
+
+test('the pages of a proxy that adds no header field are probed after a change', async t => {
+  let page = current
+  const server = createServer((request, response) =>
+    (request.url === '/' ? page : current)(request, response),
+  )
+  const port = await portOf(t, server)
+  const prober = proberAt(port, port)
+  const stale = answer(200, '', { 'x-inxt-edge': 'edge', 'x-inxt-site': 'shop;sequence=6' })
+  const outcomes = []
+  for (page of [stale, badGateway, current]) outcomes.push(await prober.site('shop'))
+  server.close()
+  outcomes.push(await prober.site('shop'))
+  assert.deepEqual(outcomes, ['failed', 'failed', 'passed', 'unclear'])
+})
+
+test('an idle edge gets a page probe every five minutes, and more if its registered port reveals a front', async t => {
+  let [now, pages] = [0, 0]
+  t.mock.method(realClock, 'now', () => now)
+  const server = createServer(current).on('request', ({ url, headers }) => {
+    if (url === '/' && headers.host === 'shop.inxt') pages++
+  })
+  const [http, other] = [await portOf(t, server), await portOf(t, createServer(current))]
+  for (const [httpPort, expected] of [
+    [http, 2],
+    [other, 10],
+  ] as const) {
+    const prober = proberAt(httpPort, http)
+    pages = 0
+    for (now = 0; now < 360_000; now += 9000) await prober.ports()
+    assert.equal(pages, expected)
   }
 })
 

@@ -37,7 +37,7 @@ const slowMs = 400
 const busyMs = 150
 const tickMs = 50
 const releaseCheckMs = 120_000
-/** Without a proxy, only the edge's own certificates are left to check. */
+/** An edge that seems to have no proxy is checked too, since HAProxy adds no header field. */
 const frontCheckMs = { proxied: 32_000, direct: 300_000 }
 /** A fault of so many sites in a row is taken for one of the whole edge. */
 const sampleSize = 3
@@ -69,7 +69,7 @@ export class EdgeProber implements Prober {
   async ports(isHinted = false): ReturnType<Prober['ports']> {
     const { address, dnsPort, httpPort, browserPorts } = this.#options.target()
     const label = this.#options.nextSite()
-    const pauseMs = frontCheckMs[this.#isProxied || this.#client.hasTlsFront ? 'proxied' : 'direct']
+    const pauseMs = frontCheckMs[this.#showsFront() ? 'proxied' : 'direct']
     const isFrontDue = isHinted || realClock.now() >= this.#frontCheckedAt + pauseMs
     // Each handshake with a front costs it a certificate chain, so a working one gets fewer.
     const isBrief = !isFrontDue && this.#client.hasTlsFront === true
@@ -96,7 +96,8 @@ export class EdgeProber implements Prober {
 
   async site(label: string): Promise<Outcome> {
     if (this.#options.sequenceOf(label) === undefined) return 'passed'
-    const [{ site }] = await Promise.all([this.#version(label, 'get'), this.#client.tlsPort()])
+    const [{ port, site }] = await Promise.all([this.#version(label, 'get'), this.#client.tlsPort()])
+    if (port !== 'open' && !this.#showsFront()) return site
     return site === 'failed' || (await this.#frontFault(label, true)) !== undefined ? 'failed' : site
   }
 
@@ -120,6 +121,11 @@ export class EdgeProber implements Prober {
     const excessMs = reply === 'failing' ? timeoutMs : reply.excessMs
     if (excessMs <= slowMs) return 'passed'
     return lateMs < busyMs || excessMs - lateMs > slowMs ? 'failed' : 'unclear'
+  }
+
+  #showsFront(): boolean {
+    const { httpPort, browserPorts } = this.#options.target()
+    return this.#isProxied || this.#client.hasTlsFront === true || httpPort !== browserPorts.http
   }
 
   #hostOf(label: string): string {
@@ -155,10 +161,10 @@ export class EdgeProber implements Prober {
   }
 
   async #frontFault(label: string, isThorough: boolean): Promise<WebPort | 'stale' | undefined> {
-    const { sequenceOf, own, isPrivate } = this.#options
+    const { target, sequenceOf, own, isPrivate } = this.#options
     const [client, host, sequence] = [this.#client, this.#hostOf(label), sequenceOf(label)]
     if (sequence === undefined) return undefined
-    if (this.#hasRoute && (this.#isProxied || (isThorough && client.hasTlsFront))) {
+    if (this.#hasRoute && target().browserPorts.http !== 0) {
       const state = await probeStartPage(client, host, sequence, isThorough)
       if (state === 'stale') return state
       if (state !== 'current' && !(state === 'guarded' && isPrivate)) return 'HTTP'
