@@ -10,6 +10,8 @@ export const publicPath = '/.well-known/inxt'
 /** The path of `edgeApi.probe` at the host of a site. Its requests do not count as the site's traffic. */
 export const probePath = `${publicPath}/probe`
 export const probePaddingBytes = 32 * 1024
+/** Header field with a random number, which the response repeats. */
+export const probeField = 'x-inxt-probe'
 
 const texts = v.array(v.string())
 const roundTrip = v.nullable(v.number())

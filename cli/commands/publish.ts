@@ -8,6 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import { frontFaultText } from '../../client/checks/front-fault.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
@@ -21,7 +22,7 @@ import {
   requireClearChoice,
 } from '../../client/publish/prepared-site.ts'
 import type { Publication } from '../../client/publish/publish.ts'
-import { type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
+import { findFaultyFronts, type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
@@ -226,9 +227,11 @@ class PublishCommand {
     const done = await publishPrepared(this.#request)
     warnOfExpiry(done.name, done)
     const receiptFile = await keepReceipts(done, network.suffix)
-    const pages = await requestPages(this.#request, done)
-    if (this.#options.json) return printJson({ ...done, receiptFile, ...pages })
-    const { line, table } = this.#terminal
+    const faultyFronts = await findFaultyFronts(this.#request, done)
+    const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
+    const pages = await requestPages(this.#request, { ...done, unnamedEdges })
+    if (this.#options.json) return printJson({ ...done, receiptFile, ...pages, faultyFronts })
+    const { line, paint, table } = this.#terminal
     const storedAt = (address: string): string => {
       if (done.refusedBy.includes(address)) return 'refuses the site'
       return done.holders.includes(address) ? 'all of it' : ''
@@ -240,7 +243,13 @@ class PublishCommand {
       done.edges.map(({ address, resolvedMs }) => [address, durationText(resolvedMs), storedAt(address)]),
     )
     const duration = durationText(performance.now() - startedAt)
-    line(`\n  ${sizeOf(done)}, live on ${counted(servingCount(done), 'edge')} in ${duration}`)
+    line(
+      `\n  ${sizeOf(done)}, live on ${counted(servingCount(done) - faultyFronts.length, 'edge')} in ${duration}`,
+    )
+    for (const { address, fault } of faultyFronts)
+      line(`  ${paint('yellow', 'warning')} ${frontFaultText(fault, address, done.name)}`)
+    if (faultyFronts.length > 0)
+      line(`  Its operator must correct the proxy. To see whether DNS still names it: inxt why ${done.name}`)
     if (done.unnamedEdges.length > 0)
       line(`  DNS does not name ${listed(done.unnamedEdges)}. For the reason: inxt why ${done.name}`)
     line(`  root  ${done.root}`)

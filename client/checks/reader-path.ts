@@ -19,6 +19,7 @@ import {
   isResolvedInternally,
 } from './delegation.ts'
 import { doctorHint } from './edges.ts'
+import { findFrontFault } from './front-fault.ts'
 import { glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
 import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
@@ -246,10 +247,14 @@ export class ReaderPath {
     const chosen = [...new Set([...at(named), ...at(willing.map(({ address }) => address))])]
     const visited = (chosen.length > 0 ? chosen : at(serving)).slice(0, edgesMax)
     const fronts = atBrowserPorts(edges)
-    const visits = visited.map(edge => {
+    const visits = visited.map(async edge => {
       const address = reachedAt(viewpoint, edge.address)
       // Behind address translation, a server reaches its own edge only where that listens.
-      return visitHost(host, address === edge.address ? fronts[edges.indexOf(edge)]! : edge, address)
+      const front = address === edge.address ? fronts[edges.indexOf(edge)]! : edge
+      const visit = await visitHost(host, front, address)
+      if (site === undefined || !visit.page?.status) return visit
+      const fault = await findFrontFault({ ...edge, address }, { ...front, address }, site, suffix, host)
+      return { ...visit, isStale: fault === 'stale' }
     })
     return Promise.all(visits)
   }

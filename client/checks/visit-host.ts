@@ -7,6 +7,7 @@ import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { originHint, requestStartPage, type StartPage } from '../publish/start-page.ts'
 import { doctorHint, startHint } from './edges.ts'
+import { frontFaultText } from './front-fault.ts'
 import { readersFail, unknown } from './verdict.ts'
 
 export interface Visit {
@@ -18,6 +19,8 @@ export interface Visit {
   readonly issuer?: string
   /** It is absent if the handshake failed. */
   readonly page?: StartPage & { readonly isLate: boolean }
+  /** Whether a cache in front of the edge keeps an earlier version. */
+  readonly isStale?: boolean
 }
 
 const connectMs = 2000
@@ -148,19 +151,23 @@ export const hasLocalIssuer = ({ issuer }: Pick<Visit, 'issuer'>): boolean =>
  * unless the caller `needsPage`.
  */
 export function checkPages(visits: readonly Visit[], needsPage: (host: string) => boolean): CheckResult[] {
-  const groups = Map.groupBy(visits, ({ host, page }, i) =>
-    page?.status ? `${host} ${page.status} ${page.about}` : i,
+  const groups = Map.groupBy(visits, ({ host, page, isStale }, i) =>
+    page?.status && !isStale ? `${host} ${page.status} ${page.about}` : i,
   )
   return [...groups.values()].flatMap(alike => checkPage(alike, needsPage(alike[0]!.host)))
 }
 
 function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
-  const { host, edge, page } = alike[0]!
+  const { host, edge, page, isStale } = alike[0]!
   if (page === undefined) return []
   const name = 'page'
   const { status, isLate } = page
   const about = printableText(page.about)
   const address = alike.map(visit => visit.edge.address).join(', ')
+  if (isStale) {
+    const hint = 'Its operator must empty that cache, and make it obey Cache-Control.'
+    return [readersFail(name, frontFaultText('stale', address, host), hint)]
+  }
   if (isLate) {
     const hint = 'Its application may be starting. Run this command again.'
     return [unknown('readers', name, `${host} sends no page at ${address} within ${pageMs / 1000} s`, hint)]

@@ -1,6 +1,7 @@
 // Requests pages of a new version as a visitor does.
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
+import { type FrontFault, findFrontFault } from '../checks/front-fault.ts'
 import type { Publication, PublishRequest } from './publish.ts'
 import { requestStartPage, type StartPage } from './start-page.ts'
 
@@ -30,4 +31,21 @@ export async function requestPages(
     startPage,
     guardedPage: { path, ...(path === '/' ? startPage : await request(path)) },
   }
+}
+
+/** Returns the edges that have the version and are named by DNS, but at which browsers do not get it. */
+export async function findFaultyFronts(
+  { network }: PublishRequest,
+  { name, edges, refusedBy, unnamedEdges }: Publication,
+): Promise<{ address: string; fault: FrontFault }[]> {
+  const serving = new Set(edges.map(({ address }) => address)).difference(
+    new Set([...refusedBy, ...unnamedEdges]),
+  )
+  const found = atBrowserPorts(network.edges).map(async (front, i) => {
+    const { address } = front
+    const fault =
+      serving.has(address) && (await findFrontFault(network.edges[i]!, front, name, network.suffix))
+    return fault ? { address, fault } : []
+  })
+  return (await Promise.all(found)).flat()
 }

@@ -1,10 +1,9 @@
 // Ends the probe of a page before it reaches the site. Its sender only wants to know whether a proxy answers instead.
 
+import { probeField } from '../../base/api/edge.ts'
 import type { IngressStep } from '../request-context.ts'
 import { emptyResponse, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 
-/** Header field with a random number, which the response repeats. */
-export const probeField = 'x-inxt-probe'
 /** Caches neither store this status by default nor take it for a failure of the server. */
 const probeStatus = 412
 

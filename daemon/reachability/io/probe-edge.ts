@@ -4,8 +4,6 @@ import * as v from 'valibot'
 import { edgeApi, probePath } from '../../../base/api/edge.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { HttpResponse } from '../../../base/io/http-client.ts'
-import type { Outcome, Prober } from '../../../overlay/health/edge-probes.ts'
-import { checkedPorts } from '../../../overlay/reputation/port-observers.ts'
 import {
   isDeferred,
   isFromEdge,
@@ -13,8 +11,10 @@ import {
   ProbeClient,
   type ProbeTarget,
   timeoutMs,
-} from './probe-client.ts'
-import { hasWorseCertificate, isProxied, probeStartPage } from './probe-front.ts'
+} from '../../../client/checks/probe-client.ts'
+import { hasWorseCertificate, isProxied, probeStartPage } from '../../../client/checks/probe-front.ts'
+import type { Outcome, Prober } from '../../../overlay/health/edge-probes.ts'
+import { checkedPorts } from '../../../overlay/reputation/port-observers.ts'
 import { reachesDns, reachesTcp } from './probe-port.ts'
 
 export interface ProberOptions {

@@ -3,9 +3,15 @@
 import { probePath } from '../../../base/api/edge.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { isPrivateAddress, parseIpv6 } from '../../../base/ip-address.ts'
+import {
+  isDeferred,
+  isFromEdge,
+  ProbeClient,
+  type ProbeTarget,
+  timeoutMs,
+} from '../../../client/checks/probe-client.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
 import { isPublic } from '../../../resolver/selection/client-network.ts'
-import { isDeferred, isFromEdge, ProbeClient, type ProbeTarget, timeoutMs } from './probe-client.ts'
 import { reachesTcp } from './probe-port.ts'
 
 export interface Ipv6ProberOptions {

@@ -1,8 +1,8 @@
 // Checks what can go wrong between a reader and a working edge: a proxy's own answers for pages, and certificates.
 
 import { randomInt } from 'node:crypto'
-import type { HttpResponse } from '../../../base/io/http-client.ts'
-import { probeField } from '../../../edge/pipeline/page-probes.ts'
+import { probeField } from '../../base/api/edge.ts'
+import type { HttpResponse } from '../../base/io/http-client.ts'
 import { type CertificateState, isDeferred, type ProbeClient, type Reply } from './probe-client.ts'
 
 /** `stored` is the response to an earlier probe, and `guarded` a proxy's refusal of strangers. */

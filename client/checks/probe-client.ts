@@ -2,9 +2,9 @@
 
 import { connect, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls'
-import { probePaddingBytes, probePath } from '../../../base/api/edge.ts'
-import { realClock } from '../../../base/io/clock.ts'
-import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../../base/io/http-client.ts'
+import { probePaddingBytes, probePath } from '../../base/api/edge.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../base/io/http-client.ts'
 
 export interface ProbeTarget {
   readonly address: string

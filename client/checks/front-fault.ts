@@ -1,0 +1,36 @@
+// Finds a proxy that keeps an edge's start page from browsers, before the other edges have reached their verdict.
+
+import { edgeApi, probePath } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { ProbeClient } from './probe-client.ts'
+import { probeStartPage } from './probe-front.ts'
+
+export type FrontFault = 'stale' | 'failing'
+
+/** `front` is the edge with the ports of browsers. The probes make no edge fetch the site or run a function. */
+export async function findFrontFault(
+  edge: NetworkEdge,
+  { address, httpPort: http, httpsPort: https }: NetworkEdge,
+  site: string,
+  suffix: string,
+  host = `${site}.${suffix}`,
+): Promise<FrontFault | undefined> {
+  const own = await callEdge(edge, edgeApi.probe, { query: { site }, timeoutMs: 2000 }).catch(withoutFault)
+  // An edge of release 0.4.0 lacks this route, and would pass the probes to the site.
+  if (own?.state !== 'served') return undefined
+  const client = new ProbeClient(suffix, () => ({ address, browserPorts: { http, https } }))
+  // The network of this machine may be at fault, so closed ports are left to the other edges.
+  if ((await client.tlsPort()) === 'closed') return undefined
+  if ((await client.getPlainly(client.neutralHost, probePath, {})) === 'closed') return undefined
+  const state = await probeStartPage(client, host, own.sequence, true)
+  if (state === 'current' || state === 'guarded') return undefined
+  return state === 'failing' ? state : 'stale'
+}
+
+export function frontFaultText(fault: FrontFault, address: string, site: string): string {
+  return fault === 'stale'
+    ? `a cache in front of ${address} keeps an old start page of ${site}`
+    : `browsers do not get the start page of ${site} at ${address}`
+}
