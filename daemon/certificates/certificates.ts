@@ -23,6 +23,7 @@ import type { End } from '../health/warnings.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
+import { awaitChallenge } from './await-challenge.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
 import type { ChallengeTable } from './challenge-table.ts'
@@ -206,7 +207,9 @@ async function openAuthority(
   return {
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),
-    challengeText: async (host, token) => (isServed(host) ? issuer.httpChallenge(host, token) : undefined),
+    challengeText: awaitChallenge(async (host, token) =>
+      isServed(host) ? issuer.httpChallenge(host, token) : undefined,
+    ),
     status: () => ({
       held: manager.counts().certificates,
       problems: manager.problems(problemsMax),
