@@ -41,15 +41,16 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
   let version = 0
 
   /** Its status as a program on the same machine reads it. */
-  async function homeStatus(): Promise<{ peer: string; holds: string[]; supplied: number }> {
+  async function homeStatus() {
     const [program, ...words] = testMachines.inside(home.number)
     const { stdout } = await ran(program!, [...words, 'curl', '-sS', `http://${home.address}/inxt/status`])
-    const { peer, content, counts } = JSON.parse(stdout) as {
+    const { peer, content, counts, closedPorts } = JSON.parse(stdout) as {
       peer: string
+      closedPorts: string[]
       content: { holds: string[] }
       counts: Record<string, number>
     }
-    return { peer, holds: content.holds, supplied: counts['blocks.supplied'] ?? 0 }
+    return { peer, closedPorts, holds: content.holds, supplied: counts['blocks.supplied'] ?? 0 }
   }
 
   /**
@@ -87,6 +88,8 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
   test('DNS does not name it, and other edges read its sites from it', async () => {
     const others = network.edges.filter(edge => edge !== home)
     await until('the other edges know that the home edge cannot be reached', 240_000, async () => {
+      // `serving` also omits an edge that only seems to be starting, so the verdict must exist first.
+      if (!(await homeStatus()).closedPorts.includes('HTTP')) return undefined
       const views = await Promise.all(others.map(edgeView))
       const isKnown = ({ serving }: EdgeView): boolean =>
         serving.length === others.length && !serving.includes(home.address)
