@@ -97,12 +97,14 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     })
     const { peer } = await homeStatus()
     const peers = (await Promise.all(others.map(edgeView))).map(view => view.peer)
-    const name = 'mysite'
+    let name = ''
     const page = randomBytes(600_000)
     await writeFile(join(folder, 'page.bin'), page)
     // If an edge takes two seconds to accept a copy, a spare one is asked too (replicate-upload.ts), and all hold it.
     const reader = await until('one edge does not hold the site', 400_000, async () => {
       const root = await writeSiteFor(peer, peers)
+      // A holder of the previous version would be asked for a copy again.
+      name = `mysite-${version}`
       await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
       const [lacking] = await until(`the home edge and ${replicas} others hold it`, 120_000, async () => {
         const views = await Promise.all(others.map(edgeView))
