@@ -45,7 +45,7 @@ export interface HttpSources {
   readonly countryOfClient: Countries
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
-  /** It serves the sites of ENS and IPFS at the hosts that are not those of the network. */
+  /** The gateway for ENS and IPFS sites, at hosts outside the network. */
   readonly gateway: EdgeGateway | undefined
   /** Signs blocks for other edges. */
   readonly sign: GatewayOptions['sign'] & {}

@@ -56,9 +56,9 @@ export interface SlotOptions extends SlotScope {
 
 /** Keys of the counts of the requests in progress that have the same first path segment. */
 interface Group {
-  /** Those that count as requests, and not as streams. */
+  /** Ordinary requests, without streams. */
   readonly short: number
-  /** Those that have waited for more than a second for their responses to begin. */
+  /** Requests that have waited for more than a second for their responses to begin. */
   readonly held: number
 }
 

@@ -25,7 +25,7 @@ interface Index {
 export const mark = '~'
 export const indexBytesMax = 4 * privateIndexBytesMax
 export const keyOf = ({ key }: PrivateEntry): Buffer => Buffer.from(key, 'base64url')
-/** It differs from the CID of the ciphertext, because caches of compressed files are shared by all sites. */
+/** The id differs from the CID of the ciphertext, because caches of compressed files are shared by all sites. */
 const idOf = ({ key }: PrivateEntry): string => mark + hash('sha256', `file ${key}`)
 
 /** Returns content that also knows the roots of `privateRootOf`. */

@@ -21,7 +21,7 @@ interface Shape {
 export interface TableMemory extends Shape {
   /** A buffer, because the clone of a typed array keeps only 32 bits of its size. */
   readonly words: SharedArrayBuffer
-  /** Its used length, followed by pairs of an address and the earlier value. */
+  /** The used length of the log, followed by pairs of an address and the earlier value. */
   readonly undoLog: Float64Array<SharedArrayBuffer>
   readonly mutex: MutexMemory
   readonly seeds: readonly [number, number]

@@ -31,7 +31,7 @@ export function encodeHead(key: string, head: Head): Uint8Array {
   return Buffer.from(`${JSON.stringify(purgeNamesOf(head))}\n${JSON.stringify(all)}`)
 }
 
-/** Its methods need a transaction. */
+/** Every method needs a transaction. */
 export class Heads {
   readonly #entries: Entries
   readonly #parsed: LRUCache<number, Stored>

@@ -6,7 +6,7 @@ import { pageBytes, pageLinksAt, pagesFor, variable } from './layout.ts'
 /** The bytes of a chain, with one view for each run of adjacent pages. */
 export type Runs = readonly Buffer[]
 
-/** Its methods need a transaction. */
+/** Every method needs a transaction. */
 export class Pages {
   readonly #table: SharedTable
   readonly #memory: SharedArrayBuffer

@@ -34,7 +34,7 @@ export function memoryOf(table: SharedTable, row: number): number {
   )
 }
 
-/** Its methods need a transaction. */
+/** Every method needs a transaction. */
 export class RetiredEntries {
   readonly #table: SharedTable
   readonly #pages: Pages

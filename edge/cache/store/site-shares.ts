@@ -7,7 +7,7 @@ import { noRow, type SharedTable } from '../../../base/io/threads/row-table.ts'
 import { entry, site, variable } from './layout.ts'
 import { RowList } from './row-list.ts'
 
-/** Its methods need a transaction. */
+/** Every method needs a transaction. */
 export class SiteShares {
   readonly #table: SharedTable
   readonly #sites: RowList
