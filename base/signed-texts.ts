@@ -20,6 +20,7 @@ export type Title =
   | 'INXT read versions'
   | 'INXT receipt'
   | 'INXT recovery of a store'
+  | 'INXT rule'
   | 'INXT secret'
   | 'INXT secret names'
   | 'INXT services'

@@ -86,6 +86,7 @@ export function createStatus(
         siteBlocksMax: siteBlocksMax(siteBytesMax),
         deniedSites: content.denied.sites().size,
         opensPrivateCode: true,
+        enforcesRules: true,
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

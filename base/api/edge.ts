@@ -204,6 +204,7 @@ const edgeStatus = v.object({
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
     opensPrivateCode: about(v.optional(v.boolean()), 'Edges of release 0.2.0 run public code only.'),
+    enforcesRules: about(v.optional(v.boolean()), 'Edges up to release 0.4.0 ignore the rules of sites.'),
     holds: about(texts, 'The roots whose content is stored completely.'),
   }),
   domains: about(

@@ -155,6 +155,8 @@ export interface IngressResponse {
   readonly bodyId?: number | undefined
   /** Set if the response is a whole file of a site, or its 304. A step that changes such a response removes it. */
   readonly representation?: Representation | undefined
+  /** The rule that refused, redirected or admitted the request: its id, or `_proxy.json#2`. */
+  readonly rule?: string | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
 }

@@ -162,13 +162,14 @@ const cacheRule = fields({
 let regions: Intl.DisplayNames | undefined
 
 /** "UK" and "EU" have names, but no address is assigned to them. */
-function visitorsOf(text: string) {
+export function isCountryCode(text: string): boolean {
   regions ??= new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
-  const isCountry = /^(?!UK|EU)[A-Z]{2}$/.test(text) && regions.of(text) !== undefined
-  return isCountry ? text : parseIpNetwork(text)
+  return /^(?!UK|EU)[A-Z]{2}$/.test(text) && regions.of(text) !== undefined
 }
 
-function rateOf(text: string): { count: number; periodS: number } | undefined {
+const visitorsOf = (text: string) => (isCountryCode(text) ? text : parseIpNetwork(text))
+
+export function rateOf(text: string): { count: number; periodS: number } | undefined {
   const [, count, period = ''] = /^([1-9]\d{0,6}) ?\/ ?(\d*[a-z]+)$/.exec(text) ?? []
   const periodS = secondsOf(/^\d/.test(period) ? period : `1${period}`)
   return count !== undefined && periodS ? { count: Number(count), periodS } : undefined

@@ -1,0 +1,149 @@
+// The rules of a site, which outlive its versions, and the routes that read and change them.
+//
+// A rule never changes: it is added once and removed once. Rules have no order, because their actions have one. So the
+// changes of two colleagues never conflict (docs/decisions/0071).
+
+import * as v from 'valibot'
+import { parseIpNetwork } from '../ip-address.ts'
+import { about, hex, type Infer, wholeNumber } from '../schema.ts'
+import { defineRoutes } from './route.ts'
+
+export const ruleLimits = {
+  /** Rules in force for one site. */
+  rulesMax: 500,
+  addressesMax: 20_000,
+  /** Size of one signed rule as JSON. */
+  ruleBytesMax: 500 * 1024,
+  /** Size of a site's rules and of the records of its removed ones. */
+  siteBytesMax: 4 * 1024 * 1024,
+  pageLengthMax: 32 * 1024,
+  summaryLengthMax: 300,
+} as const
+
+/** In the order of evaluation. */
+export const ruleActions = ['allow', 'block', 'maintenance', 'redirect', 'limit', 'password', 'auth'] as const
+export type RuleAction = (typeof ruleActions)[number]
+
+/** A misspelt field would silently change what a rule protects. */
+const fields = <Entries extends v.ObjectEntries>(entries: Entries) =>
+  v.strictObject(entries, ({ expected, input }) =>
+    expected === 'never' ? 'is unknown' : input === undefined ? 'is missing' : 'must be an object',
+  )
+const text = (pattern: RegExp, expected: string) => v.pipe(v.string(), v.regex(pattern, `must be ${expected}`))
+const line = (lengthMax: number) => v.pipe(text(/^\P{Cc}+$/u, 'one line of text'), v.maxLength(lengthMax))
+const anyOf = <Item extends v.GenericSchema>(item: Item, countMax: number, description: string) =>
+  about(v.optional(v.pipe(v.array(item), v.minLength(1), v.maxLength(countMax))), description)
+const upTo = (max: number) => v.pipe(wholeNumber, v.minValue(1), v.maxValue(max))
+const date = upTo(8e15)
+const fieldName = text(/^[A-Za-z][\w-]{0,63}$/, 'the name of a header field')
+const fieldText = text(/^[ -~]{1,200}$/, 'up to 200 ASCII characters')
+const network = v.pipe(
+  v.string(),
+  v.check(one => parseIpNetwork(one) !== undefined, 'must be an address, or a network such as 192.0.2.0/24'),
+)
+
+const conditions = fields({
+  hosts: anyOf(
+    text(/^(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63}){0,20}$/, 'a host name in lower case'),
+    50,
+    'Host names. `*.example.com` matches every host below example.com.',
+  ),
+  paths: anyOf(line(500), 20, 'Path patterns, such as `/admin/*`.'),
+  methods: anyOf(text(/^[A-Z-]{1,30}$/, 'a method such as POST'), 20, 'Methods. GET includes HEAD.'),
+  addresses: anyOf(network, ruleLimits.addressesMax, 'Addresses and networks.'),
+  countries: anyOf(text(/^[A-Z]{2}$/, 'a country code such as DE'), 250, 'Country codes.'),
+  agents: anyOf(fieldText, 200, 'Parts of User-Agent, in any letter case.'),
+  headers: anyOf(
+    fields({ name: fieldName, value: v.optional(fieldText) }),
+    20,
+    'Header fields. Without `value`, any value matches. A `*` at either end of `value` matches any text.',
+  ),
+})
+
+const common = {
+  when: about(v.optional(conditions), 'The rule applies if each of these lists has an entry that matches.'),
+  unless: about(v.optional(conditions), 'The rule does not apply if any entry of these lists matches.'),
+  expiresAt: about(v.optional(date), 'End of the rule, in ms since the epoch.'),
+  note: v.optional(line(200)),
+}
+
+export const siteRule = v.variant('action', [
+  fields({
+    action: v.literal('allow'),
+    skips: anyOf(v.picklist(ruleActions.slice(1)), 6, 'Actions that are skipped. Default: all but redirect.'),
+    ...common,
+  }),
+  fields({ action: v.literal('block'), ...common }),
+  fields({
+    action: v.literal('maintenance'),
+    page: about(v.optional(v.pipe(v.string(), v.maxLength(ruleLimits.pageLengthMax))), 'HTML of the page.'),
+    ...common,
+  }),
+  fields({
+    action: v.literal('redirect'),
+    to: text(/^(https?:\/\/[^/\\]|\/(?![/\\]))(?<=^[!-~]+)[!-~]{0,2000}$/, 'a URL or a path'),
+    status: about(v.optional(v.picklist([301, 302, 303, 307, 308])), 'Default: 302.'),
+    keepsPath: about(v.optional(v.boolean()), 'Appends the path and the query of the request to `to`.'),
+    ...common,
+  }),
+  fields({ action: v.literal('limit'), count: upTo(9_999_999), periodS: upTo(7 * 86_400), ...common }),
+  fields({
+    action: v.literal('password'),
+    secret: about(
+      text(/^[A-Z_][A-Z0-9_]{0,99}$/, 'the name of a secret in capitals'),
+      'Name of the secret that holds the passwords.',
+    ),
+    ...common,
+  }),
+  fields({
+    action: v.literal('auth'),
+    url: about(text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL'), 'Service that decides about each request.'),
+    copyHeaders: anyOf(fieldName, 20, 'Fields of its response that are added to the request.'),
+    servicePath: about(v.optional(line(500)), 'Paths that begin with it go to the service itself.'),
+    signIn: about(v.optional(line(2000)), 'A 401 redirects here, with the URL of the page appended.'),
+    ...common,
+  }),
+])
+
+export const ruleChange = v.object({
+  id: text(/^[0-9a-f]{8}$/, '8 hex digits'),
+  at: date,
+  summary: about(line(ruleLimits.summaryLengthMax), 'The rule in words, for wallets and the history.'),
+  rule: about(v.optional(siteRule), 'The added rule. A change without it removes the rule `id` for good.'),
+  added: about(v.optional(v.object({ at: date, by: hex(20) })), 'Date and signer of the removed rule.'),
+  by: about(hex(20), 'The signer.'),
+  signature: hex(65),
+})
+
+export const ruleApi = defineRoutes({
+  list: {
+    method: 'GET',
+    path: '/inxt/rules/<name>',
+    summary: 'Returns the last change of each rule of a site, including removed and recently expired rules.',
+    caller: 'publisher',
+    action: 'logs',
+    response: v.object({ changes: v.array(ruleChange) }),
+  },
+  change: {
+    method: 'POST',
+    path: '/inxt/rules/<name>',
+    summary: 'Adds or removes a rule. The edge answers when the change is on its disk and in force.',
+    caller: 'signer',
+    action: 'manage',
+    rate: { perS: 10, burst: 200 },
+    bytesMax: ruleLimits.ruleBytesMax,
+    body: ruleChange,
+    response: v.object({}),
+  },
+})
+
+export type RuleConditions = Infer<typeof conditions>
+export type SiteRule = Infer<typeof siteRule>
+export type RuleChange = Infer<typeof ruleChange>
+
+export const isInForce = ({ rule }: Pick<RuleChange, 'rule'>, now: number): boolean =>
+  rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
+
+/** Whether a rule keeps some visitors from the content. */
+export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean =>
+  action !== 'allow' && action !== 'redirect' && action !== 'limit'

@@ -1,0 +1,32 @@
+// Checks a new rule of a site, including what its schema cannot know. Commands and edges both call it.
+
+import { type SiteRule, siteRule } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+import { parse } from '../../base/schema.ts'
+import { parsePattern } from '../sites/path-pattern.ts'
+import { isCountryCode } from '../sites/proxy-file.ts'
+
+/** Fault input/invalid. */
+export function checkRule(json: unknown): SiteRule {
+  const rule = parse(siteRule, json, 'input/invalid', 'the rule')
+  const [problem] = problemsOf(rule)
+  if (problem !== undefined) throw new Fault('input/invalid', problem)
+  return rule
+}
+
+export function* problemsOf(rule: SiteRule): Generator<string> {
+  for (const { paths = [], countries = [] } of [rule.when ?? {}, rule.unless ?? {}]) {
+    for (const path of paths) {
+      const pattern = path.includes('?') ? 'has a query, which rules do not match' : parsePattern(path)
+      if (typeof pattern === 'string') yield `the path ${path} ${pattern}`
+    }
+    for (const code of countries)
+      if (!isCountryCode(code)) yield `${code} is not a country code such as DE or GB`
+  }
+  if (rule.action === 'allow' && !Object.values(rule.when ?? {}).some(Boolean))
+    yield 'an allow rule needs a condition, or it would turn the other rules off for everybody'
+  if (rule.action !== 'redirect') return
+  if (!URL.canParse(rule.to, 'http://site')) yield `${rule.to} is not a valid URL`
+  if (rule.keepsPath && /[?#]/.test(rule.to))
+    yield `the path cannot be appended to ${rule.to}, which has a query or a fragment`
+}
