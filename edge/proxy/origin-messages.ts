@@ -143,7 +143,8 @@ const trustedFields = [
 ].join('|')
 const replacedFields = new RegExp(`^(host|expect|max-forwards|inxt-variant|${trustedFields})$`, 'i')
 /** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". */
-const isReplaced = memoized(name => replacedFields.test(name.replaceAll('_', '-')))
+export const spelling = memoized(name => name.toLowerCase().replaceAll('_', '-'))
+const isReplaced = memoized(name => replacedFields.test(spelling(name)))
 
 /**
  * The fields that are sent to the origin. `name` identifies this proxy in Via. With `passesHost` the origin gets the
@@ -156,6 +157,7 @@ export function requestFields(
 ): Field[] {
   const { fields } = request
   const sent = endToEnd(fields, isReplaced)
+  if (request.addedFields !== undefined) sent.push(...request.addedFields)
   if (passesHost) sent.push(['Host', formatAuthority(authority)])
   if (fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))) sent.push(['TE', 'trailers'])
   for (const field of forwardingFields(request, authority, name)) sent.push(field)

@@ -91,7 +91,8 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
     const changes = changesFor(context, target, knowsPurges)
-    if (request.isFromEdge) return chain({ ...context, request: withChanges(request, changes) })
+    if (request.isFromEdge || target.keepsUrls)
+      return chain({ ...context, request: withChanges(request, changes) })
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)
     const { otherNames, applyHeaders, compress } = settings
     // Compression reads bytes, and ranges are never compressed.
@@ -127,9 +128,10 @@ function changesFor(
   { path, alias }: OriginTarget,
   knowsPurges: PurgeKnowledge,
 ): OriginChanges {
-  const { method, fields } = context.request
+  const { method, fields, addedFields } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
+  if (addedFields?.length) return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
   if (method !== 'GET' && method !== 'HEAD') return plain
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
   const changes = rule === undefined ? plain : applyCacheRule(rule, plain)

@@ -3,10 +3,9 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { SecretsOf } from '../dependencies.ts'
-import { memoized } from '../semantics/memoized.ts'
 import { type Field, withChanges } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
-import { type Origin, type OriginFailure, type OriginRequest, originParts } from './origin-messages.ts'
+import { type Origin, type OriginFailure, type OriginRequest, originParts, spelling } from './origin-messages.ts'
 
 /** The owner of a site chooses this much of the connections to an origin. */
 export interface ConnectionSettings {
@@ -86,8 +85,5 @@ export function readSecrets(
   const values = andThen(secretsOf?.(label), secrets => secrets?.values)
   return values instanceof Promise ? values.catch(withoutFault) : values
 }
-
-/** CGI gives "X_Key" the same name as "X-Key". */
-const spelling = memoized(name => name.toLowerCase().replaceAll('_', '-'))
 
 const refusal = (what: string): OriginFailure => ({ failure: 'refused', what })

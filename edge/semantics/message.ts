@@ -43,6 +43,8 @@ export interface IngressRequest {
   readonly isFromTeam?: boolean
   /** Another edge uses this one as its shield, and wants the response as the cache has it. */
   readonly isFromEdge?: boolean
+  /** Fields that the edge vouches for, such as a user's name. Origins and functions get them, bypassing the cache. */
+  readonly addedFields?: readonly Field[] | undefined
   /** It is set once `target` is the one at an origin. */
   readonly proxied?: Proxied
   /** A function asks its own version, so no rules of access apply. `filesRoot` may include the private files. */

@@ -67,6 +67,8 @@ export interface OriginTarget {
   readonly paths?: { readonly here: string; readonly there: string }
   /** Tells apart the paths of the site that lead to the same one at the origin. It is empty if the path is kept. */
   readonly alias: string
+  /** Whether redirects to the origin's own host stay as they are, such as that to a login portal. */
+  readonly keepsUrls?: boolean
 }
 
 export interface RequestedAddress extends Pick<Target, 'directory' | 'query'>, Requested {
