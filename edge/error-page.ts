@@ -63,7 +63,26 @@ export function errorPage(text: PageContent, fields: readonly Field[] = []): Ing
     ['X-Content-Type-Options', 'nosniff'],
     ['Referrer-Policy', 'strict-origin-when-cross-origin'],
   ]
-  return bytesResponse(text.status, [...head, ...fields], utf8(document(text)))
+  const page = bytesResponse(text.status, [...head, ...fields], utf8(document(text)))
+  return text.status < 400 ? page : { ...page, failure: `${text.title}: ${text.what}` }
+}
+
+export const requestIdLength = 16
+
+const idText = (id: string): string => `<br>Request id: ${id}`
+/** Requests may share a page, so it has a blank for the id. Filling that in keeps Content-Length right. */
+const pageEnd = `${' '.repeat(idText('').length + requestIdLength)}</footer>\n</main>\n</html>\n`
+const pageEndBytes = Buffer.from(pageEnd)
+
+/** Adds the id as a header field, and to the text if the page is one of ours. */
+export function withRequestId(response: IngressResponse, id: string): IngressResponse {
+  let { body } = response
+  if (body instanceof Uint8Array && pageEndBytes.equals(body.subarray(-pageEnd.length))) {
+    const copy = Buffer.from(body)
+    copy.write(idText(id), copy.length - pageEnd.length)
+    body = copy
+  }
+  return { ...response, body, fields: [...response.fields, ['X-Inxt-Request-Id', id]] }
 }
 
 export function escapeHtml(text: string): string {
@@ -100,8 +119,5 @@ ${illustration(status >= 400)}
 <dl>
 ${list}
 </dl>
-<footer>This message comes from an INXT edge, not from the site.</footer>
-</main>
-</html>
-`
+<footer>This message comes from an INXT edge, not from the site.${pageEnd}`
 }

@@ -66,25 +66,33 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
       health.set('failures', failures + 1)
     }
   }
-  const send = (request: IngressRequest, sent: OriginRequest, mayRepeat: boolean): Answer =>
+  const send = (request: IngressRequest, sent: OriginRequest, beganAt: number, mayRepeat: boolean): Answer =>
     origin.request(sent).then(outcome => {
       if (mayRepeat && 'failure' in outcome && outcome.failure === 'broken' && isRepeatable(sent)) {
         meter.count('origin.retries')
-        return send(request, sent, false)
+        return send(request, sent, beganAt, false)
       }
       recordOutcome(outcome)
-      return 'failure' in outcome ? originFailed(outcome) : responseFrom(request, outcome, origin.name)
+      if (request.trace) request.trace.originMs = now() - beganAt
+      return 'failure' in outcome ? failed(request, outcome) : responseFrom(request, outcome, origin.name)
     })
   return context => {
     const { request } = context
     if (loops(request.fields, name)) return loopDetected()
+    if (request.trace) request.trace.origin = origin.name
     if (isBackingOff())
-      return originFailed({ failure: 'down', what: 'it accepted no connection a moment ago' })
+      return failed(request, { failure: 'down', what: 'it accepted no connection a moment ago' })
     return andThen(originRequest(context, options), sent => {
       meter.count('origin.requests')
-      return send(request, sent, true)
+      return send(request, sent, now(), true)
     })
   }
+}
+
+function failed({ trace }: IngressRequest, failure: OriginFailure): IngressResponse {
+  const page = originFailed(failure)
+  if (trace) trace.failure = page.failure
+  return page
 }
 
 /** The request of a visitor as it is sent on. Synchronous if its head tells whether it has a body. */
@@ -106,6 +114,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
   readonly body: OriginRequest['body']
   readonly upgrade: string | undefined
   readonly client: string
+  readonly trace: OriginRequest['trace']
   readonly interim: OriginRequest['interim'] & {}
 
   constructor(received: IngressRequest, fields: readonly Field[], body: OriginRequest['body']) {
@@ -116,6 +125,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
     this.body = body
     this.upgrade = upgradeOf(received)
     this.client = received.client
+    this.trace = received.trace
     this.interim = forwardInterim(received)
   }
 }

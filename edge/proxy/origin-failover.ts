@@ -70,6 +70,7 @@ export class OriginFailover implements Origin {
     const servers = this.#order()
     for (let i = 0; ; i++) {
       const server = servers[i]!
+      if (request.trace) request.trace.origin = server.origin.name
       const outcome = await server.origin.request(request)
       const isUnsent = 'failure' in outcome && /^(down|refused|busy)$/.test(outcome.failure)
       // One page that fails does not make a server unhealthy.

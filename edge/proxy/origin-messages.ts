@@ -21,6 +21,7 @@ export interface OriginRequest {
   readonly upgrade: string | undefined
   /** The IP address of the visitor. */
   readonly client: string
+  readonly trace?: IngressRequest['trace']
   /** The visitor has passed the site's access rules with this Authorization field. Only another edge may get it. */
   readonly password?: string
   /** Can be created on first use: copy a request with `withChanges`. */

@@ -26,6 +26,7 @@ export function throughShield(find: FindShield, name: string): IngressStep {
       discard(outcome.body)
       return next(context)
     }
+    if (request.trace) request.trace.origin = shield.name
     const response = responseFrom(request, outcome, shield.name)
     // It would describe the first request in every later hit.
     return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }

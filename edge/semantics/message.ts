@@ -56,6 +56,23 @@ export interface IngressRequest {
   }
   /** The key of the client, if the request came over the encrypted channel. */
   readonly peer?: string | undefined
+  readonly trace?: RequestTrace | undefined
+}
+
+/** What the steps of the pipeline note for the request log. All copies of a request share it. */
+export interface RequestTrace {
+  /** The rule that decided. */
+  rule: string | undefined
+  /** The origin server that was tried last. */
+  origin: string | undefined
+  /** Time until the origin's response began, including queues and retries. */
+  originMs: number | undefined
+  /** A failure that the response may not show, such as that behind a stale copy. */
+  failure: string | undefined
+}
+
+export function emptyTrace(): RequestTrace {
+  return { rule: undefined, origin: undefined, originMs: undefined, failure: undefined }
 }
 
 /** Holds what the rules of a site say about the caching of a request. */
@@ -159,6 +176,8 @@ export interface IngressResponse {
   readonly representation?: Representation | undefined
   /** The rule that refused, redirected or admitted the request: its id, or `_proxy.json#2`. */
   readonly rule?: string | undefined
+  /** Why the edge refused or failed the request. The server gives such a response a request id. */
+  readonly failure?: string | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
 }

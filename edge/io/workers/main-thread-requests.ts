@@ -91,7 +91,7 @@ class RequestHost {
   }
 
   #respond(id: number, running: Running, response: IngressResponse): void {
-    const { status, fields, sizeBytes, body, trailers, tunnel, isRelayed = false } = response
+    const { status, fields, sizeBytes, body, trailers, tunnel, failure, isRelayed = false } = response
     running.tunnel = tunnel
     const isStreamed =
       body !== undefined &&
@@ -101,7 +101,8 @@ class RequestHost {
       this.#bodies.offer(id, body instanceof Uint8Array ? partsOf(body) : body, { trailers, ended })
     else if (tunnel === undefined) ended()
     const bytes = !isStreamed && body !== undefined ? new Uint8Array(body as Uint8Array) : undefined
-    const head = { status, fields, sizeBytes, isRelayed, source: response.source?.() }
+    const { trace } = running.request
+    const head = { status, fields, sizeBytes, isRelayed, failure, trace, source: response.source?.() }
     this.#post(
       { kind: 'response', id, response: { ...head, bytes, isStreamed, hasTunnel: tunnel !== undefined } },
       bytes === undefined ? [] : [bytes.buffer],
@@ -117,6 +118,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
   readonly fields: readonly Field[]
   readonly client: string
   readonly receivedAt: number
+  readonly trace: SentRequest['trace']
   readonly acceptsFiles: boolean
   readonly body: AsyncIterable<Uint8Array>
   readonly trailers: () => readonly Field[]
@@ -133,6 +135,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
     this.acceptsFiles = sent.acceptsFiles
     this.client = sent.client
     this.receivedAt = sent.receivedAt
+    this.trace = sent.trace
     this.body = body === undefined ? noBody : bytesOnly(body)
     this.trailers = body?.trailers ?? noTrailers
     this.interim = interim

@@ -3,7 +3,7 @@
 import type { FilePart } from '../../../base/file-part.ts'
 import { topic } from '../../../base/io/threads/link.ts'
 import type { SentError } from '../../../base/io/threads/sent-error.ts'
-import type { Field, IngressRequest, IngressResponse, Source } from '../../semantics/message.ts'
+import type { Field, IngressRequest, IngressResponse, RequestTrace, Source } from '../../semantics/message.ts'
 
 /**
  * The bodies of one request, by its number. `want` allows the source `bytes` more. After files, it also says how many
@@ -21,9 +21,10 @@ export type BodyMessage = { readonly id: number } & (
 export type SentRequest = Pick<
   IngressRequest,
   'method' | 'target' | 'version' | 'secure' | 'fields' | 'client' | 'receivedAt'
-> & { readonly hasBody: boolean; readonly acceptsFiles: boolean }
+> & { readonly trace: RequestTrace; readonly hasBody: boolean; readonly acceptsFiles: boolean }
 
-export type SentResponse = Pick<IngressResponse, 'status' | 'fields' | 'sizeBytes' | 'isRelayed'> & {
+export type SentResponse = Pick<IngressResponse, 'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'failure'> & {
+  readonly trace: RequestTrace
   readonly bytes: Uint8Array | undefined
   readonly source: Source | undefined
   readonly isStreamed: boolean

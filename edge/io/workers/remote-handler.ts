@@ -5,7 +5,7 @@ import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts
 import { TransientMap } from '../../../base/transient-map.ts'
 import { noBody } from '../../semantics/body.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
-import type { IngressRequest, IngressResponse } from '../../semantics/message.ts'
+import { emptyTrace, type IngressRequest, type IngressResponse } from '../../semantics/message.ts'
 import {
   type FromThread,
   fromThread,
@@ -59,6 +59,7 @@ export class RemoteHandler {
   ask(request: IngressRequest): Promise<IngressResponse> {
     const id = this.#requests++
     const { method, target, version, secure, fields, client, receivedAt, acceptsFiles = false } = request
+    const { trace = emptyTrace() } = request
     const hasBody = request.body !== noBody
     // Only requests from a socket accept files, and only their chunks have no other user.
     if (hasBody)
@@ -66,7 +67,7 @@ export class RemoteHandler {
     this.#post({
       kind: 'request',
       id,
-      request: { method, target, version, secure, fields, client, receivedAt, acceptsFiles, hasBody },
+      request: { method, target, version, secure, fields, client, receivedAt, acceptsFiles, trace, hasBody },
     })
     cancellationOf(request).watch({
       cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),
@@ -78,6 +79,7 @@ export class RemoteHandler {
     const pending = this.#pending.get(id)
     if (pending === undefined) return
     this.#pending.delete(id)
+    if (pending.request.trace) Object.assign(pending.request.trace, sent.trace)
     const { status, fields, sizeBytes, isRelayed = false, bytes, isStreamed } = sent
     const body = isStreamed ? this.#bodies.read(id) : undefined
     const response: IngressResponse = {
@@ -85,6 +87,7 @@ export class RemoteHandler {
       fields,
       sizeBytes,
       isRelayed,
+      failure: sent.failure,
       source: () => sent.source,
       body: body?.stream ?? bytes,
       ...(body && { trailers: () => body.trailers() }),
