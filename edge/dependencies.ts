@@ -149,6 +149,8 @@ export interface RouteRequest {
   /** Throws Fault 'bytes/too-large' after `bytesMax` bytes. */
   readonly body: AsyncIterable<Uint8Array>
   readonly client: string
+  /** Whether the request came over TLS. */
+  readonly secure?: boolean | undefined
   /** The key of the client, if the request came over the encrypted channel. */
   readonly peer?: string | undefined
   /** Milliseconds since the Unix epoch. */
@@ -156,11 +158,19 @@ export interface RouteRequest {
   readonly signal: AbortSignal
 }
 
+/** The response of a plain-text protocol that has errors of its own. */
+export interface TextAnswer {
+  readonly status: number
+  readonly text: string
+  readonly fields?: readonly Field[]
+}
+
 /**
  * `encoded` is for JSON that is sent more than once, `stream` for other content of the media type `type`. `tunnel`
  * takes the connection over, for a request with `Upgrade: <protocol>`.
  */
 export type RouteAnswer = { readonly status: number } & (
+  | TextAnswer
   | { readonly json: unknown }
   | { readonly encoded: Uint8Array }
   | { readonly type: string; readonly stream: AsyncIterable<Uint8Array> }

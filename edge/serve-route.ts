@@ -10,7 +10,7 @@ import { assert, Fault, type FaultCode, isFault } from '../base/fault.ts'
 import { networkOf } from '../base/ip-address.ts'
 import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Infer, parse, parseJson, type Schema } from '../base/schema.ts'
-import type { RouteAnswer, RouteRequest, Routes } from './dependencies.ts'
+import type { RouteAnswer, RouteRequest, Routes, TextAnswer } from './dependencies.ts'
 import { collect } from './semantics/body.ts'
 import type { Tunnel } from './semantics/message.ts'
 
@@ -34,7 +34,7 @@ export interface CallerCheck<Kind extends Caller, Identity> {
 }
 
 export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
-  extends Pick<RouteRequest, 'fields' | 'client' | 'signal'>,
+  extends Pick<RouteRequest, 'fields' | 'client' | 'secure' | 'signal'>,
     Pick<UncheckedRequest, 'bytes'> {
   readonly params: ParamsOf<R>
   readonly query: QueryOf<R>
@@ -46,7 +46,7 @@ export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
 /** A Uint8Array is JSON that was encoded before. */
 type Result<R> =
   | (R extends { response: Schema } ? ResponseOf<R> | Uint8Array : never)
-  | (R extends { response: string } ? AsyncIterable<Uint8Array> : never)
+  | (R extends { response: 'text/plain' } ? TextAnswer : R extends { response: string } ? AsyncIterable<Uint8Array> : never)
   | (R extends { upgrade: string } ? Tunnel : never)
 
 export type RouteHandler<R extends RouteDefinition, Identity = undefined> = (
@@ -75,7 +75,7 @@ export function serve(
   const limiter = route.rate && new RateLimiter({ ...route.rate, clientsMax })
   const bytesMax = route.bytesMax ?? 0
   async function answer(request: RouteRequest): Promise<RouteAnswer> {
-    const { params, fields, client, peer, signal } = request
+    const { params, fields, client, peer, secure, signal } = request
     if (limiter?.take(networkOf(client, 32), request.receivedAt) === false)
       throw new Fault('net/limited', `this client sent too many requests to ${route.path}`)
     let collected: Promise<Uint8Array> | undefined
@@ -92,7 +92,7 @@ export function serve(
       if (route.action !== undefined) requireValid(caller as Permit, route.refusal)
     }
     requireRight()
-    const checked = { params, query, body, caller, fields, client, signal }
+    const checked = { params, query, body, caller, fields, client, secure, signal }
     return answerOf(route, await handler({ ...checked, bytes: () => bytes().finally(requireRight) } as never))
   }
   return { [`${route.method} ${route.path}`]: { definition: route, answer } }
@@ -124,6 +124,7 @@ function readQuery({ query: schema }: RouteDefinition, query: URLSearchParams): 
 
 function answerOf({ response, upgrade }: RouteDefinition, result: unknown): RouteAnswer {
   if (typeof result === 'function') return { status: 101, protocol: upgrade!, tunnel: result as Tunnel }
+  if (response === 'text/plain') return result as TextAnswer
   if (typeof response === 'string')
     return { status: 200, type: response, stream: result as AsyncIterable<Uint8Array> }
   return result instanceof Uint8Array ? { status: 200, encoded: result } : { status: 200, json: result }

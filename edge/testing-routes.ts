@@ -14,7 +14,7 @@ export interface TestRequest {
   readonly receivedAt?: number
 }
 
-/** Returns the JSON, the stream or the tunnel of the response. */
+/** Returns the JSON, the text, the stream or the tunnel of the response. */
 export async function callRoute(
   routes: Routes,
   row: RouteDefinition,
@@ -35,6 +35,7 @@ export async function callRoute(
     signal: new AbortController().signal,
   })
   if ('json' in answer) return answer.json
+  if ('text' in answer) return answer.text
   if ('encoded' in answer) return JSON.parse(fromUtf8(answer.encoded)!)
   return 'stream' in answer ? answer.stream : answer.tunnel
 }

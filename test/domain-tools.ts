@@ -1,7 +1,7 @@
 // `npm run domain-tools`: the records of a domain with real tools. lego and certbot get wildcard certificates from
-// Pebble, Terraform manages records, Knot is a secondary of the edges, and BIND is their primary. It runs as root, in a
-// network namespace, and needs the Debian packages lego, certbot and python3-certbot-dns-rfc2136 beside those of
-// `npm run test:system`. `micromamba` installs Terraform into ~/.cache/inxt.
+// Pebble, Terraform and ddclient change records, Knot is a secondary of the edges, and BIND is their primary. It runs
+// as root, in a network namespace, and needs the Debian packages lego, certbot, python3-certbot-dns-rfc2136 and ddclient
+// beside those of `npm run test:system`. `micromamba` installs Terraform into ~/.cache/inxt.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -180,6 +180,33 @@ describe('the records of a domain, with real tools', () => {
     )
     t.diagnostic(`${ms} ms`)
     assert(ms < certificateMsMax, `${ms} ms`)
+  })
+
+  test('ddclient keeps a host at its address over HTTPS, until its key is revoked', async () => {
+    await lab.type('inxt key dns add example.com router --name home --type A,AAAA')
+    const password = await secretOf('router')
+    await page('inxt')
+    const update = async (host: string, address: string, ssl = 'yes'): Promise<string> => {
+      const lines = ['protocol=dyndns2', 'server=inxt', `ssl=${ssl}`, 'ssl_ca_file=root.pem', 'login=router']
+      const config = [...lines, `password='${password}'`, 'use=ip', `ip=${address}`, `${host}.example.com`]
+      await lab.namespace.file('ddclient.conf', `${config.join('\n')}\n`)
+      const ddclient = 'ddclient -daemon 0 -file ddclient.conf -cache ddclient.cache -force'
+      return (await lab.try(`chmod 600 ddclient.conf && ${ddclient} 2>&1`)).stdout
+    }
+    for (const [type, address] of [
+      ['A', '198.51.100.7'],
+      ['A', '198.51.100.8'],
+      ['AAAA', '2001:db8::8'],
+    ] as const) {
+      assert.match(await update('home', address), /SUCCESS.*good/)
+      await lab.atEdges(`+short home.example.com ${type}`, new RegExp(`^${address}\n$`))
+    }
+    assert.match(await update('home', '198.51.100.8'), /nochg/)
+    assert.match(await update('www', '198.51.100.9'), /FAILED.*nohost/)
+    assert.match(await update('home', '198.51.100.9', 'no'), /FAILED/)
+    await lab.type('inxt key dns revoke example.com router')
+    assert.match(await update('home', '198.51.100.9'), /FAILED.*auth/)
+    await lab.answered(resolverAddress, 'home.example.com A', / ad;.*198\.51\.100\.8/s)
   })
 
   test('an ALIAS follows its target, and a backup replaces a failing server', async () => {

@@ -82,6 +82,22 @@ export const domainApi = defineRoutes({
       servedFor: about(v.nullable(hex(20)), 'The account for which the edge serves the domain.'),
     }),
   },
+  dyndns: {
+    method: 'GET',
+    path: '/nic/update',
+    summary:
+      'Sets the addresses of hosts by the dyndns2 protocol, also at the suffix. The password is the secret of a DNS key.',
+    caller: 'anybody',
+    isAtSuffix: true,
+    rate: { perS: 1, burst: 30 },
+    query: v.object({
+      hostname: about(v.array(v.string()), 'Up to 20 hosts, separated by commas.'),
+      myip: about(v.array(v.string()), "An IPv4 address, an IPv6 address, or both. Default: the caller's."),
+      myipv6: about(v.array(v.string()), 'An IPv6 address.'),
+      offline: v.optional(about(v.string(), '`YES` is refused.')),
+    }),
+    response: 'text/plain',
+  },
 })
 
 export type DelegationResponse = ResponseOf<typeof domainApi.delegation>

@@ -59,6 +59,8 @@ export type RouteDefinition = Access &
     readonly responseBytesMax?: number
     /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
     readonly isBelowSites?: true
+    /** The suffix has the route too, where it has HTTPS. */
+    readonly isAtSuffix?: true
     /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */
     readonly isForTeam?: true
     /** This protocol takes the connection over if the request names it in `Upgrade`. */

@@ -4,6 +4,7 @@
 // simple cross-origin POSTs without preflight, so any web page could upload to an edge on the reader's machine:
 // requests with a foreign Origin are refused.
 
+import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Route, Routes } from '../dependencies.ts'
 import { errorJson, faultJson, json, jsonBytes } from '../json-response.ts'
@@ -11,6 +12,7 @@ import { type IngressStep, required } from '../request-context.ts'
 import { atMost, tooLarge } from '../semantics/body.ts'
 import { parseAuthority } from '../semantics/host-and-port.ts'
 import {
+  bytesResponse,
   emptyResponse,
   type Field,
   fieldValue,
@@ -64,13 +66,17 @@ async function run(
       fields,
       body: atMost(request.body, bytesMax),
       client,
+      secure: request.secure,
       peer: request.peer,
       receivedAt,
       signal,
     })
     const { status } = answer
     if ('tunnel' in answer) return upgraded(request, answer.protocol, answer.tunnel)
-    if ('stream' in answer) return streamed(status, answer.type, answer.stream)
+    if ('stream' in answer)
+      return { status, fields: fieldsFor(answer.type), body: answer.stream, sizeBytes: undefined }
+    if ('text' in answer)
+      return bytesResponse(status, [...fieldsFor('text/plain'), ...(answer.fields ?? [])], utf8(answer.text))
     return 'encoded' in answer ? jsonBytes(status, answer.encoded) : json(status, answer.json)
   } catch (error) {
     if (isFault(error)) return faultJson(error)
@@ -90,13 +96,12 @@ function upgraded({ fields, version }: IngressRequest, protocol: string, tunnel:
   }
 }
 
-function streamed(status: number, type: string, body: AsyncIterable<Uint8Array>): IngressResponse {
-  const fields: Field[] = [
+function fieldsFor(type: string): Field[] {
+  return [
     ['Content-Type', type],
     ['Cache-Control', 'no-store'],
     ['X-Content-Type-Options', 'nosniff'],
   ]
-  return { status, fields, body, sizeBytes: undefined }
 }
 
 function compile(route: Route): Compiled {

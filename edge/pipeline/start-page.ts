@@ -1,6 +1,6 @@
-// Answers requests for the suffix itself: a start page, and the routes of the edge below `/.well-known/`.
+// Answers requests for the suffix itself: a start page, and the edge's routes below `/.well-known/` or for the suffix.
 //
-// The suffix is the parent of all sites, so it gets none of the routes that change anything.
+// The suffix is the parent of all sites, so it gets no route with which a page could change anything.
 
 import { joinSteps } from '../../base/pipeline.ts'
 import type { Routes } from '../dependencies.ts'
@@ -10,11 +10,11 @@ import type { Answer, IngressResponse } from '../semantics/message.ts'
 import { edgeRoutes } from './edge-routes.ts'
 
 export function startPage(suffixes: readonly string[], routes: Routes): IngressStep {
-  const wellKnown = Object.entries(routes).filter(
-    ([, { definition }]) => definition.method === 'GET' && definition.path.startsWith('/.well-known/'),
+  const own = Object.entries(routes).filter(
+    ([, { definition: row }]) => row.isAtSuffix || (row.method === 'GET' && row.path.startsWith('/.well-known/')),
   )
   const answer = joinSteps<RequestContext, Answer>(
-    [edgeRoutes(Object.fromEntries(wellKnown), { has: () => false })],
+    [edgeRoutes(Object.fromEntries(own), { has: () => false })],
     page,
   )
   return (context, next) =>

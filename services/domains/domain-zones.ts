@@ -91,7 +91,6 @@ export class DomainZones implements Service {
     })
     this.exchange = new LogExchange(host, logs, () => this.#invalidate())
     const { exchange } = this
-    this.routes = domainRoutes(domains, exchange, host.settings['edge.suffix'])
     this.protocols = new ZoneProtocols({
       host,
       logs,
@@ -102,6 +101,7 @@ export class DomainZones implements Service {
       built: this.#built,
       blankOf: domain => this.#blankOf(domain),
     })
+    this.routes = { ...domainRoutes(domains, exchange, host.settings['edge.suffix']), ...this.protocols.routes() }
   }
 
   /** Fault config/unreadable. */

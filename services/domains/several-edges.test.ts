@@ -7,7 +7,10 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
 import { eventually } from '../../base/io/eventually.ts'
-import type { Author } from '../../resolver/changes/change-key.ts'
+import type { TextAnswer } from '../../edge/dependencies.ts'
+import type { Field } from '../../edge/semantics/message.ts'
+import { secretPurpose } from '../../resolver/changes/change.ts'
+import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { adding } from '../../resolver/changes/testing-changes.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
@@ -45,16 +48,17 @@ async function createNetwork(t: TestContext) {
   t.after(folder.remove)
   const network = new TestNetwork()
   network.claims = [{ domain: '0x1', name: claimant.domain, owner: claimant.owner, site: '0x2', token }]
-  const start = async (number: number) => {
-    const settings = { 'edge.address': `192.0.2.${number}` }
+  const start = async (number: number, more = {}) => {
+    const settings = { 'edge.address': `192.0.2.${number}`, ...more }
     const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
     const domains = await openDomains(host, names, sockets)
     const zones = await DomainZones.open({ host, names, domains, published, sockets })
     return {
-      async add(line: string): Promise<void> {
+      async add(line: string, edit = (_: Draft) => {}): Promise<void> {
         const draft = new Draft(domains.logs.get(claimant))
         if (!draft.log.hasZone) draft.add('@', 'SOA', { ttlS: 60, data: soa })
         adding(line)(draft)
+        edit(draft)
         const change = await draft.sign({ author, note: 'test', date: host.date() })
         await zones.exchange.propose(claimant, [], change!.signed)
       },
@@ -63,6 +67,8 @@ async function createNetwork(t: TestContext) {
         return createZoneLookup(domains.zones(zones.zones()))(question).kind
       },
       host,
+      routes: zones.routes,
+      entriesOf: (name: string, type: string) => domains.logs.get(claimant).entriesOf(name, type),
       hasCaughtUp: () => zones.exchange.hasCaughtUp,
     }
   }
@@ -136,4 +142,60 @@ test('another edge returns a damaged log', async t => {
   await two.add('new A 192.0.2.11')
   await passUntil('the damage is resolved', () => restarted.host.damage.list().length === 0)
   assert.deepEqual([restarted.answer('old'), restarted.answer('new')], ['answer', 'answer'])
+})
+
+test('a router sets its addresses by dyndns2, within the scope of its key', async t => {
+  const { start, passUntil } = await createNetwork(t)
+  const one = await start(1, { 'http.tlsPort': 443, 'certificates.authority': 'local' })
+  const two = await start(2)
+  await passUntil('both have compared their logs', () => one.hasCaughtUp() && two.hasCaughtUp())
+  const secret = Buffer.alloc(32, 251)
+  const { by: id } = keyAuthor(secret)
+  const backup = { ttlS: 30, data: '192.0.2.99', isBackup: true } as const
+  await one.add('mail A 192.0.2.25', draft => {
+    const { self: peer, seal } = one.host.peers
+    const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
+    draft.extras.edges = 'all'
+    draft.extras.grant = { id, name: 'router', names: ['home*'], types: ['A', 'AAAA'], boxes: [{ peer, box }] }
+    adding('home-link CNAME mail')(draft)
+    draft.add('home2', 'A', backup)
+  })
+  const login = (password: string): Field => ['authorization', `Basic ${btoa(`any:${password}`)}`]
+  const right = login(secret.toString('base64'))
+  const update = async (query: string, fields = [right], secure = true): Promise<string> => {
+    const { status, text } = (await one.routes['GET /nic/update']!.answer({
+      params: {},
+      query: new URLSearchParams(`hostname=${query}`),
+      fields,
+      body: ReadableStream.from<Uint8Array>([]),
+      client: '::ffff:198.51.100.1',
+      secure,
+      receivedAt: 0,
+      signal: t.signal,
+    })) as TextAnswer
+    return `${status} ${text.trim().replace(/^(badagent).*/, '$1')}`
+  }
+  const home = 'home.example.com'
+  for (const [query, response] of [
+    [home, '200 good 198.51.100.1'],
+    ['HOME.example.com.&myip=&offline=NO', '200 nochg 198.51.100.1'],
+    [`${home}&myip=198.51.100.2,2001:DB8:0::1`, '200 good 198.51.100.2,2001:db8::1'],
+    [`${home}&myip=0.0.0.0&myipv6=2001:db8::2`, '200 good 2001:db8::2'],
+    ['home2.example.com,home.example.org,home', '200 good 198.51.100.1\nnohost\nnotfqdn'],
+    ['mail.example.com', '200 nohost'],
+    ['mail.example.com&myip=192.0.2.25', '200 nohost'],
+    ['home-link.example.com', '200 nohost'],
+    [`${home},`.repeat(21), '200 numhost'],
+    [`${home}&myip=<ipaddr>`, '400 badagent'],
+    [`${home}&myip=0.0.0.0`, '400 badagent'],
+    [`${home}&myip=192.0.2.1,192.0.2.2`, '400 badagent'],
+    [`${home}&offline=YES`, '400 badagent'],
+  ] as const)
+    assert.equal(await update(query), response, query)
+  for (const fields of [[], [login('')], [login('wrong')]]) assert.equal(await update(home, fields), '401 badauth')
+  assert.equal(await update(home, [right], false), '403 badagent')
+  assert.equal(await update(home, [right, ['sec-fetch-site', 'same-site']]), '403 badagent')
+  assert.deepEqual(two.entriesOf('home', 'A'), [{ ttlS: 60, data: '198.51.100.2' }])
+  assert.deepEqual(two.entriesOf('home', 'AAAA'), [{ ttlS: 60, data: '2001:db8::2' }])
+  assert.deepEqual(new Set(two.entriesOf('home2', 'A')), new Set([{ ttlS: 30, data: '198.51.100.1' }, backup]))
 })

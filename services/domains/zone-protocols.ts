@@ -1,13 +1,15 @@
 // The DNS messages with a TSIG for the zones of domains: dynamic updates, NOTIFY from a primary, and transfers to
-// secondaries. All other messages go to the responder.
+// secondaries. All other messages go to the responder. Updates by dyndns2 use the same keys.
 
 import { isFault } from '../../base/fault.ts'
 import { afterThisTurn } from '../../base/io/yield.ts'
+import type { Routes } from '../../edge/dependencies.ts'
 import { bareReply } from '../../resolver/authoritative/check-header.ts'
 import type { ClientAddress } from '../../resolver/authoritative/read-query.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
 import type { RespondLater } from '../../resolver/io/serve-options.ts'
 import type { Transfer } from '../../resolver/io/stream.ts'
 import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
@@ -16,12 +18,13 @@ import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
 import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
 import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
 import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
-import { foldCase, nameText, parentOf, readName, rootName } from '../../resolver/wire/name.ts'
+import { foldCase, type Name, nameText, parentOf, readName, rootName } from '../../resolver/wire/name.ts'
 import { Reader } from '../../resolver/wire/reader.ts'
 import type { BaseHost } from '../host.ts'
 import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { type ChangeWithKey, createChangeWithKey } from './change-with-key.ts'
+import { dyndnsRoute } from './dyndns.ts'
 import { PrimaryFollower } from './follow-primary.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import type { LogExchange } from './log-exchange.ts'
@@ -63,6 +66,17 @@ export class ZoneProtocols {
     this.#secondaries = new Secondaries(options)
     this.#change = createChangeWithKey({ ...options, peer: options.host.peers.self })
     this.#follower = new PrimaryFollower({ ...options, change: this.#change })
+  }
+
+  routes(): Routes {
+    const { host, exchange } = this.#options
+    return dyndnsRoute({
+      host,
+      hasCaughtUp: () => exchange.hasCaughtUp,
+      zoneOf: name => this.#logOfName(name),
+      keysOf: zone => [...this.#keysOf(zone).values()],
+      update: (zone, key, edit) => this.#update(zone, key, edit),
+    })
   }
 
   wrap(respond: Respond): DnsHandlers {
@@ -196,14 +210,26 @@ export class ZoneProtocols {
     try {
       const reader = new Reader(packet)
       reader.at = headerBytes
-      for (let name = foldCase(readName(reader)); name !== rootName; name = parentOf(name)) {
-        const log = this.#logOfDomain(nameText(name).slice(0, -1))
-        if (log !== undefined) return log
-      }
+      return this.#logOfName(foldCase(readName(reader)))
     } catch (error) {
       if (!isFault(error)) throw error
     }
     return undefined
+  }
+
+  #logOfName(host: Name): ChangeLog | undefined {
+    for (let name = host; name !== rootName; name = parentOf(name)) {
+      const log = this.#logOfDomain(nameText(name).slice(0, -1))
+      if (log !== undefined) return log
+    }
+    return undefined
+  }
+
+  #update(zone: ChangeLog, key: UpdateKey, edit: (draft: Draft) => void): Promise<void> {
+    return this.#change(zone, key, 'dynamic update', draft => {
+      edit(draft)
+      if (!zone.hasZone && draft.writes().length > 0) beginZone(draft)
+    })
   }
 
   async #answerLater(packet: Uint8Array, zone: ChangeLog, opcode: number): Promise<Uint8Array> {
@@ -226,11 +252,7 @@ export class ZoneProtocols {
       return await answerUpdate(packet, {
         ...known,
         apex: zone.apex,
-        change: (key, edit) =>
-          this.#change(zone, key, 'dynamic update', draft => {
-            edit(draft)
-            if (!zone.hasZone && draft.writes().length > 0) beginZone(draft)
-          }),
+        change: (key, edit) => this.#update(zone, key, edit),
         onRefused: what => log.info({ domain, what }, 'a dynamic update was refused'),
       })
     } catch (error) {
