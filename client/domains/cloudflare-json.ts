@@ -6,6 +6,8 @@ import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 import { quoted } from '../../resolver/wire/zone-file-words.ts'
 import { absolute, oneLine, oneWord } from './route53-json.ts'
 
+const flag = v.nullish(v.boolean())
+
 const record = v.object({
   name: oneWord,
   type: oneWord,
@@ -20,8 +22,8 @@ const record = v.object({
   ),
   ttl: v.optional(wholeNumber, 1),
   priority: v.nullish(wholeNumber),
-  proxied: v.nullish(v.boolean()),
-  settings: v.nullish(v.object({ flatten_cname: v.nullish(v.boolean()) })),
+  proxied: flag,
+  settings: v.nullish(v.object({ flatten_cname: flag, ipv4_only: flag, ipv6_only: flag })),
 })
 
 const page = v.object({
@@ -55,7 +57,8 @@ function lineOf(one: Infer<typeof record>, file: string): string {
     'config/invalid',
     `${file}: the content of ${one.name}`,
   )
-  const tags = `cf-proxied:${one.proxied === true}${one.settings?.flatten_cname ? ',cf-flatten-cname' : ''}`
+  const settings = Object.entries(one.settings ?? {}).filter(([, isOn]) => isOn)
+  const tags = [`cf-proxied:${one.proxied === true}`, ...settings.map(([name]) => `cf-${name.replace('_', '-')}`)]
   return `${absolute(one.name)} ${one.ttl} ${one.type} ${data} ; cf_tags=${tags}`
 }
 

@@ -178,3 +178,28 @@ test('routing of Route 53 that changes is never reported as kept', () => {
   const { lines } = read([routed({ Failover: 'PRIMARY' }, '1'), routed({ Failover: 'SECONDARY' }, '1', '2')])
   assert.deepEqual(lines, ['app 60 A 198.51.100.1', 'app 60 A 198.51.100.2 ; backup'])
 })
+
+test("DNSimple's commented ALIAS is imported, and other commented records are named", () => {
+  const text = (provider: string) => `$ORIGIN example.com.
+example.com. 3600 IN SOA ns1.${provider}. admin.${provider}. 7 86400 7200 604800 300
+; example.com. 600 IN ALIAS app.example.net.
+; old.example.com. 3600 IN URL https://example.com/new
+; off.example.com. 3600 IN A 198.51.100.1
+`
+  for (const end of ['\n', '\r\n']) {
+    const { lines, warnings } = read(text('dnsimple.com').replaceAll('\n', end))
+    assert.deepEqual(lines, ['@ 600 ALIAS app.example.net.'])
+    assert.match(warnings.join('\n'), /^the comment "old\.example\.com.*_redirects$/)
+  }
+  const other = read(text('example.net'))
+  assert.deepEqual(other.lines, [])
+  assert.match(other.warnings.join(), /ALIAS app\.example\.net\." is not imported/)
+})
+
+test("Cloudflare's limit of a host to one address family is named", () => {
+  const record = { name: 'example.com', type: 'CNAME', content: 'app.example.net', proxied: true }
+  const warningsOf = (settings: object) => read([{ ...record, settings }]).warnings.join()
+  assert.match(warningsOf({ ipv4_only: true, ipv6_only: false }), /@ was limited to IPv4/)
+  assert.match(warningsOf({ ipv6_only: true }), /@ was limited to IPv6/)
+  assert.doesNotMatch(warningsOf({ ipv4_only: false }), /limited/)
+})

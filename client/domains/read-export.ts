@@ -1,4 +1,4 @@
-// Reads the export of a DNS provider: a zone file of BIND, Cloudflare or cli53, or a format of export-formats.ts.
+// Reads the export of a DNS provider: a zone file of BIND, Cloudflare, DNSimple or cli53, or a format of export-formats.ts.
 //
 // Providers have features that DNS lacks, and write them as types or comments of their own. Each becomes its closest
 // equivalent here, and everything that differs afterwards is listed.
@@ -71,6 +71,9 @@ const barePolicyLine = new RegExp(
   `^([^;"]*[ \\t]TXT[ \\t]+)((?:${policyStart})(?:${policyCharacter}){0,4096})(;.*)?\\r?$`,
   'i',
 )
+/** DNSimple writes its own types as comments. */
+const commentedLine = /^;[ \t]*(\S+\.[ \t]+\d+[ \t]+IN[ \t]+(ALIAS|URL|POOL)[ \t]+\S+)/i
+const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|net|org|io)\.\s/im
 /** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 
@@ -85,11 +88,12 @@ export function readExport(
 ): ImportedZone {
   const lines = new Map<string | undefined, string[]>()
   const converted = new Set<string | undefined>()
+  const skipped: string[] = []
   const prepared = (source: IncludedText): IncludedText => {
     const decoded = decodeZoneText(source.text)
     const zoneFile = convertedExport(decoded, source.file)
     if (zoneFile !== undefined) converted.add(source.file)
-    const own = (zoneFile ?? withoutOldFlaws(decoded)).split('\n')
+    const own = withCommentedAliases(zoneFile ?? withoutOldFlaws(decoded), skipped)
     lines.set(source.file, own.map(standardLine))
     return { file: source.file, text: lines.get(source.file)!.join('\n') }
   }
@@ -131,11 +135,26 @@ export function readExport(
     imported.warnings.add(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
-  return { ...imported.result(), warnings: [...notes.map(textOf), ...imported.warnings] }
+  return { ...imported.result(), warnings: [...notes.map(textOf), ...skipped, ...imported.warnings] }
 }
 
 function withoutOldFlaws(text: string): string {
   return rootSoa.test(text) ? text.replace(rootSoa, '$1$3$2').replace(strayWord, '') : text
+}
+
+/** Returns the lines. In a file of another provider, the owner may have disabled such a record, so it is only named. */
+function withCommentedAliases(text: string, warnings: string[]): string[] {
+  const isDnsimple = dnsimpleSoa.test(text)
+  return text.split('\n').map(line => {
+    const [, record, type] = commentedLine.exec(line) ?? []
+    if (record === undefined) return line
+    const kind = type!.toUpperCase()
+    if (isDnsimple && kind === 'ALIAS') return record
+    const instead = kind === 'URL' ? 'publish a site with _redirects' : 'add an ALIAS'
+    const shown = record.replace(/[^!-~]+/g, ' ').slice(0, 300)
+    warnings.push(`the comment "${shown}" is not imported: if the record is in use, ${instead}`)
+    return line
+  })
 }
 
 /** Rewrites what a zone file cannot say. A comment tells `Import` what it was. */
@@ -257,6 +276,9 @@ class Import {
       entry = { ...entry, ttlS: automaticTtlS }
       this.#changed.add(`the TTL 1, which means "automatic", is ${automaticTtlS}`)
     }
+    const [, family] = /cf-ipv([46])-only/.exec(comment) ?? []
+    if (family !== undefined)
+      this.warnings.add(`${name} was limited to IPv${family} at Cloudflare, and that limit is not imported`)
     if (comment.startsWith('; unquoted '))
       this.#changed.add(`${name} TXT had no quotes, and is read as one text`)
     // A name such as that of a DKIM key is no website, even if the provider's proxy was switched on for it.
