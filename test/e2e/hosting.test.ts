@@ -51,7 +51,9 @@ const timeout = 900_000
 
 // The tests run at once, since they mostly wait.
 describe('applications', { skip, concurrency: true }, () => {
-  const [deployed, grown, linked, paid] = Array.from({ length: 4 }, () => Promise.withResolvers<void>())
+  const [deployed, registered, grown, linked, paid] = Array.from({ length: 5 }, () =>
+    Promise.withResolvers<void>(),
+  )
   let place: Place
   let devnet: Devnet
   let data: string
@@ -138,12 +140,16 @@ describe('applications', { skip, concurrency: true }, () => {
   test('answer at every edge, and move with their data when their machine is killed', {
     timeout,
   }, async t => {
-    t.after(() => linked!.resolve())
+    t.after(() => {
+      registered!.resolve()
+      linked!.resolve()
+    })
     await deployed!.promise
     const { edges } = await devnet.network()
     const file = join(place.folder, 'compose.yaml')
     const { machines: running } = await command<{ machines: string[] }>('app', 'deploy', file, 'web')
     assert.equal(running.length, 1)
+    registered!.resolve()
     const site = join(place.folder, 'site')
     await mkdir(site)
     await writeFile(join(site, 'index.html'), 'page')
@@ -303,6 +309,9 @@ describe('applications', { skip, concurrency: true }, () => {
     t.after(() => paid!.resolve())
     await deployed!.promise
     await command('account', 'deposit', '100', '--yes')
+    // The deposit covers the names that exist, from the next period on. By then, `api` may have been removed.
+    await registered!.promise
+    await command('account', 'accept', 'web', '--yes')
     await until('machines with measurements', 120_000, async () => {
       const { machines } = await ask(edge =>
         callEdge(edge, hostingApi.machines, { query: { bandwidth: 1000 } }),
