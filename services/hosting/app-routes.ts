@@ -33,7 +33,7 @@ export interface RouteSources {
   readonly peers: Pick<Peers, 'self' | 'rttMs'>
   readonly checkCaller: CallerCheck
   readonly find: FindApplication
-  readonly states: InstanceStates
+  readonly states: Omit<InstanceStates, 'catchUp'>
   /** Returns the socket of an application on this machine. */
   readonly socketOf: (name: string) => string | undefined
 }

@@ -13,7 +13,8 @@ import { takeoverOf } from './takeover.ts'
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
     const { root, application } = await requireApplication(find, name, signal)
-    await states.refresh(name, application.machines)
+    // A command may just have seen a change through another edge.
+    await states.catchUp(name, application.machines)
     const machines = application.machines.map(peer => {
       const edge = peers.registered().find(one => one.peer === peer)?.address ?? peer
       const answer = states.answerOf(name, peer) ?? { state: 'silent' as const, root: '', why: '' }

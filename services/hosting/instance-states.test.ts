@@ -62,3 +62,23 @@ test('a machine that shuts down counts until it misses a question', async () => 
   }
   assert.deepEqual([seen, asked], [['running', undefined, undefined], 2])
 })
+
+test('callers that catch up share one new question, whose answer a late one does not replace', async () => {
+  const clock = new TestClock()
+  const peers = { members: () => [{ peer: 'b' }], self: 'self' } as unknown as Peers
+  const replies: ((answer: AppResponse) => void)[] = []
+  const states = createInstanceStates(
+    { peers, clock },
+    () => running,
+    () => new Promise(resolve => replies.push(resolve)),
+  )
+  const earlier = states.refresh('app', ['b'])
+  const callers = Array.from({ length: 100 }, () => states.catchUp('app', ['b']))
+  await clock.pass(100, 10)
+  assert.equal(replies.length, 2)
+  replies[1]!({ ...running, state: 'stopped' })
+  await Promise.all(callers)
+  replies[0]!(running)
+  await earlier
+  assert.equal(states.stateOf('app', 'b'), 'stopped')
+})

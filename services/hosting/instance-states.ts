@@ -13,6 +13,8 @@ import type { InstanceState } from './placement.ts'
 export interface InstanceStates {
   /** Queries the machines that are alive, each at most once a second. Never rejects. */
   refresh(name: string, machines: readonly string[]): Promise<void>
+  /** Like `refresh`, but waits for answers that are newer than this call. */
+  catchUp(name: string, machines: readonly string[]): Promise<void>
   /** Returns undefined for machines that are not alive or do not answer. */
   answerOf(name: string, peer: string): AppResponse | undefined
   stateOf(name: string, peer: string): InstanceState | undefined
@@ -23,12 +25,14 @@ export interface InstanceStates {
 const appsMax = 1000
 const goneMax = 10_000
 const intervalMs = 1000
+/** Calls of `catchUp` within this time share one question, since anybody can cause them. */
+const batchMs = 50
 const timeoutMs = 2000
 /** A machine that misses one question still counts as running. */
 const validMs = 6000
 
 interface Known {
-  readonly answers: Map<string, { answer: AppResponse; at: number }>
+  readonly answers: Map<string, { answer: AppResponse; askedAt: number; at: number }>
   readonly questions: Map<string, { done: Promise<void>; at: number }>
 }
 
@@ -47,9 +51,25 @@ export function createInstanceStates(
     return member ?? (gone.has(peer) ? undefined : peers.registered().find(edge => edge.peer === peer))
   }
   const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
+    const askedAt = clock.now()
     const answer = await request(edge, name).catch(withoutFault)
-    if (answer !== undefined) answers.set(edge.peer, { answer, at: clock.now() })
+    const isOvertaken = (answers.get(edge.peer)?.askedAt ?? askedAt) > askedAt
+    if (isOvertaken) return
+    if (answer !== undefined) answers.set(edge.peer, { answer, askedAt, at: clock.now() })
     else if (!peers.members().some(({ peer }) => peer === edge.peer)) gone.set(edge.peer, true)
+  }
+  const askUnlessAskedAfter = async (at: number, name: string, machines: readonly string[]) => {
+    const known = apps.get(name) ?? { answers: new Map(), questions: new Map() }
+    apps.set(name, known)
+    const asked = machines.map(peer => {
+      const edge = peer === peers.self ? undefined : liveEdge(peer)
+      const before = known.questions.get(peer)
+      if (edge === undefined || (before !== undefined && before.at > at)) return before?.done
+      const done = ask(name, edge, known)
+      known.questions.set(peer, { done, at: clock.now() })
+      return done
+    })
+    await Promise.all(asked)
   }
   const answerOf = (name: string, peer: string): AppResponse | undefined => {
     if (peer === peers.self) return own(name)
@@ -60,19 +80,11 @@ export function createInstanceStates(
   return {
     answerOf,
     stateOf: (name, peer) => answerOf(name, peer)?.state,
-    async refresh(name, machines) {
-      const now = clock.now()
-      const known = apps.get(name) ?? { answers: new Map(), questions: new Map() }
-      apps.set(name, known)
-      const asked = machines.map(peer => {
-        const edge = peer === peers.self ? undefined : liveEdge(peer)
-        const before = known.questions.get(peer)
-        if (edge === undefined || (before !== undefined && now < before.at + intervalMs)) return before?.done
-        const done = ask(name, edge, known)
-        known.questions.set(peer, { done, at: now })
-        return done
-      })
-      await Promise.all(asked)
+    refresh: (name, machines) => askUnlessAskedAfter(clock.now() - intervalMs, name, machines),
+    async catchUp(name, machines) {
+      const calledAt = clock.now()
+      await new Promise<void>(resolve => clock.after(batchMs, resolve))
+      await askUnlessAskedAfter(calledAt, name, machines)
     },
     failed(name, peer) {
       apps.get(name)?.answers.delete(peer)
