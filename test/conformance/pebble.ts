@@ -7,7 +7,6 @@ import { spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createMeter } from '../../base/meter.ts'
@@ -16,7 +15,7 @@ import { serveUdp } from '../../resolver/io/udp.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
-import { ran, until } from '../e2e/devnet.ts'
+import { freePorts, ran, until } from '../e2e/devnet.ts'
 import { removeFolder } from '../remove-folder.ts'
 
 export interface Pebble {
@@ -160,17 +159,4 @@ async function selfSigned(
   ])
   if (code !== 0) throw new Error(`openssl: ${stderr}`)
   return { certificate: { file, text: await readFile(file, 'utf8') }, key }
-}
-
-/** The port is free now. If another program takes it before pebble does, pebble fails. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  const ports: number[] = []
-  for (const server of servers) {
-    server.listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    ports.push((server.address() as { port: number }).port)
-  }
-  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
-  return ports
 }

@@ -91,6 +91,16 @@ async function isFree(port: number): Promise<boolean> {
   }
 }
 
+/** The ports lie below the kernel's ephemeral range, where any outgoing connection could take an unused one. */
+export async function freePorts(count: number): Promise<number[]> {
+  const free: number[] = []
+  while (free.length < count) {
+    const port = 12_000 + randomInt(18_000)
+    if (!free.includes(port) && (await isFree(port))) free.push(port)
+  }
+  return free
+}
+
 export interface Devnet {
   readonly folder: string
   readonly flags: readonly string[]
@@ -114,17 +124,11 @@ export interface Place {
 
 /**
  * A folder and free ports for a devnet. Starting an edge takes over a second of a core, so most devnets have three.
- * Linux gives all of 127/8 to loopback, so the network number keeps devnets apart. The ports lie below those that the
- * kernel assigns itself, which could take one between two starts.
+ * Linux gives all of 127/8 to loopback, so the network number keeps devnets apart.
  */
 export async function reservePlace(edges = 3): Promise<Place> {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-e2e-'))
-  const free: number[] = []
-  while (free.length < 5) {
-    const port = 12_000 + randomInt(18_000)
-    if (!free.includes(port) && (await isFree(port))) free.push(port)
-  }
-  const [dns, http, https, overlay, chain] = free
+  const [dns, http, https, overlay, chain] = await freePorts(5)
   const network = 2 + (process.pid % 250)
   const flags = ['--data', join(folder, '.inxt'), '--edges', `${edges}`]
   flags.push('--network', `${network}`, '--dns-port', `${dns}`)
