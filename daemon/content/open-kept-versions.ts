@@ -32,6 +32,8 @@ export interface VersionsPart {
   readonly keepsFiles: (label: string, root: string) => boolean
   /** Returns the version that the first label of a host names. */
   find(hostLabel: string): Promise<Site | undefined>
+  /** Calls `action` as soon as a note is stored. The change of the network follows later, once for a batch. */
+  onNote(action: () => void): void
 }
 
 interface Parts {
@@ -123,11 +125,13 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     cancelChange = undefined
     network.changed()
   }
+  const noteActions: (() => void)[] = []
   const notes: SharedStatements<StoredNote> = await statements.open({
     ...noteKind(rules, (label, added) => {
       trimNotes(rules, notes, label, added)
       makeDue(label)
       cancelChange ??= realClock.after(batchMs, changed)
+      for (const action of noteActions) action()
     }),
     earlier: {
       async read(edge, name) {
@@ -153,6 +157,7 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   return {
     kept,
+    onNote: action => void noteActions.push(action),
     keepsFiles: (label, root) =>
       history.has(label, root) && network.team().rosterOf(network.name(label)?.owner ?? '') !== undefined,
     async find(hostLabel) {

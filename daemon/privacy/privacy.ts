@@ -40,6 +40,7 @@ export function openPrivacy({
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
   })
   network.onChange(() => versions.changed())
+  otherVersions.onNote(() => versions.changed())
   return new TeamPrivacy({
     isEdge: peer => network.registered().some(edge => edge.peer === peer),
     may: (key, action, label) => network.may(key, action, label),

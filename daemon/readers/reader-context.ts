@@ -11,8 +11,8 @@ export interface ReaderContext extends EdgeContext {
   /** From 0 to `threadCount - 1`. A replacement has the index of the thread that ended. */
   readonly threadIndex: number
   /**
-   * Registers a function that sends what its part has counted. It runs each second under traffic, before the edge's
-   * API answers, and at the end.
+   * Registers a function that sends what its part has counted. It runs each second, when the main thread collects
+   * the counters, and at the end.
    */
   readonly onReport: (report: () => void) => void
 }

@@ -50,6 +50,7 @@ export function shareSites(
     accessTo: (hostLabel, tokens, request) => privacy.accessTo(hostLabel, tokens, request),
     challenges: async (host, token) => certificates?.challengeText(host, token),
   })
+  sources.otherVersions.onNote(revoke)
   // All other subscribers of an event must have run before the sites are read.
   const afterEvent = (publish: () => void): void =>
     queueMicrotask(() => {
@@ -62,12 +63,17 @@ export function shareSites(
   sources.payments.onChange(() => afterEvent(() => hosts.refresh()))
   sources.domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
   const withCounts: readonly string[] = [edgeApi.status.path, publisherApi.logs.path]
+  let confirmedHeight: number | undefined
   const confirmed = ({ definition, answer }: Route): Route => ({
     definition,
     async answer(request) {
       if (withCounts.includes(definition.path)) await collectMeters(context)
       const result = await answer(request)
       const { name } = request.params
+      // Rights in a team change with a block, but their event comes only at the end of the follower's round.
+      const height = registry.head()?.number
+      if (height !== confirmedHeight) revoke()
+      confirmedHeight = height
       hosts.refresh(name === undefined ? [] : [name])
       await group.settled()
       return result
