@@ -5,8 +5,8 @@
 // file can still wait for a slow disk, which holds up all answers. After a slow read, the pool therefore does the work
 // for a hundred times as long: the thread waits for the disk 1 % of the time at most.
 
-import { closeSync, constants, fstatSync, open, openSync, read, readSync } from 'node:fs'
-import { promisify } from 'node:util'
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { lendBytes } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
 import { type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
@@ -19,8 +19,6 @@ const slowMs = 0.5
 const pauseFactor = 100
 /** A named pipe in place of the file must not block. */
 const flags = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)
-
-const [openAsync, readAsync] = [promisify(open), promisify(read)]
 
 const results = new Float64Array(4)
 
@@ -84,26 +82,24 @@ export class BlockFileReader {
 
   async #readInPool(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
     const readAt = Date.now()
-    let file: number | undefined
     try {
-      file = await openAsync(path, flags)
-      const stats = fstatSync(file)
+      // Unlike a plain descriptor, a handle is closed if its thread crashes.
+      await using file = await open(path, flags)
+      const stats = fstatSync(file.fd)
       if (!stats.isFile() || stats.size > blockBytesMax) return 'lost'
       const bytes = new Uint8Array(Buffer.allocUnsafeSlow(stats.size).buffer)
       for (let at = 0; at < bytes.length; ) {
-        const { bytesRead } = await readAsync(file, bytes, at, bytes.length - at, at)
+        const { bytesRead } = await file.read(bytes, at, bytes.length - at, at)
         if (bytesRead === 0) return 'lost'
         at += bytesRead
       }
-      return this.#isIntact(key, bytes, versionOf(fstatSync(file)), this.#verified.get(key), readAt)
+      return this.#isIntact(key, bytes, versionOf(fstatSync(file.fd)), this.#verified.get(key), readAt)
         ? bytes
         : 'lost'
     } catch (cause) {
       // Without free file descriptors or memory, the block is unreadable only now, and must not be deleted.
       const { code = '' } = cause as NodeJS.ErrnoException
       return ['ENOENT', 'EIO', 'EISDIR'].includes(code) ? 'lost' : 'unread'
-    } finally {
-      if (file !== undefined) closeSync(file)
     }
   }
 

@@ -3,8 +3,8 @@
 // The buffers are used again: a new one for each block would cost more time, in page faults and garbage collection,
 // than reading the file. Their number is limited, because a client that stops reading keeps one.
 
-import { close, fstatSync, open, read } from 'node:fs'
-import { promisify } from 'node:util'
+import { fstatSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import type { FilePart, FileRun } from '../../base/file-part.ts'
 import { fileArguments, nativeTcp } from '../../base/io/native-tcp.ts'
 
@@ -15,7 +15,6 @@ const buffersMax = 32
 /** This many unused buffers are kept. */
 const freeMax = 4
 
-const [openAsync, readAsync] = [promisify(open), promisify(read)]
 const free: Buffer[] = []
 let buffers = 0
 
@@ -71,20 +70,19 @@ async function readPart(
   { path, start, end, version }: FilePart,
   buffer: Buffer,
 ): Promise<Buffer | undefined> {
-  const file = await openAsync(path, 'r').catch(() => undefined)
+  // Unlike a plain descriptor, a handle is closed if its thread crashes.
+  await using file = await open(path).catch(() => undefined)
   if (file === undefined) return undefined
   const isUnchanged = (): boolean => {
-    const { ino, size, ctimeMs } = fstatSync(file)
+    const { ino, size, ctimeMs } = fstatSync(file.fd)
     return ino === version.inode && size === version.sizeBytes && ctimeMs === version.changedAt
   }
   try {
     if (!isUnchanged()) return undefined
-    const { bytesRead } = await readAsync(file, buffer, 0, end - start, start)
+    const { bytesRead } = await file.read(buffer, 0, end - start, start)
     return bytesRead === end - start && isUnchanged() ? buffer.subarray(0, bytesRead) : undefined
   } catch {
     // The source reads the block again and reports what is wrong with it.
     return undefined
-  } finally {
-    close(file)
   }
 }
