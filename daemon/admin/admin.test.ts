@@ -110,13 +110,16 @@ test('health checks fail while a thread for readers is missing or hangs', async 
   const { collect } = shareMeter(group, createMeter())
   const lifecycle: Lifecycle = { phase: 'serving', status: undefined, collect: () => collect(1) }
   const handler = createAdminHandler(lifecycle, silentLog)
-  const statusOf = async (target: string): Promise<number> =>
-    (await handler({ method: 'GET', target, fields: [] } as unknown as IngressRequest)).status
-  const check = () => Promise.all(['/healthz', '/readyz'].map(statusOf))
-  assert.deepEqual(await check(), [503, 503])
+  const get = (target: string) => handler({ method: 'GET', target, fields: [] } as unknown as IngressRequest)
+  const check = async () => [
+    (await get('/healthz')).status,
+    (await get('/readyz')).status,
+    /^inxt_ready (.*)/m.exec(String((await get('/metrics')).body))?.[1],
+  ]
+  assert.deepEqual(await check(), [503, 503, '0'])
   group.add(main)
-  assert.deepEqual(await check(), [503, 503])
+  assert.deepEqual(await check(), [503, 503, '0'])
   openThreadMeter(thread)
-  lifecycle.collect = collect
-  assert.deepEqual(await check(), [200, 200])
+  lifecycle.collect = () => collect(60_000)
+  assert.deepEqual(await check(), [200, 200, '1'])
 })

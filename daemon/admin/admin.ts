@@ -121,7 +121,7 @@ export function createAdminHandler(
   return async request => {
     const [path] = request.target.split('?', 1) as [string]
     if (dashboard !== undefined && !Object.hasOwn(routes, path)) return dashboard(request)
-    if (path === '/status' || path === '/metrics') await lifecycle.collect?.()
+    if (path === '/status') await lifecycle.collect?.()
     return withLength(await handle(request))
   }
 }

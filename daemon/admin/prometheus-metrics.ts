@@ -140,7 +140,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
   collectDefaultMetrics({ register: registry })
   const ready = new Gauge({
     name: 'inxt_ready',
-    help: '1 while the edge serves; 0 while it starts or stops',
+    help: '1 while the edge serves; 0 while it starts or stops, or if a thread for HTTP or DNS does not answer',
     registers,
   })
   const rows = gauges.map(([name, help, value, labelNames = []]) => ({
@@ -155,9 +155,10 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
   })
   return {
     contentType: registry.contentType,
-    read() {
+    async read() {
+      const threadsAnswer = (await lifecycle.collect?.()) ?? true
       const status = lifecycle.status?.()
-      ready.set(Number(lifecycle.phase === 'serving'))
+      ready.set(Number(lifecycle.phase === 'serving' && threadsAnswer))
       for (const { gauge, value } of rows) {
         // A gauge without labels is 0 after a reset, and has no sample only after its removal.
         gauge.reset()
