@@ -70,7 +70,7 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
 
   const names =
     gateway && (await (await import('./name-gateway.ts')).NameGateway.open(withFolder, domain, at.dns))
-  const handler = names?.handler ?? (await handlerFor(options, context))
+  const { handler, drain }: Served = names ?? (await openServed(options, context))
   let own: OwnCertificates | undefined
   let secure: SecureOptions | undefined
   if (at.https.length > 0) {
@@ -82,8 +82,9 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
 
   const ingress = own?.withChallenges(handler) ?? handler
   readers?.answerWith(ingress)
-  // The threads end before the parts that they use.
+  // The threads end after the background work of functions, and before the parts that they use.
   stack.use(readers)
+  if (drain !== undefined) stack.defer(drain)
   const common = { ingress, log, meter: withLimitLog(meter, log) }
   const servers = new HttpListeners(
     context,
@@ -155,10 +156,15 @@ function readersFor(
   return startReaders({ ...context, folder: tmpdir(), onReload() {} }, role)
 }
 
-function handlerFor(
+interface Served {
+  readonly handler: Handler
+  readonly drain?: () => Promise<void>
+}
+
+async function openServed(
   { origin, site, car }: StandaloneHttpOptions,
   context: ServerContext,
-): Promise<Handler> | Handler {
+): Promise<Served> {
   const count = Number(origin !== undefined) + Number(site !== undefined) + Number(car.length > 0)
   if (count !== 1) {
     throw new Fault('input/invalid', `an HTTP server needs one thing to serve; ${count} are given`, {
@@ -166,10 +172,10 @@ function handlerFor(
     })
   }
   if (origin !== undefined)
-    return openProxy(origin, context, context.readers && shareOrigins(context.readers, context))
+    return { handler: openProxy(origin, context, context.readers && shareOrigins(context.readers, context)) }
   return site !== undefined
     ? openSiteFolder({ folder: site, ...context })
-    : openCarGateway({ files: car, ...context })
+    : { handler: await openCarGateway({ files: car, ...context }) }
 }
 
 /** One certificate for every server name. It is read again when its files change. */

@@ -64,6 +64,8 @@ export interface ServedFolder {
   reload(): Promise<void>
   /** Another text after each change of a file that belongs to the site. Faults: config/unreadable. */
   version(): Promise<string>
+  /** Lets the background work of functions finish, and ends their processes. */
+  drain(): Promise<void>
 }
 
 const skippedShown = 20
@@ -72,20 +74,20 @@ const noStartPage = 'the folder has no index.html, so its start page is not foun
 const label = 'site'
 
 /** Faults as those of `openFolder`. */
-export async function openSiteFolder(options: SiteOptions): Promise<Handler> {
+export async function openSiteFolder(options: SiteOptions): Promise<ServedFolder> {
   const { log, stack } = options
-  const { handler, root, reload } = await openFolder(options)
+  const served = await openFolder(options)
   const reloadOrLog = async (): Promise<void> => {
     try {
-      await reload()
-      log.info({ root: root() }, 'SIGHUP: the folder is loaded again')
+      await served.reload()
+      log.info({ root: served.root() }, 'SIGHUP: the folder is loaded again')
     } catch (error) {
       if (!isFault(error)) throw error
       log.error({ what: error.message }, 'the folder cannot be loaded: its last version is served')
     }
   }
   stack.defer(onReloadSignal(() => void reloadOrLog()))
-  return handler
+  return served
 }
 
 /** Throws what the import throws, config/unreadable, content/unsupported, store/full, and config/invalid for rules. */
@@ -158,5 +160,5 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     const own = Array.from(files, ([path, { stamp }]) => `${path} ${stamp}`)
     return hash('sha256', [...own, ...sourcesElsewhere.map(fileStamp)].join('\n'))
   }
-  return { handler, root: () => site.root, reload, version }
+  return { handler, root: () => site.root, reload, version, drain: functions.drain }
 }
