@@ -52,3 +52,15 @@ test('a broadcast waits for every thread that still runs', async t => {
   assert.deepEqual([await answers, await settled, group.links.size], [[4], 'settled', 1])
   await assert.rejects(ending.main.call(double, 1), { code: 'net/unreachable' })
 })
+
+test('a value that cannot be cloned fails only its own call', async t => {
+  const { main, thread } = linkPair(t)
+  const echo = topic<unknown, unknown>('echo')
+  thread.handle(echo, value => (value === 'function' ? () => {} : value))
+  const bytes = Uint8Array.of(1, 2)
+  const answers = await Promise.all([
+    main.call(echo, bytes, { transfer: [bytes.buffer] }),
+    ...[() => {}, 'function', 3].map(value => main.call(echo, value).catch(error => error.name)),
+  ])
+  assert.deepEqual(answers, [Uint8Array.of(1, 2), 'DataCloneError', 'DataCloneError', 3])
+})

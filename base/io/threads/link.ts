@@ -140,7 +140,23 @@ export class Link {
     if (batch.length === 0) return
     this.#batch = []
     this.#transfer = []
-    this.#port.postMessage(batch, transfer)
+    try {
+      this.#port.postMessage(batch, transfer)
+    } catch {
+      for (const message of batch) this.#postAlone(message)
+    }
+  }
+
+  /** A value that cannot be cloned fails only its own call. After a `send`, it is an uncaught exception. */
+  #postAlone(message: Message): void {
+    const [kind, id] = message
+    try {
+      this.#port.postMessage([message], [])
+    } catch (error) {
+      if (id === 0) void Promise.reject(error)
+      else if (kind === 'ask') this.#outgoing.get(id)?.reject(error)
+      else this.#port.postMessage([['fail', id, sentError(error)]], [])
+    }
   }
 
   #post(message: Message, transfer?: readonly Transferable[]): void {
