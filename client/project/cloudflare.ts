@@ -82,6 +82,8 @@ export async function addCloudflare(
     const entries = functions.map(path => [`${folder}/${path}`, join(draft.root, 'functions', path)] as const)
     const code = await bundleModules(draft.root, folder, new Map(entries), bundleOptionsOf(config))
     draft.omit('functions')
+    if (draft.folder !== draft.root)
+      draft.notes.push(`the functions come from ${join(draft.root, 'functions')}, outside the site's folder`)
     const guards = entries.map(([, file]) => file).filter(mayGuard)
     draft.setFunctions({ ...(await optionsWithSecrets(draft, config, code, guards)), pages: true }, code)
     if (config?.images !== undefined)

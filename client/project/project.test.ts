@@ -82,8 +82,9 @@ test('the output of a project gets its functions also if it is named as a folder
   const guard = 'export const onRequest = () => new Response(null, { status: 401 })'
   const { root } = await projectOf(t, { 'public/index.html': '', 'functions/_middleware.js': guard })
   const folder = join(root, 'public')
-  const { generated } = await prepareFolder(await Project.around(folder), folder, {})
+  const { generated, notes } = await prepareFolder(await Project.around(folder), folder, {})
   assert.ok(generated?.has('_functions.json'))
+  assert.ok(notes.some(note => note.includes(join(root, 'functions'))))
 })
 
 test('functions two levels above a folder are its own only in a project', async t => {
