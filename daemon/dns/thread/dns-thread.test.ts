@@ -129,3 +129,17 @@ test('a thread that ends is replaced by one with the present state', async () =>
   await eventually('the thread has all names', hasAllNames)
   assert.equal(await rcodeFor('meanwhile.inxt'), rcodes.NOERROR)
 })
+
+test('after a large change, names beyond the limit of the thread are passed on and never denied', async () => {
+  const added = Array.from({ length: 150_000 }, (_, i) => `many-${i}`)
+  for (const label of added) sites.set(label, site)
+  sites.delete('site-1')
+  thread.changed([...added, 'site-1'])
+  assert.equal(await isPassed('site-1.inxt'), true)
+  await eventually('the thread is full', async () => !(await isPassed('many-148000.inxt')))
+  assert.deepEqual([await isPassed('many-149999.inxt'), await isPassed('site-2.inxt')], [true, false])
+  for (const label of added) sites.delete(label)
+  thread.changed(added)
+  await eventually('the thread has all names', hasAllNames)
+  assert.equal(await rcodeFor('many-0.inxt'), rcodes.NXDOMAIN)
+})

@@ -61,6 +61,8 @@ export interface Update {
   readonly number: number
   readonly snapshot: Partial<Snapshot>
   readonly zones: ReadonlyMap<Name, ZoneUpdate>
+  /** Whether the thread forgets its sites first, because all of them follow. */
+  readonly clearsSites: boolean
   readonly sites: readonly (readonly [label: string, site: SiteCopy | undefined])[]
 }
 

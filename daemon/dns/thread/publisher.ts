@@ -15,6 +15,8 @@ export interface PublishedState {
 
 /** The thread takes about a millisecond for this many. */
 const sitesPerUpdate = 500
+/** A larger change, such as a new snapshot of the registry, would hold up queries as one update. */
+const changedSitesMax = 5000
 
 export class Publisher {
   readonly #link: Link
@@ -23,6 +25,9 @@ export class Publisher {
   readonly #labels = new Set<string>()
   #snapshot: Partial<Snapshot> = {}
   #zones: readonly Zone[] = []
+  #clearsSites = false
+  /** Number of the latest run of `publishAll`, which supersedes earlier ones. */
+  #run = 0
 
   constructor(link: Link, state: PublishedState, lastSent: Int32Array) {
     this.#link = link
@@ -37,15 +42,17 @@ export class Publisher {
 
   /** The update applies to every query that arrives after the call. Resolves when the thread has applied it. */
   async publish(): Promise<void> {
+    if (this.#labels.size > changedSitesMax) return this.publishAll()
     const [snapshot, zones] = [this.#state.snapshot(), this.#state.zones()]
     const changed = Object.entries(snapshot).filter(
       ([key, value]) => this.#snapshot[key as keyof Snapshot] !== value,
     )
-    if (changed.length === 0 && zones === this.#zones && this.#labels.size === 0) return
+    if (changed.length === 0 && zones === this.#zones && this.#labels.size === 0 && !this.#clearsSites) return
     const update: Update = {
       number: (this.#lastSent[0]! + 1) | 0,
       snapshot: Object.fromEntries(changed),
       zones: zones === this.#zones ? new Map() : zoneUpdates(this.#zones, zones),
+      clearsSites: this.#clearsSites,
       sites: Array.from(this.#labels, label => [label, this.#state.siteOf(label)]),
     }
     const applied = this.#link.call(toThread.update, update)
@@ -53,16 +60,22 @@ export class Publisher {
     Atomics.store(this.#lastSent, 0, update.number)
     this.#snapshot = snapshot
     this.#zones = zones
+    this.#clearsSites = false
     this.#labels.clear()
     await applied
   }
 
   /** Sends the first update at once, and further names in batches. */
   async publishAll(): Promise<void> {
-    for (const label of this.#state.labels())
+    const run = ++this.#run
+    this.#clearsSites = true
+    this.#labels.clear()
+    for (const label of this.#state.labels()) {
       if (this.#labels.add(label).size >= sitesPerUpdate) await this.publish()
+      if (run !== this.#run) return
+    }
     const applied = this.publish()
-    this.#link.send(toThread.allNamesSent, undefined)
+    if (run === this.#run) this.#link.send(toThread.allNamesSent, undefined)
     await applied
   }
 }

@@ -22,6 +22,8 @@ import { keyOfPlanned, serveChooser } from './remote-chooser.ts'
 const policyRetryMs = 500
 /** After a longer freeze, only the main thread knows whether a name may be denied. */
 const snapshotAgeMsMax = 4000
+/** A copy takes some 250 bytes. The main thread answers for further names, and then also for missing ones. */
+const sitesMax = 150_000
 
 export class Replica {
   readonly sources: AnswerSources
@@ -34,7 +36,7 @@ export class Replica {
   readonly #withdrawals = new Withdrawals()
   /** Roots by label. */
   readonly #requestedPolicies = new Map<string, string>()
-  #hasAllNames = false
+  #coverage: 'loading' | 'complete' | 'overflowed' = 'loading'
   #applied = 0
   #next = Promise.withResolvers<void>()
 
@@ -87,7 +89,7 @@ export class Replica {
     serveChooser(link, this.sources.clients)
     link.handle(toThread.update, update => this.#apply(update))
     link.handle(toThread.allNamesSent, () => {
-      this.#hasAllNames = true
+      if (this.#coverage === 'loading') this.#coverage = 'complete'
     })
   }
 
@@ -101,7 +103,7 @@ export class Replica {
     while (((number - this.#applied) | 0) > 0) await this.#next.promise
   }
 
-  #apply({ number, snapshot, zones, sites }: Update): void {
+  #apply({ number, snapshot, zones, clearsSites, sites }: Update): void {
     const { edges, shares } = snapshot
     const { clients } = this.sources
     if (edges !== undefined) {
@@ -112,9 +114,14 @@ export class Replica {
       clients.plan.shares = new Map(shares.map(([client, own]) => [keyOfPlanned(clients, client), own]))
     Object.assign(this.snapshot, snapshot)
     this.#zones.apply(zones)
+    if (clearsSites) {
+      this.#sites.clear()
+      this.#coverage = 'loading'
+    }
     for (const [label, site] of sites) {
       if (site === undefined) this.#sites.delete(label)
-      else this.#sites.set(label, site)
+      else if (this.#sites.size < sitesMax || this.#sites.has(label)) this.#sites.set(label, site)
+      else this.#coverage = 'overflowed'
     }
     this.#applied = number
     this.#next.resolve()
@@ -139,7 +146,7 @@ export class Replica {
   }
 
   #find(label: string): SiteCopy | undefined {
-    return this.#sites.get(label) ?? (this.#hasAllNames ? undefined : leaveToMainThread())
+    return this.#sites.get(label) ?? (this.#coverage === 'complete' ? undefined : leaveToMainThread())
   }
 
   #policyOf(label: string): EdgePolicy | undefined {
