@@ -13,6 +13,8 @@ export interface AppMachine {
   readonly peer: string
   /** Socket of the entrance; undefined for other machines. */
   readonly socket: string | undefined
+  /** Whether responses at that socket wait for a copy of the volumes. Set only for reader threads. */
+  readonly isHeld?: boolean
   readonly state: InstanceState | undefined
   readonly rttMs: number | undefined
   /** Share of requests among equally near machines; lower for busy ones. */

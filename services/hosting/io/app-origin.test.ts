@@ -18,6 +18,7 @@ import type { Application } from '../application.ts'
 import { entranceSocket } from '../entrance-socket.ts'
 import type { InstanceState } from '../placement.ts'
 import type { AppOriginOptions } from './app-origin.ts'
+import { holdResponses } from './hold-responses.ts'
 import { openReaderApplications, shareApplications } from './reader-applications.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-app-origin-'))
@@ -132,13 +133,8 @@ test('requests go to the nearest machine that runs the application, and to the n
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
 })
 
-test('a further entrance has its own socket, and a refused caller does not reach it', async t => {
-  const admin = createServer((_, response) => response.end('admin'))
-  await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
-  t.after(() => admin.close())
-  const ask = async (target: string, site: string): Promise<string> => {
-    const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }] }
-    const origin = await inReader(t, ruleFor(target, site), {
+const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }] }
+const onThisMachine: Sources = {
       settings: settingsFrom([]),
       checkCaller: async ({ site }) => (site === 'own' ? undefined : 'refused'),
       peers: { self: 'self', rttMs: () => 0 },
@@ -147,7 +143,14 @@ test('a further entrance has its own socket, and a refused caller does not reach
       connect: () => assert.fail('the machine is this one'),
       socketOf: () => socket,
       onRequests() {},
-    })
+    }
+
+test('a further entrance has its own socket, and a refused caller does not reach it', async t => {
+  const admin = createServer((_, response) => response.end('admin'))
+  await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
+  t.after(() => admin.close())
+  const ask = async (target: string, site: string): Promise<string> => {
+    const origin = await inReader(t, ruleFor(target, site), onThisMachine)
     const outcome = await origin.request(request)
     const text = 'failure' in outcome ? outcome.what : await readText(outcome.body)
     await origin.close()
@@ -156,4 +159,30 @@ test('a further entrance has its own socket, and a refused caller does not reach
   assert.equal(await ask('admin.myapp', 'own'), 'admin')
   assert.equal(await ask('myapp', 'own'), 'myapp/a?b')
   assert.equal(await ask('admin.myapp', 'stranger'), 'refused')
+})
+
+test('a reader thread holds responses itself, and passes on none whose copy has failed', async t => {
+  const [path, target] = [join(folder, 'held'), join(folder, 'echo')]
+  const echo = createServer({ keepAliveTimeout: 120_000 }, (request, response) => request.pipe(response))
+  await once(echo.listen(target), 'listening')
+  t.after(() => echo.close())
+  const barrier = t.mock.fn(async () => {})
+  const close = await holdResponses(path, target, { when: 'unsafe-methods', barrier })
+  // Without its socket, the main thread cannot relay.
+  await rm(path)
+  const origin = await inReader(t, ruleFor('myapp', 'own'), { ...onThisMachine, socketOf: () => path })
+  t.after(() => origin.close())
+  const ask = async (method: string, text?: string): Promise<string> => {
+    const body = text === undefined ? undefined : new Blob([text]).stream()
+    const outcome = await origin.request({ ...request, method, body })
+    return 'failure' in outcome ? outcome.failure : readText(outcome.body)
+  }
+  assert.deepEqual([await ask('GET'), barrier.mock.callCount()], ['', 0])
+  const large = Array.from({ length: 400_000 }, (_, i) => i).join()
+  assert.ok((await ask('POST', large)) === large)
+  assert.notEqual(barrier.mock.callCount(), 0)
+  barrier.mock.mockImplementation(() => Promise.reject(new Error('the lease is lost')))
+  assert.equal(await ask('POST', 'lost'), 'broken')
+  close()
+  assert.equal(await ask('POST', 'late'), 'busy')
 })

@@ -18,6 +18,8 @@ export interface AppOriginOptions {
   readonly findRoute: FindRoute
   /** Opens an encrypted connection to the application on another machine. */
   readonly connect: (peer: string, target: string) => Promise<Duplex>
+  /** Replaces a connection to a socket at which responses wait, which the main thread would relay. */
+  readonly connectHeld?: (socket: string) => Promise<Duplex>
   /** Called with the requests that an application has received, and the machine that runs it. */
   readonly onRequests: (name: string, machine: string, count: number) => void
   /** Called when a machine has refused a connection. */
@@ -32,7 +34,7 @@ const heldMax = 500
 /** Machines are asked for their state at most this often. */
 const pollMs = 1000
 
-const keyOf = ({ peer, socket }: AppMachine): string => socket ?? peer
+const keyOf = ({ peer, socket, isHeld }: AppMachine): string => (isHeld ? `held ${socket}` : (socket ?? peer))
 
 /**
  * Requests go to a healthy machine. If there is none, they wait for one that is starting. Otherwise they fail, and may
@@ -109,10 +111,12 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
 
 function openClient(
   { target, http2 }: ApplicationRule,
-  { peer, socket }: AppMachine,
-  { settings, connect }: AppOriginOptions,
+  { peer, socket, isHeld }: AppMachine,
+  { settings, connect, connectHeld }: AppOriginOptions,
 ): OriginClient {
-  const way = socket === undefined ? { connect: () => connect(peer, target) } : { socketPath: socket }
+  const local = (socketPath: string) =>
+    isHeld && connectHeld ? { connect: () => connectHeld(socketPath) } : { socketPath }
+  const way = socket === undefined ? { connect: () => connect(peer, target) } : local(socket)
   return createOrigin({
     url: `http://${splitTarget(target).name}`,
     http2,

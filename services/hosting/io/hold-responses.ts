@@ -4,9 +4,9 @@
 // a confirmation of anything later. This is the output commit of Remus (Cully et al., NSDI 2008).
 
 import { once } from 'node:events'
-import { connect, createServer, type Socket } from 'node:net'
+import { connect, createServer } from 'node:net'
+import { Duplex } from 'node:stream'
 import type { WaitForCopy } from '../application.ts'
-import { write } from './write-stream.ts'
 
 export interface Holding {
   readonly when: Exclude<WaitForCopy, 'never'>
@@ -19,49 +19,70 @@ const heldBytesMax = 1024 * 1024
 /** These methods change nothing (RFC 9110 §9.2.1). */
 const safeRequest = /^(GET|HEAD|OPTIONS) /
 
+/** The sockets of this process at which responses wait, by path. */
+const heldSockets = new Map<string, Holding & { readonly target: string }>()
+
+/** Returns what a reader thread needs to hold the responses of the socket `path` itself. */
+export const holdingAt = (path: string) => heldSockets.get(path)
+
 /** Passes the connections of the socket `path` on to `target`. The returned function lets those that are open end. */
 export async function holdResponses(path: string, target: string, holding: Holding): Promise<() => void> {
-  const server = createServer({ allowHalfOpen: true }, client =>
-    relay(client, connect({ path: target, allowHalfOpen: true }), holding),
-  )
+  const server = createServer({ allowHalfOpen: true }, client => {
+    const held = connectHeld(target, holding)
+    client.pipe(held).pipe(client)
+    held.on('error', () => client.destroy()).on('close', () => client.destroySoon())
+    client.on('error', () => {}).on('close', () => held.destroy())
+  })
   await once(server.listen(path), 'listening')
-  return () => void server.close()
+  heldSockets.set(path, { ...holding, target })
+  return () => {
+    heldSockets.delete(path)
+    server.close()
+  }
 }
 
-function relay(client: Socket, application: Socket, { when, barrier }: Holding): void {
+/** Connects to an application. The stream fails with the error of a barrier, and omits all that waited for it. */
+export function connectHeld(path: string, { when, barrier }: Holding): Duplex {
+  const application = connect({ path, allowHalfOpen: true })
   // Edges send a request only after the last response, so its first bytes follow bytes of the application.
   let [isHeld, isRequestNext] = [true, true]
-  if (when === 'unsafe-methods')
-    client.on('data', (chunk: Buffer) => {
-      if (isRequestNext) isHeld = !safeRequest.test(chunk.toString('latin1', 0, 8))
-      isRequestNext = false
-    })
   let passed: Promise<unknown> = Promise.resolve()
   let heldBytes = 0
+  const resume = (): void => {
+    if (heldBytes <= heldBytesMax) application.resume()
+  }
+  const held = new Duplex({
+    read: resume,
+    write(chunk: Buffer, _, done) {
+      if (when === 'unsafe-methods' && isRequestNext)
+        isHeld = !safeRequest.test(chunk.toString('latin1', 0, 8))
+      isRequestNext = false
+      // An application that stops reading may have sent a response, which is still waiting.
+      application.write(chunk, () => done())
+    },
+    final: done => void application.end(() => done()),
+    destroy(error, done) {
+      application.destroy()
+      done(error)
+    },
+  })
   // The wait of each part begins when it arrives, so a body does not wait once more after its head.
   application.on('data', (bytes: Buffer) => {
     heldBytes += bytes.length
-    if (heldBytes > heldBytesMax) application.pause()
-    passed = Promise.all([passed, isHeld && barrier()]).then(async () => {
+    if (heldBytes + held.readableLength > heldBytesMax) application.pause()
+    passed = Promise.all([passed, isHeld && barrier()]).then(() => {
       isRequestNext = true
-      await write(client, bytes)
       heldBytes -= bytes.length
-      if (heldBytes <= heldBytesMax) application.resume()
+      if (!held.destroyed && held.push(bytes)) resume()
     })
-    passed.catch(() => client.destroy())
+    passed.catch(error => held.destroy(error))
   })
-  /** What has arrived is still passed on. */
-  const afterAll = (action: () => void) => () => void passed.then(action, () => {})
-  application
-    .on('error', () => {})
-    .on(
-      'end',
-      afterAll(() => client.end()),
-    )
-  application.on(
-    'close',
-    afterAll(() => client.destroySoon()),
-  )
-  client.pipe(application)
-  client.on('error', () => {}).on('close', () => application.destroy())
+  const endAfterAll = (): void => void passed.then(() => held.push(null)).catch(() => {})
+  application.on('error', () => {}).on('end', endAfterAll)
+  application.on('close', () => {
+    endAfterAll()
+    if (held.readableEnded) held.destroy()
+    else held.on('end', () => held.destroy())
+  })
+  return held
 }

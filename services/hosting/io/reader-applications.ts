@@ -15,6 +15,8 @@ import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import type { OpenApplication, ReaderHost } from '../../host.ts'
 import type { AppRoute } from '../app-routes.ts'
 import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
+import { holdingAt } from './hold-responses.ts'
+import { connectHeldInThread, shareBarriers } from './reader-holding.ts'
 
 const epochTopic = topic<undefined, Epoch>('applications.epoch')
 const routeTopic = topic<{ site: string; target: string }, Leased<AppRoute>>('applications.route')
@@ -31,12 +33,15 @@ const routesMax = 1000
 export function shareApplications(group: ThreadGroup, epoch: Epoch, options: AppOriginOptions): void {
   group.handle(epochTopic, () => epoch)
   group.handle(routeTopic, async (rule, call) => {
-    const value = await options.findRoute(rule, call)
+    const route = await options.findRoute(rule, call)
+    const machines = route.machines.map(one => ({ ...one, isHeld: holdingAt(one.socket ?? '') !== undefined }))
     // An application must be reachable as soon as its start is confirmed.
-    return { value, validMs: value.machines.some(({ state }) => state === 'running') ? leaseMs : 0 }
+    const validMs = machines.some(({ state }) => state === 'running') ? leaseMs : 0
+    return { value: { ...route, machines }, validMs }
   })
   group.handle(downTopic, failure => options.onDown(...failure))
   group.handle(requestsTopic, sum => options.onRequests(...sum))
+  group.each(shareBarriers)
   group.each(link => serveStreams(link, connectTopic, to => options.connect(...to)))
 }
 
@@ -66,6 +71,7 @@ export async function openReaderApplications(
     threadCount,
     findRoute: ({ site, target }, asker) => routes.get(`${site} ${target}`, asker),
     connect: (...to) => openStream(link, connectTopic, to),
+    connectHeld: socket => connectHeldInThread(link, socket),
     onRequests(name, machine, count) {
       const byMachine = sums.get(name) ?? new Map<string, number>()
       sums.set(name, byMachine.set(machine, (byMachine.get(machine) ?? 0) + count))
