@@ -20,6 +20,8 @@ export interface Premises {
   readonly hasContainers: boolean
 }
 
+const settingsFile = '/etc/inxt/edge.json'
+
 export class Host {
   readonly machine: number
   address: string
@@ -140,6 +142,18 @@ export class Host {
     await until(`the edge of ${this} ends on ${how}`, 150_000, async () => !isRunning(pid) || undefined)
   }
 
+  /** The setting `http.workers`, or 0 for its default. */
+  get readerThreads(): number {
+    return this.#settings.http?.workers ?? 0
+  }
+
+  /** Takes effect at the next start of the edge. */
+  setReaderThreads(workers: number): void {
+    const settings = this.#settings
+    const text = JSON.stringify({ ...settings, http: { ...settings.http, workers } })
+    writeFileSync(this.#on.root + settingsFile, text, { flush: true })
+  }
+
   /** Returns a function that puts the disk back to its present state. Call that while the power is off. */
   async snapshot(): Promise<() => void> {
     const copy = `${this.#image}.snapshot`
@@ -152,6 +166,10 @@ export class Host {
     const file = join(this.#premises.prefix, 'soak', `${this}.clock`)
     writeFileSync(`${file}.new`, `${shiftMs}`, { mode: 0o644 })
     renameSync(`${file}.new`, file)
+  }
+
+  get #settings(): { readonly http?: { readonly workers?: number } } {
+    return JSON.parse(readFileSync(this.#on.root + settingsFile, 'utf8'))
   }
 
   get #logs(): string {

@@ -61,6 +61,7 @@ try {
           sites,
           names,
           hasRestores: true,
+          variesThreads: true,
           hasApplication: values.application,
         })),
   )

@@ -11,6 +11,8 @@ const memoryBytesMax = 400 * mebibyte
 const descriptorsMax = 300
 /** Pipes and sockets to the processes of one site's functions, values and database. */
 const siteDescriptorsMax = 12
+/** Allowance for each reader thread after the first. */
+const threadMax = { memoryBytes: 80 * mebibyte, descriptors: 50 }
 /** An empty edge has the chain with its contracts, and its databases. */
 const emptyDiskBytesMax = 30 * mebibyte
 /** A change adds a block of the chain or a row. */
@@ -51,9 +53,10 @@ export class Resources {
     const diskBytesMax = emptyDiskBytesMax + changes * changeBytesMax + contentBytes
     for (const edge of edges) {
       const use = await useOf(edge)
+      const addedThreads = Math.max(0, edge.readerThreads - 1)
       const limits = {
-        memoryBytes: memoryBytesMax,
-        descriptors: descriptorsMax + this.addedSites * siteDescriptorsMax,
+        memoryBytes: memoryBytesMax + addedThreads * threadMax.memoryBytes,
+        descriptors: descriptorsMax + this.addedSites * siteDescriptorsMax + addedThreads * threadMax.descriptors,
         diskBytes: diskBytesMax,
       }
       for (const [name, limit] of Object.entries(limits) as [keyof Use, number][]) {

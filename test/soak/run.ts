@@ -17,7 +17,7 @@ import { objectActions } from './object-actions.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
 import { restoreActions } from './restore-actions.ts'
-import { serverEvents } from './server-events.ts'
+import { serverEvents, threadEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
@@ -35,6 +35,8 @@ export interface SoakOptions {
   readonly sites?: number
   /** Whether people also restore single things from backups. */
   readonly hasRestores?: boolean
+  /** Whether edges also restart with other numbers of reader threads. */
+  readonly variesThreads?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
   /** The run goes on after a failed reader or a wrong error, and fails at its end. */
@@ -79,7 +81,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
-      Object.entries({ ...faults, ...serverEvents }).filter(([name]) => only.test(name)),
+      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents) }).filter(([name]) => only.test(name)),
     ),
     writeLog,
     report(violation) {

@@ -113,17 +113,29 @@ export const serverEvents: Steps = {
   }),
   upgrade: alone(2, async soak => {
     await soak.network.reinstallPackage()
-    for (const server of soak.network.edges) {
-      soak.log(`${server} is upgraded`)
-      const end = soak.troubles.begin(away(server))
-      await soak.amid(
-        () => soak.act(),
-        () => server.run('systemctl restart inxt-edge'),
-      )
-      end()
-      await soak.settle()
-    }
+    for (const server of soak.network.edges) await restart(soak, server, 'is upgraded')
   }),
+}
+
+/** The number stays, so that later faults and checks meet several threads. */
+export const threadEvents: Steps = {
+  'another number of threads': alone(4, soak => {
+    const server = soak.pick(soak.network.edges)!
+    const count = soak.pick([1, 2, 3].filter(one => one !== Math.max(1, server.readerThreads)))!
+    server.setReaderThreads(count)
+    return restart(soak, server, `restarts with http.workers=${count}`)
+  }),
+}
+
+async function restart(soak: Soak, server: Host, what: string): Promise<void> {
+  soak.log(`${server} ${what}`)
+  const end = soak.troubles.begin(away(server))
+  await soak.amid(
+    () => soak.act(),
+    () => server.run('systemctl restart inxt-edge'),
+  )
+  end()
+  await soak.settle()
 }
 
 /** Cuts the power during an action. Returns the function that ends the trouble. */
