@@ -5,6 +5,8 @@
 // and nobody can choose it without the seed. A slot contains the time at which the whole burst is available again
 // (GCRA, ITU-T I.371): one number, which threads change by compare and exchange.
 
+import { seededHash } from '../seeded-hash.ts'
+
 /** Each slot has 8 bytes. */
 const slots = 65_536
 /** A thread may read the clock before another one, and take its turn after it. */
@@ -58,11 +60,7 @@ export class ConcurrentRateLimiter {
     Atomics.sub(this.#freeAt, this.#slotOf(client), this.#intervalNs * BigInt(times))
   }
 
-  /** The hash is FNV-1a with a final mix. */
   #slotOf(client: string): number {
-    let hash = this.#seed ^ 0x811c9dc5
-    for (let at = 0; at < client.length; at++) hash = Math.imul(hash ^ client.charCodeAt(at), 0x01000193)
-    hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-    return (hash ^ (hash >>> 13)) & (slots - 1)
+    return seededHash(client, this.#seed) & (slots - 1)
   }
 }

@@ -56,7 +56,7 @@ const withKeys = (parts: readonly string[][]): string[][] => parts.filter(part =
 
 /**
  * Removes the lowest key. Each part is unsorted, and has lower keys than the parts before it. This is a quicksort in
- * steps, because sorting a whole store at once would hold up the readers.
+ * steps, because sorting a whole store at once would hold up gossip and the calls of reader threads.
  */
 function takeFirst(parts: string[][]): string | undefined {
   for (;;) {

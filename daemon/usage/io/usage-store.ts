@@ -53,7 +53,7 @@ const daysMaxDefault = 400
 const bytesMaxDefault = 256 * 1024 * 1024
 /** Sites with reports that are not written yet. More exist only while the disk fails. */
 const unwrittenMax = 100_000
-/** A transaction takes no further site once it has this many rows, so that readers wait for a few milliseconds. */
+/** A transaction takes no further site once it has this many rows, so it blocks only for a few milliseconds. */
 const batchRows = 500
 
 interface SiteSums {
