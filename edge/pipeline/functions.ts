@@ -9,10 +9,11 @@ import { type Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable, SiteFunctions } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { withoutEdgeFields } from '../proxy/edge-fields.ts'
-import { loops, type OriginAnswer } from '../proxy/origin-messages.ts'
+import { failureField, loops, type OriginAnswer, type Visit } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
-import { type Answer, type Field, type IngressResponse, withChanges } from '../semantics/message.ts'
+import { formatAuthority } from '../semantics/host-and-port.ts'
+import { type Answer, type Field, fieldValue, type IngressResponse, withChanges } from '../semantics/message.ts'
 import { withClientTag, withOriginTags } from '../sites/coded-tags.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
@@ -66,10 +67,12 @@ export function answerByFunction(
     const responseOf = (answer: OriginAnswer): IngressResponse => ({
       ...withoutEdgeFields(responseFrom(request, answer, 'function'), host, suffixes),
       source,
+      failure: answer.status >= 500 ? failureBehind(answer) : undefined,
     })
+    const visit = context.rules?.redirects.origins.length ? visitOf(context) : undefined
     return Promise.resolve(
       andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
-        service.request(site, route, password === undefined ? sent : withChanges(sent, { password })),
+        service.request(site, route, (password ?? visit) === undefined ? sent : withChanges(sent, { password, visit })),
       ),
     ).then(
       answer => compressAnswer(request, withClientTag(request, responseOf(answer))),
@@ -79,6 +82,17 @@ export function answerByFunction(
       },
     )
   }
+}
+
+function visitOf(context: RequestContext): Visit {
+  const { client, secure, version, addedFields = [] } = context.request
+  const host = formatAuthority(required(context, 'authority'))
+  return { client, secure, version, host, addedNames: addedFields.map(([name]) => name.toLowerCase()) }
+}
+
+function failureBehind({ fields }: OriginAnswer): string | undefined {
+  const text = fieldValue(fields, failureField)
+  return text && Buffer.from(text.slice(0, 600), 'base64').toString()
 }
 
 const retryAfterS = 5

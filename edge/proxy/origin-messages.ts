@@ -11,6 +11,16 @@ import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue, type IngressRequest, type Tunnel } from '../semantics/message.ts'
 import { targetLengthMax } from '../semantics/request-target.ts'
 
+/** What an origin learns of a visitor from the edge. */
+export interface Visit extends Pick<IngressRequest, 'client' | 'secure' | 'version'> {
+  readonly host: string
+  /** Names of the request's `addedFields`, in lower case. */
+  readonly addedNames: readonly string[]
+}
+
+/** Carries `IngressResponse.failure` through a function, in base64. */
+export const failureField = 'x-inxt-failure'
+
 export interface OriginRequest {
   readonly method: string
   /** Absolute path with query, or '*'. */
@@ -23,7 +33,9 @@ export interface OriginRequest {
   readonly client: string
   readonly trace?: IngressRequest['trace']
   /** The visitor has passed the site's access rules with this Authorization field. Only another edge may get it. */
-  readonly password?: string
+  readonly password?: string | undefined
+  /** Set for a function that may pass the request on to an origin. */
+  readonly visit?: Visit | undefined
   /** Can be created on first use: copy a request with `withChanges`. */
   readonly signal: AbortSignal
   /** Receives interim responses except 100 and 101. */

@@ -1,6 +1,6 @@
 // The requests that a function sends: to its bindings, and to the Internet.
 
-import type { Field } from '../../edge/semantics/message.ts'
+import type { Field, Tunnel } from '../../edge/semantics/message.ts'
 
 export interface BindingRequest {
   readonly method: string
@@ -18,6 +18,8 @@ export interface BindingResponse {
   readonly reason?: string
   readonly fields: readonly Field[]
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>
+  /** With status 101: takes over the connection. */
+  readonly tunnel?: Tunnel
 }
 
 /** Faults become responses with status 502 and their text. */

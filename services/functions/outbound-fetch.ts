@@ -7,7 +7,9 @@ import { createOrigin, type OriginClient } from '../../edge/io/origin/origin-cli
 import { createOriginClients } from '../../edge/io/origin/origin-clients.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { endToEnd } from '../../edge/proxy/origin-messages.ts'
+import { isNamed } from '../../edge/semantics/message.ts'
 import type { Binding } from './binding-messages.ts'
+import { visitField } from './runtime-fields.ts'
 
 const serversMax = 16
 const waitingPerSlot = 16
@@ -48,7 +50,7 @@ export function createOutbound(
       .request({
         method,
         path: pathname + search,
-        fields: endToEnd(fields),
+        fields: endToEnd(fields, name => isNamed(name, visitField)),
         upgrade: undefined,
         client: '',
         signal,

@@ -4,5 +4,9 @@
 export const bindingField = 'inxt-binding'
 /** Tells the entry module which function answers; workerd removes it and offers the value as `request.cf`. */
 export const routeField = 'inxt-route'
+/** The token of visit-token.ts. */
+export const visitField = 'inxt-visit'
+/** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
+export const passedField = 'inxt-functions'
 /** Text of the error that a function threw, percent-encoded. */
 export const errorField = 'inxt-function-error'

@@ -1,9 +1,11 @@
 // The requests of functions for their own site: `env.ASSETS`, and `fetch` of one of its hosts.
 
-import { endToEnd } from '../../edge/proxy/origin-messages.ts'
+import { endToEnd, failureField } from '../../edge/proxy/origin-messages.ts'
 import { chunksOf, noBody } from '../../edge/semantics/body.ts'
-import { type Handler, hasField, type IngressRequest } from '../../edge/semantics/message.ts'
+import { type Field, fieldValue, type Handler, hasField, type IngressRequest, isNamed } from '../../edge/semantics/message.ts'
 import type { Binding, BindingRequest, BindingResponse } from './binding-messages.ts'
+import { passedField, visitField } from './runtime-fields.ts'
+import { readVisit } from './visit-token.ts'
 
 export interface Pipeline {
   /** It is set before the first request. */
@@ -11,9 +13,31 @@ export interface Pipeline {
   readonly now: () => number
 }
 
-/** Serves the files of one version as visitors would get them, whatever host a function names. */
-export function assetsOf(pipeline: Pipeline, host: string, filesOf: IngressRequest['filesOf'] & {}): Binding {
-  return request => sendToPipeline(pipeline, request, host, { isForFiles: true, filesOf })
+/** Serves the files and origins of one version as visitors would get them, whatever host a function names. */
+export function assetsOf(pipeline: Pipeline, host: string, filesOf: IngressRequest['filesOf'] & {}, visitKey: Uint8Array): Binding {
+  const own = { isForFiles: true, filesOf }
+  return request => {
+    const visit = readVisit(visitKey, filesOf, fieldValue(request.fields, visitField))
+    if (visit === undefined) return sendToPipeline(pipeline, request, host, own)
+    const { host: visited, addedNames, ...visitor } = visit
+    const isAdded = ([name]: Field): boolean => addedNames.includes(name.toLowerCase())
+    const fields = withoutLastHop(request.fields.filter(field => !isAdded(field)))
+    const addedFields = request.fields.filter(isAdded)
+    // HTTP/1.0 has no chunks, but the function may have sent some.
+    const version = visit.version === '1.0' ? '1.1' : visit.version
+    return sendToPipeline(pipeline, { ...request, fields }, visited, { ...own, ...visitor, version, addedFields })
+  }
+}
+
+/** The way to the function has added this edge to Via and CDN-Loop, and the way to the origin does so again. */
+function withoutLastHop(fields: readonly Field[]): Field[] {
+  const lists = ['Via', 'CDN-Loop']
+  const dropped = [passedField, ...lists.map(name => name.toLowerCase())]
+  const earlier = lists.flatMap((name): Field[] => {
+    const hops = fieldValue(fields, name.toLowerCase())?.split(',').slice(0, -1).join(',')
+    return hops ? [[name, hops]] : []
+  })
+  return [...fields.filter(([name]) => !dropped.includes(name.toLowerCase())), ...earlier]
 }
 
 /** `ownHost` returns the host under which the edge knows a host of the site, and undefined for other hosts. */
@@ -42,7 +66,9 @@ export async function sendToPipeline(
   more: Partial<IngressRequest>,
 ): Promise<BindingResponse> {
   const isChunked = hasField(fields, 'transfer-encoding')
-  const passed = endToEnd(fields).filter(([name]) => name.toLowerCase() !== 'host')
+  const passed = endToEnd(fields, name => isNamed(name, 'host') || isNamed(name, visitField))
+  const upgrade = more.isForFiles && fieldValue(fields, 'upgrade')
+  if (upgrade) passed.push(['Connection', 'Upgrade'], ['Upgrade', upgrade])
   const response = await handler!({
     method,
     target: url,
@@ -55,9 +81,13 @@ export async function sendToPipeline(
     signal,
     ...more,
   })
+  const { status, tunnel, failure } = response
+  if (tunnel) return { status, fields: response.fields, tunnel }
+  const received = endToEnd(response.fields)
+  if (failure && status >= 500) received.push([failureField, Buffer.from(failure).toString('base64')])
   return {
-    status: response.status,
-    fields: endToEnd(response.fields),
+    status,
+    fields: received,
     ...(response.body !== undefined && { body: chunksOf(response.body) }),
   }
 }

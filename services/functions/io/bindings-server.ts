@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { isFault } from '../../../base/fault.ts'
@@ -35,11 +35,20 @@ export async function serveBindings(
   // Requests in the form for proxies have no Host.
   // A timeout would close an idle connection just as the runtime reuses it, and fail that request.
   const options = { requireHostHeader: false, keepAliveTimeout: 0, requestTimeout: 0 }
-  const server: Server = http.createServer(options, (request, response) => {
+  const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     void answer(request, response, bindings, token).catch(error => {
       if (!response.destroyed && !isDisconnect(error)) onBug(error)
       response.destroy()
     })
+  }
+  const server: Server = http.createServer(options, onRequest)
+  server.on('upgrade', (request, client: Socket) => {
+    const response = new http.ServerResponse(request)
+    response.shouldKeepAlive = false
+    response.assignSocket(client.on('error', () => {}))
+    // Node.js has detached the socket, so nothing else passes this event on.
+    client.on('drain', () => response.emit('drain'))
+    onRequest(request, response.once('finish', () => client.destroySoon()))
   })
   // workerd adds no token to CONNECT. Without a sandbox, local programs can thus open what the guard allows.
   if (tunnels) server.on('connect', (request, client) => tunnels.accept(request.url!, client))
@@ -87,10 +96,16 @@ async function answer(
 
 async function send(
   response: ServerResponse,
-  { status, reason, fields, body }: BindingResponse,
+  { status, reason, fields, body, tunnel }: BindingResponse,
 ): Promise<void> {
   response.writeHead(status, reason?.replace(/[^ -~]/g, ' ').slice(0, reasonLengthMax), fields.flat())
-  if (body === undefined || body instanceof Uint8Array) response.end(body)
+  if (tunnel) {
+    response.flushHeaders()
+    const client = response.socket!
+    // Either side may break the connection off.
+    await pipeline(tunnel(client.iterator({ destroyOnReturn: false })), client).catch(() => {})
+    client.destroy()
+  } else if (body === undefined || body instanceof Uint8Array) response.end(body)
   else await pipeline(Readable.from(body, { objectMode: false }), response)
 }
 

@@ -9,6 +9,7 @@ import { createOriginClients } from '../../../edge/io/origin/origin-clients.ts'
 import type { OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
+import { passedField } from '../runtime-fields.ts'
 
 export interface OtherEdge {
   readonly address: string
@@ -28,8 +29,6 @@ export interface OtherEdgesOptions extends Omit<OriginOptions, 'url'> {
   readonly now: () => number
 }
 
-/** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
-const passedField = 'inxt-functions'
 const triesMax = 3
 const skippedMs = 60_000
 const edgesMax = 100

@@ -18,8 +18,9 @@ import type { Host } from '../../host.ts'
 import type { Lease } from '../process-supervisor.ts'
 import { requestProperties } from '../request-properties.ts'
 import type { RouteTable } from '../route-table.ts'
-import { errorField, routeField } from '../runtime-fields.ts'
+import { errorField, routeField, visitField } from '../runtime-fields.ts'
 import { callField, depthField, type SiteCalls, withCallFields } from '../site-calls.ts'
+import { visitToken } from '../visit-token.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
 import type { FunctionProcess } from './function-process.ts'
 
@@ -43,6 +44,7 @@ export interface RequestSources extends Pick<Host, 'settings' | 'meter'> {
   readonly use: (usage: FunctionUsage & { readonly unit: 'requests' | 'errors' }) => void
   readonly countryOf?: ((client: string) => string | undefined) | undefined
   readonly elsewhere?: OtherEdges['request']
+  readonly visitKey: Uint8Array
   readonly showsErrors?: boolean
   /** Running calls of service bindings, which only the main thread receives. */
   readonly calls?: SiteCalls
@@ -91,6 +93,7 @@ export class FunctionRequests {
     use({ site: label, unit: 'requests', amount: 1 })
     const call = calls?.find(label, request.fields)
     const own = this.#fieldsOf(request, route)
+    if (request.visit) own.push([visitField, visitToken(this.#sources.visitKey, site, request.visit)])
     const fields = call === undefined ? own : withCallFields(own, call)
     const delaysBefore = storeDelays()
     try {
@@ -147,7 +150,7 @@ export class FunctionRequests {
   }
 }
 
-const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField])
+const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField, visitField])
 const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
 
 /** Throws Fault function/failed or function/limited for the response of a function that threw an error. */

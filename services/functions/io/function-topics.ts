@@ -20,6 +20,7 @@ export interface SharedState {
   /** Revokes passes and secrets. */
   readonly epoch: Epoch
   readonly sent: SentRequests
+  readonly visitKey: Uint8Array
   readonly storeDelays: Int32Array
   readonly showsErrors: boolean
 }

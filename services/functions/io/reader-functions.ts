@@ -14,13 +14,13 @@ import type { Binding } from '../binding-messages.ts'
 import { isComparable, sampledShare, sampleIntervalMs } from '../compare-responses.ts'
 import { withGuardedFiles } from '../guarded-files.ts'
 import { RouteTable } from '../route-table.ts'
-import { countSent, type SentRequests, sentBy } from '../sent-requests.ts'
+import { countSent, sentBy } from '../sent-requests.ts'
 import { assetsOf } from '../site-assets.ts'
 import type { BindingsServer } from './bindings-server.ts'
 import { BorrowedProcesses } from './borrowed-processes.ts'
 import { createOtherEdges, type OtherEdges } from './forward-to-edge.ts'
 import { FunctionRequests, functionTimeouts, type RequestSources } from './function-requests.ts'
-import { toMain, toReader } from './function-topics.ts'
+import { type SharedState, toMain, toReader } from './function-topics.ts'
 
 const versionsMax = 20_000
 const routingBytesMax = 4 * 1024 * 1024
@@ -31,7 +31,8 @@ export async function openReaderFunctions(
   { countryOf }: Pick<RequestSources, 'countryOf'> = {},
 ): Promise<Required<SiteFunctions>> {
   const { link, settings, meter, stack } = host
-  const { epoch, sent, storeDelays, showsErrors } = await link.call(toMain.state, undefined)
+  const state = await link.call(toMain.state, undefined)
+  const { epoch, sent, storeDelays, showsErrors, visitKey } = state
   const find = cacheTables(link)
   const secrets = new LeasedAnswers({
     epoch,
@@ -46,6 +47,7 @@ export async function openReaderFunctions(
     meter,
     countryOf,
     showsErrors,
+    visitKey,
     find,
     acquire: (site, client) => processes.acquire(site, client),
     storeDelays: () => Atomics.load(storeDelays, 0),
@@ -56,7 +58,7 @@ export async function openReaderFunctions(
   return {
     find,
     secretsOf: label => secrets.get(label),
-    connect: pipeline => serveAssets(host, pipeline, sent),
+    connect: pipeline => serveAssets(host, pipeline, state),
     withGuardedFiles: content =>
       withGuardedFiles(content, (root, signal) => link.call(toMain.guardedFiles, root, { signal })),
     request(site, route, request) {
@@ -119,13 +121,13 @@ function otherEdgesOf({ link, settings, stack }: ReaderHost): OtherEdges {
   return others
 }
 
-function serveAssets({ link, settings, log, stack }: ReaderHost, handler: Handler, sent: SentRequests): void {
+function serveAssets({ link, settings, log, stack }: ReaderHost, handler: Handler, { sent, visitKey }: SharedState): void {
   const servers = new Map<number, BindingsServer>()
   link.handle(toReader.openAssets, async ({ id, listener, filesOf }) => {
     // Edges without functions never need node:http in this thread.
     const { serveBindings } = await import('./bindings-server.ts')
     const site = filesOf.label
-    const files = assetsOf({ handler, now: Date.now }, `${site}.${settings['edge.suffix']}`, filesOf)
+    const files = assetsOf({ handler, now: Date.now }, `${site}.${settings['edge.suffix']}`, filesOf, visitKey)
     const assets: Binding = request => {
       countSent(sent, site)
       return files(request)

@@ -93,6 +93,7 @@ const neverAborted = { signal: new AbortController().signal }
 export class FunctionRunner {
   readonly counts = new SharedCounts()
   readonly sent = createSentRequests()
+  readonly visitKey = crypto.getRandomValues(new Uint8Array(32))
   readonly privateVersions: PrivateVersions
   readonly sources: FunctionSources
   readonly #tables: LRUCache<string, ProgramTable | 'none'>
@@ -144,6 +145,7 @@ export class FunctionRunner {
       acquire: (site, client) => this.acquire(site, client),
       storeDelays: () => sources.memory.storeDelays,
       calls: this.#calls,
+      visitKey: this.visitKey,
     })
     stack.defer(() => this.drain())
     stack.defer(
@@ -359,7 +361,7 @@ export class FunctionRunner {
         kv: keysFor(),
         ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
-        assets: counted(assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf)),
+        assets: counted(assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey)),
         internet: counted(
           withOwnSite(internet, this.pipeline, hostname => this.#ownHost(label, hostname), isPreview),
         ),

@@ -41,6 +41,7 @@ function shareFunctions(group: ThreadGroup, runner: FunctionRunner, peers?: Func
   const state = {
     epoch: secrets.epoch,
     sent: runner.sent,
+    visitKey: runner.visitKey,
     storeDelays: memory.sharedStoreDelays,
     showsErrors,
   }
