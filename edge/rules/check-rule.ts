@@ -3,6 +3,7 @@
 import { type SiteRule, siteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
+import { serviceProblems } from '../sites/auth-service.ts'
 import { parsePattern } from '../sites/path-pattern.ts'
 import { isCountryCode } from '../sites/proxy-file.ts'
 
@@ -25,6 +26,7 @@ export function* problemsOf(rule: SiteRule): Generator<string> {
   }
   if (rule.action === 'allow' && !Object.values(rule.when ?? {}).some(Boolean))
     yield 'an allow rule needs a condition, or it would turn the other rules off for everybody'
+  if (rule.action === 'auth') yield* serviceProblems(rule)
   if (rule.action !== 'redirect') return
   if (!URL.canParse(rule.to, 'http://site')) yield `${rule.to} is not a valid URL`
   if (rule.keepsPath && /[?#]/.test(rule.to))
