@@ -48,6 +48,7 @@ import { serveRange } from './pipeline/serve-range.ts'
 import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
+import { withFailurePage } from './proxy/failure-page.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
@@ -116,7 +117,9 @@ export function createIngress(options: IngressOptions): Handler {
     ? answerByFunction(options.functions!, suffixes)
     : undefined
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
-  const pull = limitPreviews(pullByName(options.pull, { isByHash, suffixes, atEdge }), sites, ruleCache)
+  const versions = options.versions ?? new SiteVersions(content)
+  const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
+  const pull = withFailurePage(limitPreviews(byName, sites, ruleCache), versions, content)
   const { countryOf, httpsPort } = options
   const accessSources = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
   const guard = new AccessGuard(accessSources, options.accessRates)
@@ -147,7 +150,7 @@ export function createIngress(options: IngressOptions): Handler {
       functions(options.functions, isByHash, suffixes),
       originForOtherMethods(pull),
       allowedMethods(),
-      fileOrRedirect(options.versions ?? new SiteVersions(content), securityFields, pull),
+      fileOrRedirect(versions, securityFields, pull),
       protectedFiles(options.privacy, guard, options.functions),
       chooseCompression(content, options.variants),
       preconditions(),

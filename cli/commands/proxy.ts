@@ -54,6 +54,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
 interface OriginOptions extends PublishingOptions {
   readonly url?: string
   readonly rules?: string
+  readonly errorPage?: string
 }
 
 export async function originSettings(typed: string | undefined, options: OriginOptions): Promise<void> {
@@ -61,7 +62,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   const request = { ...sessionOptions(options, network, terminal), onWarning: printWarning, site: name }
-  if (options.url === undefined && options.rules === undefined) {
+  if ((options.url ?? options.rules ?? options.errorPage) === undefined) {
     const settings = await readOrigin(request)
     const { origins, rules } = settings
     if (options.json) return printJson({ name, ...settings })
@@ -73,7 +74,8 @@ export async function originSettings(typed: string | undefined, options: OriginO
   }
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
-  const published = await changeOrigin({ ...request, url: options.url, rules })
+  const errorPage = options.errorPage && (await readTextFile(options.errorPage))
+  const published = await changeOrigin({ ...request, url: options.url, rules, errorPage })
   if (options.json) return printJson(published)
   terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
 }

@@ -43,12 +43,13 @@ export function addProxy(program: Command): void {
     .optionsGroup(withoutOrigin)
     .option('--url <origin>', 'change the server of the site, and keep its other settings')
     .option('--rules <file>', 'new _proxy.json; - is standard input')
+    .option('--error-page <file>', 'HTML page for visitors while the origin fails; "" removes it')
     .optionsGroup('Options:')
 
   example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')
     .description('put an existing web server behind the edges; without one, print or change the settings')
     .argument(...siteWords)
-    .argument('[origin]', 'scheme, host and optionally port of the server (default: print _proxy.json)')
+    .argument('[origin]', 'URL of the server without a path, or tunnel:NAME (default: print _proxy.json)')
     .action(async (site, origin, options) => {
       refuseOptions(proxy, origin === undefined ? withOrigin : withoutOrigin)
       const commands = await proxies()

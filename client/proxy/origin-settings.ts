@@ -6,6 +6,7 @@ import { decodeNode } from '../../content/dag/decode-node.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
+import { failurePageName } from '../../edge/sites/rule-files.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { requireOrigin } from './proxy-site.ts'
 
@@ -21,10 +22,17 @@ export interface OriginSettings {
 export interface OriginChange {
   readonly url?: string | undefined
   readonly rules?: string | undefined
+  /** HTML that visitors get while the origin fails. An empty text removes the page. */
+  readonly errorPage?: string | undefined
 }
 
-const ruleFiles = ['_redirects', proxyFileName, '_headers', '_edges']
+const ruleFiles = ['_redirects', proxyFileName, '_headers', '_edges', failurePageName]
 const fileBytesMax = 1024 * 1024
+
+function requireSmall(page: string): string {
+  if (Buffer.byteLength(page) <= fileBytesMax) return page
+  throw new Fault('input/invalid', `the error page has more than ${fileBytesMax} bytes`)
+}
 
 export class RuleFiles {
   readonly settings: OriginSettings
@@ -54,7 +62,7 @@ export class RuleFiles {
   }
 
   /** Returns the text of each file by its name. All other rules stay as they are. Fault input/invalid. */
-  changed({ url, rules }: OriginChange): ReadonlyMap<string, string> {
+  changed({ url, rules, errorPage }: OriginChange): ReadonlyMap<string, string> {
     const { origins, isEditable } = this.settings
     if (!isEditable)
       throw new Fault(
@@ -67,6 +75,8 @@ export class RuleFiles {
       )
     const files = new Map(this.#files)
     if (rules !== undefined) files.set(proxyFileName, rules)
+    if (errorPage === '') files.delete(failurePageName)
+    else if (errorPage !== undefined) files.set(failurePageName, requireSmall(errorPage))
     if (url !== undefined) this.#moveOrigin(files, requireOrigin(url))
     const { errors } = parseProxyFile(files.get(proxyFileName) ?? '{}')
     if (errors.length === 0) return files

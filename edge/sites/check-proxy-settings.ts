@@ -3,7 +3,7 @@
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
-import { ruleFiles, type SiteRules } from './rule-files.ts'
+import { failurePageName, ruleFiles, type SiteRules } from './rule-files.ts'
 import { restricts, unguardedRewrites } from './unguarded-rewrites.ts'
 
 /** `files` are the paths of the site. */
@@ -41,7 +41,7 @@ export function checkProxySettings(
     else errors.push(`${what}, or "${folder}" for this page alone`)
   }
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
-  const pages = [...files].filter(path => !ruleFiles.some(name => name === path))
+  const pages = [...files].filter(path => path !== failurePageName && !ruleFiles.some(name => name === path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
     return forced?.outcome.kind === 'origin'

@@ -1,0 +1,39 @@
+// Shows a site's own 502.html when its origin cannot be reached, is too slow or is overloaded.
+
+import { withoutFault } from '../../base/fault.ts'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import type { Content } from '../dependencies.ts'
+import { type RequestContext, required } from '../request-context.ts'
+import { exactly } from '../semantics/body.ts'
+import { fieldValue, type IngressResponse, isNamed } from '../semantics/message.ts'
+import { failurePageName } from '../sites/rule-files.ts'
+import type { SiteVersions } from '../sites/site-versions.ts'
+import type { OriginPull } from './origin-pull.ts'
+
+/** Errors that the origin sends itself stay as they are. */
+export function withFailurePage(pull: OriginPull, versions: SiteVersions, content: Content): OriginPull {
+  const replace = async (context: RequestContext, response: IngressResponse): Promise<IngressResponse> => {
+    const { root } = required(context, 'site')
+    const found = await versions.resolve(root, failurePageName, context.request)
+    if (found.kind !== 'file' || found.sizeBytes === 0) return response
+    const { cid, sizeBytes } = found
+    const body = exactly(content.read(root, cid, { start: 0, end: sizeBytes }, context.request.signal), sizeBytes)
+    const fields = response.fields.filter(([name]) => !isNamed(name, 'content-security-policy'))
+    return { ...response, fields, body, sizeBytes, isRelayed: false }
+  }
+  return (context, target) =>
+    andThen(pull(context, target), response => {
+      const { status, failure } = response
+      if (failure === undefined || status < 502 || status > 504 || !isForVisitor(context)) return response
+      return replace(context, response).catch(error => withoutFault(error) ?? response)
+    })
+}
+
+/**
+ * Our commands read the cause from the edge's page. A request to a sign-in service has no origins in its rules, and its
+ * visitor may not see the site's files yet.
+ */
+function isForVisitor({ request, rules }: RequestContext): boolean {
+  const isCommand = /^inxt(-probe)?$/.test(fieldValue(request.fields, 'user-agent') ?? '')
+  return !request.isFromEdge && !isCommand && rules?.redirects.origins.length !== 0
+}
