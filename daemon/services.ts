@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
 import { combineServices } from '../services/combine-services.ts'
+import type { DiscoveryService } from '../services/discovery/discovery.ts'
+import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
@@ -15,7 +17,7 @@ import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 
 /** These take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
-type EarlyServices = Readonly<Record<'payments' | 'discovery' | 'domains', Service>>
+type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; domains: Service }>
 
 /** Opens the other services, and combines what all add to the edge. */
 export async function openServices(
@@ -28,6 +30,7 @@ export async function openServices(
     discovery,
     domains,
     keyValue,
+    tunnelOrigins: openTunnelOrigins(host, discovery.carriers),
     functions: await openFunctions(host, keyValue),
     hosting: await openHosting(host, keyValue.acceptClient),
     handover: await openHandover(host),

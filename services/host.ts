@@ -4,6 +4,7 @@
 // A `Host` knows the zones and certificates, which depend on payments, discovery and domains. So these three services
 // start earlier, and take a `BaseHost`.
 
+import type { Duplex } from 'node:stream'
 import type { CID } from 'multiformats/cid'
 import type { Clock } from '../base/io/clock.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
@@ -129,6 +130,8 @@ export interface Service {
     /** Returns the addresses of the edges that carry a host. Only they get its certificate. */
     readonly addressesOf: (host: string) => readonly string[]
   }
+  /** Opens a connection to the origin `tunnel:NAME` of a site. `host` is `NAME.SITE`. Fault net/unreachable. */
+  readonly connectTunnel?: ((host: string) => Promise<Duplex>) | undefined
   readonly dns?: {
     /** Finds the records below a site that has no zone of its own. */
     readonly records: NonNullable<Names['service']>

@@ -5,7 +5,7 @@ import { targetOf } from '../../base/api/route.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
-import { discoveryApi, tcpTunnelName } from '../../services/discovery/api.ts'
+import { discoveryApi, originTunnelName, originType, tcpTunnelName } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/choose-instances.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { withRegisteredEdges } from '../registry-from-edges.ts'
@@ -62,6 +62,10 @@ export async function forwardService(request: ForwardRequest): Promise<void> {
     throw new Fault('input/invalid', `${JSON.stringify(name)} cannot be part of a host name`)
   if (!typeOf(request.type).endsWith('._tcp'))
     throw new Fault('input/invalid', `--through-edge carries TCP, and not ${request.type}`)
+  if (typeOf(request.type) === originType && request.allow?.length)
+    throw new Fault('input/invalid', '--allow does not apply to an origin', {
+      hint: 'The rules of its site decide who may visit: see `inxt rule add --help`.',
+    })
   const opened = await openFor(request)
   if (request.signal.aborted) return
   await new Tunnel(name, `${label}.${opened.domain}`, request, opened).run()
@@ -97,7 +101,7 @@ class Tunnel {
     this.#onFailing = warnOfHealth(request)
     this.#kind = { domain: opened.domain, type: typeOf(request.type) }
     const usual = ports.first + (createHash('sha256').update(host).digest().readUInt32BE() % ports.count)
-    this.#tcpPort = this.#kind.type === webType ? undefined : (request.edgePort ?? usual)
+    this.#tcpPort = [webType, originType].includes(this.#kind.type) ? undefined : (request.edgePort ?? usual)
   }
 
   async run(): Promise<void> {
@@ -137,7 +141,8 @@ class Tunnel {
     const request = this.#request
     const { leaseMs = heartbeatMs } = request
     const isTcp = this.#tcpPort !== undefined
-    const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : this.#host
+    const web = this.#kind.type === originType ? originTunnelName(this.#host) : this.#host
+    const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : web
     const target = { host: request.host ?? 'localhost', port: request.port }
     const check = localCheck(checkOf(request.check ?? 'tcp'), target.host, target.port)
     const works = (await check?.()) ?? true
@@ -196,12 +201,12 @@ class Tunnel {
     const { edges, network } = this.#opened
     const [name, isFirst] = [this.#name, !this.#isShown]
     this.#isShown = true
-    const [seen] = isFirst ? await awaitEdges(edges, this.#kind, name, false, this.#opened.query) : []
+    if (isFirst) await awaitEdges(edges, this.#kind, name, false, this.#opened.query)
     this.#request.onEdge?.(edge.address)
     if (!isFirst) return
     const host = `${this.#host}.${network.suffix}`
-    const url = seen === undefined ? host : addressOf(seen.entry, network)
-    const isSecure = this.#tcpPort === undefined && edge.httpsPort > 0
+    const url = addressOf({ ...this.#kind, name, host, port: this.#tcpPort ?? edge.httpPort }, network)
+    const isSecure = this.#kind.type === webType && edge.httpsPort > 0
     const secureUrl = isSecure ? new URL(`https://${host}:${edge.httpsPort}/`).href : undefined
     this.#request.onOpen?.({ ...this.#kind, name, url, secureUrl, edge: edge.address })
     if (!works)

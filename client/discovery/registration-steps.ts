@@ -3,7 +3,7 @@
 import { withoutFault } from '../../base/fault.ts'
 import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
-import type { ServiceEntry } from '../../services/discovery/api.ts'
+import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
@@ -112,10 +112,11 @@ export async function awaitEdges(
 
 /** Returns the address that a person opens, or enters in a program. */
 export function addressOf(
-  { type, host, port, name, domain }: ServiceEntry,
+  { type, host, port, name, domain }: Pick<ServiceEntry, 'type' | 'host' | 'port' | 'name' | 'domain'>,
   { suffix }: Pick<Network, 'suffix'>,
 ): string {
   if (host === null) return `${name}.${type}.${domain}.${suffix}`
+  if (type === originType) return `tunnel:${host.slice(0, -suffix.length - 1).replace(/\.[^.]+$/, '')}`
   const scheme = { '_http._tcp': 'http', '_https._tcp': 'https' }[type]
   if (scheme === undefined) return `${host} port ${port}`
   return new URL(`${scheme}://${host}:${port}/`).href

@@ -106,10 +106,11 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     sites,
     pull: openOrigins(context, sources.origins, {
       openApplication: services.application,
+      connectTunnel: services.connectTunnel,
       secretsOf: services.functions?.secretsOf,
       tenureOf: label => sources.tenures.keyOf(label),
       otherEdges: services.proxy,
-      shared: shareOrigins(group, context, services.proxy),
+      shared: shareOrigins(group, context, services),
     }),
     requestLog: services.proxy?.requestLog,
     countryOf: sources.countryOfClient.awaited,

@@ -12,8 +12,8 @@ import { withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
 import { queueSlots } from '../../edge/proxy/slot-queue.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { applicationIn } from '../../edge/sites/redirects.ts'
-import type { OpenApplication } from '../../services/host.ts'
+import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
+import type { OpenApplication, Service } from '../../services/host.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
@@ -56,6 +56,7 @@ export function openProxy(url: string, context: Part, shared = openOriginState(c
 
 export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
   readonly openApplication?: OpenApplication | undefined
+  readonly connectTunnel?: Service['connectTunnel']
   /** Without it, this thread has a cache of its own. */
   readonly shared?: OriginState
 }
@@ -64,7 +65,7 @@ export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'te
 export function openOrigins(
   context: Part,
   { guard, refuses }: OriginRules,
-  { openApplication, shared, ...sources }: OriginSources = {},
+  { openApplication, connectTunnel, shared, ...sources }: OriginSources = {},
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
@@ -102,14 +103,17 @@ export function openOrigins(
     },
     refuses(url) {
       if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
+      if (!isOff && connectTunnel !== undefined && tunnelIn(url) !== undefined) return undefined
       return isOff ? 'this edge contacts no origin servers' : refuses(url)
     },
     open(url, site, connection) {
       const target = applicationIn(url)
       const isApplication = openApplication !== undefined && target !== undefined
+      const tunnel = tunnelIn(url)
+      const way = tunnel && connectTunnel ? { connect: () => connectTunnel(`${tunnel}.${site}`) } : { guard }
       const origin = isApplication
         ? openApplication({ target, site, http2: connection?.http2 ?? false })
-        : createOrigin({ url, ...options, ...connection, guard })
+        : createOrigin({ url, ...options, ...connection, ...way })
       const reference = new WeakRef(origin)
       opened.add(reference)
       dropped.register(origin, reference)

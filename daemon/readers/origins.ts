@@ -1,6 +1,7 @@
 // Origins for reader threads. Each has its own connections, and all share one cache and one set of limits.
 
 import { topic } from '../../base/io/threads/link.ts'
+import { openStream, serveStreams, streamTopic } from '../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
@@ -13,11 +14,13 @@ import { type OriginSources, openOriginState, openOrigins, openProxy, type Part 
 import type { ReaderContext } from './reader-context.ts'
 
 const joinTopic = topic<undefined, { memory: OriginMemory; hasOtherEdges: boolean }>('origins.join')
+const tunnelTopic = streamTopic<string>('origins.tunnel')
 
 /** Returns the state for the main thread's own pipeline, which also applies the purges. */
-export function shareOrigins(group: ThreadGroup, context: Part, proxy?: Service['proxy']): OriginState {
+export function shareOrigins(group: ThreadGroup, context: Part, { proxy, connectTunnel }: Service = {}): OriginState {
   const state = openOriginState(context)
   proxy?.share(group)
+  if (connectTunnel) group.each(link => serveStreams(link, tunnelTopic, connectTunnel))
   group.handle(joinTopic, (_, { link }) => {
     const { memory, release } = state.invite()
     link.onClose(release)
@@ -42,8 +45,9 @@ export async function openReaderOrigins(
   const otherEdges = hasOtherEdges ? await openReaderProxyService(context, labelOf) : undefined
   const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
   const shared = openOriginState(context, memory)
+  const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {
-    pull: openOrigins(context, rules, { ...sources, otherEdges, shared }),
+    pull: openOrigins(context, rules, { ...sources, otherEdges, connectTunnel, shared }),
     requestLog: otherEdges?.requestLog,
   }
 }

@@ -12,7 +12,7 @@ import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Answer } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
-import { applicationIn } from '../sites/redirects.ts'
+import { applicationIn, tunnelIn } from '../sites/redirects.ts'
 import { overrideLifetime } from './apply-cache-rule.ts'
 import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
@@ -77,8 +77,8 @@ export class SiteOrigins {
       what: 'too many requests of the site are in progress',
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
-    // An application has no host name of its own.
-    const passesHost = settings ? settings.host === 'visitor' : applicationIn(url) !== undefined
+    // Applications and tunnels have no host names of their own.
+    const passesHost = settings ? settings.host === 'visitor' : (applicationIn(url) ?? tunnelIn(url)) !== undefined
     const options = { ...this.#options, ...shared, origin, passesHost }
     const steps = [proxyCache(options)]
     const shield = settings?.shield

@@ -11,7 +11,7 @@ import { explain } from '../../base/schema.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
 import { parseAuthority } from '../semantics/host-and-port.ts'
 import { parsePattern } from './path-pattern.ts'
-import { applicationOrigin, type LineError } from './redirects.ts'
+import { internalOrigin, type LineError } from './redirects.ts'
 
 export const proxyFileName = '_proxy.json'
 export const proxyFileBytesMax = 64 * 1024
@@ -71,8 +71,8 @@ const seconds = v.pipe(
 
 /** Returns scheme, host and port as `_redirects` has them. */
 export function originNameOf(text: string): string | undefined {
-  if (text.startsWith('app:')) return applicationOrigin(text)
-  const url = /^https?:\/\//i.test(text) ? URL.parse(text) : null
+  if (!/^https?:\/\//i.test(text)) return internalOrigin(text)
+  const url = URL.parse(text)
   return url !== null && url.href === `${url.origin}/` ? url.origin : undefined
 }
 

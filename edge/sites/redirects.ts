@@ -108,6 +108,22 @@ export function applicationIn(origin: string): string | undefined {
   return isApplication ? origin.slice('http://'.length, -applicationHost.length) : undefined
 }
 
+const tunnelHost = '.tunnel.internal'
+const tunnelSyntax = /^tunnel:([a-z0-9][a-z0-9-]{0,62}(?:\.[a-z0-9][a-z0-9-]{0,62}){0,4})$/
+const internalScheme = /^(app|tunnel):/
+
+/** Returns the origin that stands for `app:…` or `tunnel:NAME`. */
+export function internalOrigin(text: string): string | undefined {
+  const name = tunnelSyntax.exec(text)?.[1]
+  return name === undefined ? applicationOrigin(text) : URL.parse(`http://${name}${tunnelHost}`)?.origin
+}
+
+/** Returns what follows `tunnel:` for the origin of a tunnel, and else undefined. */
+export function tunnelIn(origin: string): string | undefined {
+  const isTunnel = origin.startsWith('http://') && origin.endsWith(tunnelHost)
+  return isTunnel ? origin.slice('http://'.length, -tunnelHost.length) : undefined
+}
+
 export const redirectsBytesMax = 512 * 1024
 const staticMax = 10_000
 const dynamicMax = 500
@@ -304,7 +320,7 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
   if (typeof source === 'string' || 'skipped' in source) return source
   const conditions = rest.findIndex(word => !/^[^/:=]+=/.test(word))
   const query = (conditions === -1 ? rest : rest.slice(0, conditions)).map(parseCondition)
-  const [to, code = to?.startsWith('app:') ? '200' : '301', ...more] =
+  const [to, code = internalScheme.test(to ?? '') ? '200' : '301', ...more] =
     conditions === -1 ? [] : rest.slice(conditions)
   if (to === undefined) return 'the target is missing: write "/from /to", separated by spaces'
   const condition = [code, ...more].find(word => /^(country|language|role|cookie|signed)=/i.test(word))
@@ -320,7 +336,7 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
   ]
   if (new Set(names).size < names.length) return 'the same placeholder stands for two things'
   const isForced = code.endsWith('!')
-  const origin = status === 200 ? (applicationOf(to, from) ?? originOf(to)) : undefined
+  const origin = status === 200 ? (internalTargetOf(to, from) ?? originOf(to)) : undefined
   if (origin !== undefined && 'what' in origin) return origin.what
   const pieces = parseTo(origin?.path ?? to, status, names, origin !== undefined)
   if (typeof pieces === 'string') return pieces
@@ -338,15 +354,15 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
   }
 }
 
-/** Without a path, the application receives that of the request. */
-function applicationOf(
+/** Without a path, the application or tunnel receives that of the request. */
+function internalTargetOf(
   to: string,
   from: string,
 ): { name: string; path: string } | { what: string } | undefined {
-  if (!to.startsWith('app:')) return undefined
+  if (!internalScheme.test(to)) return undefined
   const [target, path] = to.split(/(?=\/)(.*)/s)
-  const name = applicationOrigin(target!)
-  if (name === undefined) return { what: `"${to}" does not name an application: write app:NAME` }
+  const name = internalOrigin(target!)
+  if (name === undefined) return { what: `"${to}" does not name an application or a tunnel: write app:NAME or tunnel:NAME` }
   return { name, path: path ?? samePath(from) }
 }
 

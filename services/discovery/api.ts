@@ -102,6 +102,11 @@ export const discoveryApi = defineRoutes({
 /** The tunnel of a TCP service has a name that no visitor can send as a host. */
 export const tcpTunnelName = (host: string, port: number): string => `_${port}.${host}`
 
+/** Type of the services that only their site reaches, as its origin `tunnel:NAME`. */
+export const originType = '_origin._tcp'
+/** No valid host begins with a hyphen, so not even an edge of 0.4.0 lets visitors into this tunnel. */
+export const originTunnelName = (host: string): string => `-origin.${host}`
+
 export type ServiceEntry = Infer<typeof serviceEntry>
 export type ServiceState = ServiceEntry['state']
 export type ServicesResponse = Infer<typeof servicesResponse>

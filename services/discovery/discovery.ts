@@ -34,6 +34,7 @@ import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
 import { createLocalNetworks } from './io/local-networks.ts'
 import { openPrivateRegistrations, type PrivateRegistrations } from './io/private-registrations.ts'
 import { createExchange, type Exchange } from './io/send-registrations.ts'
+import type { Carriers } from './io/tunnel-origins.ts'
 import { openTunnels } from './io/tunnels.ts'
 import {
   isPrivate,
@@ -56,6 +57,7 @@ const readerMs = 300_000
 const verify = createVerify()
 
 export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>> & {
+  readonly carriers: Carriers
   readonly dns: {
     /** Returns the same object until something changes. */
     scope(): DnsScope
@@ -79,7 +81,7 @@ export async function openDiscovery(
   const { discovery, kept } = await openRegistrations(host, createExchange(host))
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
-  const { routes, tunnels } = openTunnels(host, catalogue.tunnelled, isUnpaid)
+  const { routes, tunnels, carriers } = openTunnels(host, catalogue.tunnelled, isUnpaid)
   const suffix = foldCase(parseName(settings['edge.suffix']))
   const indexOf = (site: string): number => changes.index(site)
   const answers = createServiceAnswers(catalogue, indexOf, clock.now)
@@ -88,6 +90,7 @@ export async function openDiscovery(
   const publicAnswers = createServiceAnswers({ ...catalogue, available }, indexOf, clock.now)
   return {
     tunnels,
+    carriers,
     dns: {
       records: (site, siteName, name) =>
         (parentOf(siteName) === suffix ? answers : publicAnswers)(site, siteName, name),

@@ -22,6 +22,7 @@ import type { Catalogue } from '../choose-instances.ts'
 import type { RegisteredInstance } from '../read-registration.ts'
 import { TunnelConnections } from '../tunnel-connections.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
+import type { Carriers } from './tunnel-origins.ts'
 
 /** Machines replace unused connections sooner. */
 const idleMs = 600_000
@@ -37,7 +38,7 @@ export function openTunnels(
   edge: BaseHost,
   registered: Catalogue['tunnelled'],
   isUnpaid: HostedSites['isUnpaid'],
-): Required<Pick<Service, 'routes' | 'tunnels'>> {
+): Required<Pick<Service, 'routes' | 'tunnels'>> & { readonly carriers: Carriers } {
   const { settings, stack, meter, clock } = edge
   const suffix = `.${settings['edge.suffix']}`
   const waiting = new TunnelConnections<Connection>(clock.after)
@@ -99,6 +100,11 @@ export function openTunnels(
   })
   const nameOf = (host: string): string => (host.endsWith(suffix) ? host.slice(0, -suffix.length) : '')
   return {
+    carriers: {
+      edgesOf: host => registered(host).flatMap(({ state, edge }) => (state === 'passing' ? edge : [])),
+      has: host => counts.has(host),
+      take: host => takeConnection(waiting, host),
+    },
     tunnels: {
       hosts: () => Array.from(clients.keys(), name => name + suffix),
       siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
@@ -163,10 +169,12 @@ function openClient(
     connectMs: waitMs,
     headMs: settings['origin.headMs'],
     idleMs: settings['origin.idleMs'],
-    async connect() {
-      const connection = await waiting.take(host, waitMs)
-      if (connection !== undefined) return connection
-      throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
-    },
+    connect: () => takeConnection(waiting, host),
   })
+}
+
+async function takeConnection(waiting: TunnelConnections<Connection>, host: string): Promise<Connection> {
+  const connection = await waiting.take(host, waitMs)
+  if (connection !== undefined) return connection
+  throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
 }
