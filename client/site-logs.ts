@@ -1,10 +1,10 @@
 // Reads and follows what the code of a site prints, and the requests of its visitors, at all edges.
 
-import type { LoggedRequest } from '../base/api/proxy.ts'
+import { type LoggedRequest, requestLogApi } from '../base/api/request-log.ts'
 import { delay } from '../base/io/clock.ts'
-import type { LogRequest } from './edge-logs.ts'
+import { callEdge } from '../base/io/edge-client.ts'
+import { type LogRequest, openEdgeLogs } from './edge-logs.ts'
 import { type FunctionLogLine, openFunctionLog } from './function-log.ts'
-import { openRequestLog } from './proxy/request-log.ts'
 import { openWayToEdges } from './signed-request.ts'
 import { type SiteRequest, siteOf } from './site-request.ts'
 
@@ -33,16 +33,16 @@ export function followLogs(request: FollowRequest<FunctionLogLine>): Promise<voi
   })
 }
 
-/** Passes on the requests of visitors. Edges record them only during the call. Faults as `readLogs`. */
+/** Passes on the requests of visitors as they end. Faults as `readLogs`. */
 export function followRequests(
   request: FollowRequest<RequestLogLine> & { readonly fullAddresses?: boolean },
 ): Promise<void> {
   return withLog(request, async log => {
-    const read = openRequestLog({
-      ...log,
-      addresses: request.fullAddresses ? 'full' : 'short',
-      onDropped: (edge, count) =>
-        request.onWarning?.(`${count} requests at ${edge} are missing, because there were too many`),
+    const addresses = request.fullAddresses ? 'full' : 'short'
+    const read = openEdgeLogs(log, async (edge, after, call) => {
+      const { last, dropped, requests } = await callEdge(edge, requestLogApi.requests, { ...call, params: { name: log.name }, query: { after, addresses } })
+      if (dropped > 0) request.onWarning?.(`${dropped} requests at ${edge.address} are missing, because there were too many`)
+      return { last, lines: requests }
     })
     await read()
     request.onLines([])
@@ -50,7 +50,7 @@ export function followRequests(
   })
 }
 
-async function withLog<T>(request: SiteRequest, use: (log: LogRequest) => Promise<T>): Promise<T> {
+export async function withLog<T>(request: SiteRequest, use: (log: LogRequest) => Promise<T>): Promise<T> {
   const name = await siteOf(request)
   await using stack = new AsyncDisposableStack()
   const onMissing = ({ message }: Error): void =>

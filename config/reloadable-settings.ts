@@ -29,6 +29,7 @@ const reloadableSettings = [
   'certificates.sharesPerPeerPerHour',
   'certificates.checkIntervalMs',
   'certificates.handshakeWaitMs',
+  'requestLog.retentionMs',
   'store.bytesMax',
   'content.denyLists',
   'clients.map',

@@ -1,4 +1,4 @@
-// Settings of how sites are served: compression, HSTS, access by CID.
+// Settings of how sites are served: compression, HSTS, the request log, access by CID.
 
 import { gib, mib, onOff, type SettingDefinition } from './setting-definition.ts'
 
@@ -19,6 +19,22 @@ export const siteSettings = {
     description:
       'How long browsers use only HTTPS after a visit (Strict-Transport-Security); 0 turns it off.',
     advice: 'Use 0 if the HTTP port is not 80: browsers keep the port (RFC 6797 §8.3).',
+  },
+  'requestLog.retentionMs': {
+    default: 3 * 86_400_000,
+    unit: 'ms',
+    min: 0,
+    max: 90 * 86_400_000,
+    description: 'How long requests are stored for the owners of sites; 0 turns the log off and deletes it.',
+    advice: 'The log contains the addresses of visitors, so choose what your privacy policy allows.',
+  },
+  'requestLog.bytesMax': {
+    default: 128 * mib,
+    unit: 'bytes',
+    min: 4 * mib,
+    max: gib,
+    description: 'Disk space for the request log. When it is full, the largest site loses its oldest requests.',
+    advice: 'Raise it to keep more of busy sites. A value below the size of the file empties the log.',
   },
   'gateway.subdomains': {
     ...onOff,

@@ -15,6 +15,7 @@ import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
 import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
+import { openRequestLog } from '../services/request-log/request-log.ts'
 
 /** These take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
 type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; domains: Service }>
@@ -35,6 +36,7 @@ export async function openServices(
     hosting: await openHosting(host, keyValue.acceptClient),
     handover: await openHandover(host),
     proxy: openProxyService(host),
+    requestLog: openRequestLog(host),
     ipfs: await openIpfs(host, ensResolver(host)),
   })
 }

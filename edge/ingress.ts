@@ -1,6 +1,6 @@
 // The HTTP request pipeline: every step in order. It knows no sockets; io/server.ts calls it.
 //
-//   countRequests ─ logRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
+//   countRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ───────────────┐
 //   ┌───────────────────────────────────────────────────────────────────────────────────────────────┘
 //   ├─ pageProbes ─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
@@ -34,7 +34,6 @@ import { findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
 import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
-import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { pageProbes } from './pipeline/page-probes.ts'
@@ -85,7 +84,6 @@ export interface IngressOptions {
   readonly countryOf?: CountryOf
   /** Budgets of the access rules, shared with the pipelines of other threads. */
   readonly accessRates?: SharedRates
-  readonly requestLog?: RequestLog | undefined
   readonly findTunnelled?: FindTunnelledService | undefined
   readonly meter: Meter
   /** Responses to ACME HTTP-01 challenges. */
@@ -132,7 +130,6 @@ export function createIngress(options: IngressOptions): Handler {
   const run = joinSteps<RequestContext, Answer>(
     [
       countRequests(meter),
-      logRequests(options.requestLog),
       finishResponse(options.edgeName),
       handleFaults(),
       validateRequest(),

@@ -9,6 +9,7 @@ const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
   functions: true,
   application: true,
   proxy: true,
+  requestLog: true,
   tunnels: true,
   connectTunnel: true,
   dns: true,

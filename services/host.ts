@@ -21,7 +21,6 @@ import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
 import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
-import type { RequestLog } from '../edge/pipeline/log-requests.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../edge/proxy/origin-messages.ts'
 import type { OtherEdges } from '../edge/proxy/other-edges.ts'
@@ -118,9 +117,9 @@ export interface Service {
   readonly proxy?: OtherEdges & {
     /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
     connect(pipeline: Handler): void
-    readonly requestLog: RequestLog
     share(group: ThreadGroup): void
   }
+  readonly requestLog?: SharedPart
   readonly tunnels?: {
     readonly find: FindTunnelledService
     /** Returns the hosts that `find` may know. */

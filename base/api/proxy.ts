@@ -1,8 +1,8 @@
-// The routes for a site that has origins: purging its cached responses, and following its requests.
+// The route that purges the cached responses of a site's origins.
 
 import * as v from 'valibot'
-import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
-import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+import { about, type Infer } from '../schema.ts'
+import { defineRoutes, type ResponseOf } from './route.ts'
 
 export const purgeBytesMax = 64 * 1024
 /** A purge has at most this many URLs, prefixes and tags each. */
@@ -61,44 +61,6 @@ export const proxyApi = defineRoutes({
       unsupported: about(v.array(v.string()), 'These edges run an earlier version, and keep the responses.'),
     }),
   },
-  requests: {
-    method: 'GET',
-    path: '/inxt/requests/<name>',
-    summary: 'Returns the requests for a site at this edge. The edge records them for 15 s after each call.',
-    caller: 'publisher',
-    action: 'logs',
-    query: v.object({
-      after: about(
-        v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER)),
-        'The value of `last` in the previous response. Without it, no earlier request is returned.',
-      ),
-      addresses: about(
-        v.optional(v.picklist(['short', 'full']), 'short'),
-        'Short addresses have 24 bits of IPv4, and 48 bits of IPv6.',
-      ),
-    }),
-    response: v.object({
-      last: wholeNumber,
-      dropped: about(wholeNumber, 'The number of requests that did not fit into the buffer of the edge.'),
-      requests: v.array(
-        v.object({
-          at: nonNegative,
-          client: v.string(),
-          method: v.string(),
-          url: v.string(),
-          status: wholeNumber,
-          cache: about(
-            v.string(),
-            'hit, miss, revalidated, stale or bypass for an origin; file, function or edge.',
-          ),
-          ms: about(nonNegative, 'The time until the response began.'),
-          bytes: about(v.nullable(wholeNumber), 'The size of the body, if it was known in advance.'),
-        }),
-      ),
-    }),
-  },
 })
 
 export type PurgeResult = ResponseOf<typeof proxyApi.purge>
-export type RequestLogResponse = ResponseOf<typeof proxyApi.requests>
-export type LoggedRequest = RequestLogResponse['requests'][number]

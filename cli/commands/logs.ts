@@ -1,6 +1,6 @@
 // `inxt logs`: what the functions of a site printed, or the requests of its visitors, at all its edges.
 
-import type { LoggedRequest } from '../../base/api/proxy.ts'
+import type { LoggedRequest } from '../../base/api/request-log.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'

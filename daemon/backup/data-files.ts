@@ -96,6 +96,7 @@ const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 const leftOut = [
   'lock',
   'edge.log',
+  'requests.sqlite',
   'lost+found',
   'scrubbed',
   'cut-off-work.json',

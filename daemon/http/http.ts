@@ -112,7 +112,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       otherEdges: services.proxy,
       shared: shareOrigins(group, context, services),
     }),
-    requestLog: services.proxy?.requestLog,
     countryOf: sources.countryOfClient.awaited,
     httpsPort: settings['http.tlsPort'],
     functions: services.functions,
@@ -153,7 +152,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   countStorage(context, network, content.pinnedSites)
   const collectUsage = receiveTraffic(context, sources, sites, ingress)
   shareContent(group, content, served, variants)
-  for (const part of [services.functions, services.application, sources.countryOfClient]) part?.share(group)
+  for (const part of [services.functions, services.application, services.requestLog, sources.countryOfClient]) part?.share(group)
   readers.answerWith(sources.gateway?.before(ingress) ?? ingress)
   group.handle(edgeSetup, () => ({
     ownHosts,

@@ -7,15 +7,17 @@ import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
 import { openReaderApplications } from '../../services/hosting/io/reader-applications.ts'
+import { openReaderLog } from '../../services/request-log/io/reader-log.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { accessRates } from './access-rates.ts'
 import { HostTable } from './host-table.ts'
+import { tenuresOfHosts } from './host-tenures.ts'
 import { openReaderOrigins } from './origins.ts'
 import { openReaderContent } from './reader-content.ts'
 import type { ReaderContext } from './reader-context.ts'
 import { edgeSetup } from './reader-setup.ts'
 import { isForMainThread } from './route-requests.ts'
-import { labelOfHost, openTraffic } from './traffic.ts'
+import { openTraffic } from './traffic.ts'
 import { openDecisions } from './version-decisions.ts'
 
 export async function openEdgePipeline(context: ReaderContext, askMain: Handler): Promise<Pipeline> {
@@ -35,7 +37,6 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
   const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
   const origins = await openReaderOrigins(context, {
     isOurs: address => hosts.edgeAddresses.has(address),
-    labelOf: host => labelOfHost(host, suffix, hosts),
     secretsOf: functions?.secretsOf,
     tenureOf,
     openApplication,
@@ -92,5 +93,6 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })
-  return { ingress, onResponse: openTraffic(context, suffix, hosts) }
+  const requestLog = openReaderLog(context, tenuresOfHosts(suffix, hosts))
+  return { ingress, requestLog, onResponse: openTraffic(context, suffix, hosts) }
 }

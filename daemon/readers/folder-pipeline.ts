@@ -20,18 +20,16 @@ export async function openFolderPipeline(context: ReaderContext): Promise<Handle
   })
   const { content, variants } = await openReaderContent(context)
   const functions = await openReaderFunctions(context)
-  const labelOf = (): string => 'site'
   const { pull } = await openReaderOrigins(context, {
     isOurs: () => false,
     rules: originRulesOf(settings),
-    labelOf,
     secretsOf: functions.secretsOf,
   })
   return createIngress({
     suffixes: ['invalid'],
     ownHosts: [],
     routes: {},
-    sites: { find: () => site, labelOfDomain: labelOf },
+    sites: { find: () => site, labelOfDomain: () => 'site' },
     accessRates: await link.call(accessRates, undefined),
     countryOf: (await openThreadCountries(link)).awaited,
     content,

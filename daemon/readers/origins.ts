@@ -4,7 +4,6 @@ import { topic } from '../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
-import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
 import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
@@ -34,21 +33,19 @@ interface ReaderSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | '
   readonly isOurs: (address: string) => boolean
   /** Rules in place of those of an edge. */
   readonly rules?: OriginRules
-  readonly labelOf: (host: string) => string | undefined
 }
 
 export async function openReaderOrigins(
   context: ReaderContext,
-  { isOurs, labelOf, rules: given, ...sources }: ReaderSources,
-): Promise<{ pull: OriginPull | undefined; requestLog: RequestLog | undefined }> {
+  { isOurs, rules: given, ...sources }: ReaderSources,
+): Promise<{ pull: OriginPull | undefined }> {
   const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
-  const otherEdges = hasOtherEdges ? await openReaderProxyService(context, labelOf) : undefined
+  const otherEdges = hasOtherEdges ? await openReaderProxyService(context) : undefined
   const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
   const shared = openOriginState(context, memory)
   const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {
     pull: openOrigins(context, rules, { ...sources, otherEdges, connectTunnel, shared }),
-    requestLog: otherEdges?.requestLog,
   }
 }
 

@@ -5,10 +5,9 @@ import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
-import { resolveHost } from '../../edge/sites/host-names.ts'
-import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
 import { type Payer, TrafficCounter, type TrafficReport } from '../usage/traffic-counter.ts'
 import type { HostTable } from './host-table.ts'
+import { labelOfHost } from './host-tenures.ts'
 import type { ReaderContext } from './reader-context.ts'
 
 const counted = topic<TrafficReport>('traffic.counted')
@@ -51,26 +50,9 @@ export function openTraffic(
   return counter.count
 }
 
-/** Returns the label that a host names, whether or not it is registered. */
-export function labelOfHost(
-  host: string,
-  suffix: string,
-  hosts: Pick<Hosts, 'labelOfDomain'>,
-): string | undefined {
-  const place = resolveHost(host, [suffix], hosts.labelOfDomain)
-  return place.kind === 'site' ? place.label : siteOfVersionHost(host, suffix)
-}
-
 function payerOf(host: string, suffix: string, hosts: Hosts): Payer | undefined {
-  if (hosts.tunnelHosts.has(host))
-    return {
-      site: host
-        .slice(0, -suffix.length - 1)
-        .split('.')
-        .at(-1)!,
-      tenure: undefined,
-    }
   const site = labelOfHost(host, suffix, hosts)
+  if (hosts.tunnelHosts.has(host)) return { site: site!, tenure: undefined }
   if (site === undefined || !hosts.mayExist(site)) return undefined
   const tenure = hosts.recordOf(site)?.tenure
   return tenure !== undefined && typeof hosts.find(site) === 'string' ? undefined : { site, tenure }

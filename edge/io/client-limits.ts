@@ -7,6 +7,7 @@ import { isInNetworks, isIpAddress, networkOf } from '../../base/ip-address.ts'
 import { FairShare, type Share } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
+import type { RequestLog } from '../request-log.ts'
 import { type Field, fieldValue, type Handler, type IngressResponse } from '../semantics/message.ts'
 import { FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
@@ -48,13 +49,14 @@ export interface ServerContext extends Budgets {
    * the network that limits count the client under, and the target without its query.
    */
   readonly onResponse?: OnResponse | undefined
+  readonly requestLog?: RequestLog | undefined
   readonly files: FileSender
   /** The server stops: each response is the last of its connection. */
   isClosing: boolean
 }
 
 export function createServerContext(
-  parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse'>,
+  parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse' | 'requestLog'>,
   budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {
   return { ...parts, ...budgets, files: new FileSender(budgets.fileSenders), isClosing: false }

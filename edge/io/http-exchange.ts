@@ -4,16 +4,18 @@
 // a Fault as its reason. An error of a handler that is no Fault is a bug in this code: it is counted, logged and
 // answered with 500, and no request can stop the process.
 
-import { Fault } from '../../base/fault.ts'
+import { randomUUID } from 'node:crypto'
+import { probePath } from '../../base/api/edge.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
-import { errorPage } from '../error-page.ts'
+import { errorPage, requestIdLength, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
 import { noBody } from '../semantics/body.ts'
 import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
-import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { isNamed, preparedPart } from '../semantics/message.ts'
+import type { Field, IngressRequest, IngressResponse, RequestTrace } from '../semantics/message.ts'
+import { emptyTrace, isNamed, preparedPart } from '../semantics/message.ts'
 import { type Client, forwardedClient, type ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
@@ -23,8 +25,15 @@ export type ReceivedRequest = Required<
 export class Exchange {
   readonly #context: ServerContext
   readonly #host: string
-  readonly #client: string
-  readonly #target: string
+  readonly #client: Client
+  readonly #request: ReceivedRequest
+  readonly #trace = emptyTrace()
+  /** Taken as early as possible, so that the next owner of a name gets no request that began before the sale. */
+  #logKey: string | undefined
+  #id: string | undefined
+  #answeredAt: number | undefined
+  /** Status for the log if the client does not get the handler's response. */
+  #otherStatus: number | undefined
   #isCounted = true
   /** An interim response after the final one would be read as that of the next request. */
   #isAnswered = false
@@ -43,12 +52,13 @@ export class Exchange {
     this.#context = context
     this.begunAt = now
     this.#host = hostOf(request.fields)
-    this.#client = client.network
-    this.#target = request.target
+    this.#client = client
+    this.#request = request
+    this.#logKey = context.requestLog?.keyOf(this.#host)
     const hasDeadline = request.method === 'GET' || request.method === 'HEAD'
     this.#dueAt = hasDeadline ? now + limits.answerTimeoutMs : Number.POSITIVE_INFINITY
     this.#final = this.#overload(client, now)
-    this.response = this.#final ?? this.#answer(request, client, now)
+    this.response = this.#final ? this.#identified(this.#final) : this.#answer(request, client, now)
   }
 
   /** Why the response is no longer needed; undefined while it is. */
@@ -65,11 +75,30 @@ export class Exchange {
 
   /** The client has left. */
   abandon(): void {
+    if (this.#final === undefined) {
+      this.#otherStatus = 499
+      this.#trace.failure = 'The client closed the connection before the response.'
+    }
     this.#abort(clientLeft())
+  }
+
+  /** Returns the error page to send in place of the handler's response. */
+  refuse(page: IngressResponse): IngressResponse {
+    this.#otherStatus = page.status
+    this.#trace.failure = page.failure
+    return this.#identified(page)
+  }
+
+  /** Notes why the body was not sent completely. */
+  cut(error: unknown): void {
+    const cause = this.reason ?? error
+    const isExpected = isFault(cause) || cause instanceof BodySizeError
+    this.#trace.failure ??= `The response was cut off: ${isExpected ? cause.message : 'its stream failed.'}`
   }
 
   /** The body of the response, until the client leaves. Call at most once. */
   chunks(response: IngressResponse): Chunks {
+    this.#answeredAt = this.#context.clock.now()
     this.#chunks = new Chunks(response)
     if (this.reason !== undefined) this.#chunks.stop(this.reason)
     return this.#chunks
@@ -80,9 +109,35 @@ export class Exchange {
     this.#chunks?.stop()
     if (this.#isCounted) this.#context.responses.release(this.#host)
     if (this.#final === undefined || isProbeResponse(this.#final)) return
-    const queryAt = this.#target.indexOf('?')
-    const path = queryAt < 0 ? this.#target : this.#target.slice(0, queryAt)
-    this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client, path)
+    const { target } = this.#request
+    const queryAt = target.indexOf('?')
+    const path = queryAt < 0 ? target : target.slice(0, queryAt)
+    this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client.network, path)
+    if (path !== probePath && this.#isLogged()) this.#log(this.#final)
+  }
+
+  #isLogged(): boolean {
+    return (this.#logKey ??= this.#context.requestLog?.keyOf(this.#host)) !== undefined
+  }
+
+  #log(response: IngressResponse): void {
+    this.#context.requestLog!.add(this.#logKey!, {
+      request: this.#request,
+      client: this.#client,
+      response,
+      status: this.#otherStatus ?? response.status,
+      trace: this.#trace,
+      id: this.#id,
+      begunAt: this.begunAt,
+      answeredAt: this.#answeredAt,
+    })
+  }
+
+  /** Gives an error page the id of its line in the log. */
+  #identified(response: IngressResponse): IngressResponse {
+    if (response.failure === undefined || !this.#isLogged()) return response
+    this.#id = randomUUID().replaceAll('-', '').slice(-requestIdLength)
+    return withRequestId(response, this.#id)
   }
 
   #sentBytes(): number {
@@ -120,7 +175,7 @@ export class Exchange {
     const interim: ReceivedRequest['interim'] = (status, fields) => {
       if (!this.#isAnswered) received.interim(status, fields)
     }
-    const request = new ClientRequest(received, client, now, interim, this.#canceller)
+    const request = new ClientRequest(received, client, now, interim, this.#canceller, this.#trace)
     try {
       const response = this.#context.ingress(request)
       if (!(response instanceof Promise)) return this.#checked(response, request)
@@ -143,10 +198,12 @@ export class Exchange {
     this.#final = response
     if (!areValid(response.fields, preparedPart(response)?.fields.length))
       return this.#serverError(new Error('a header field of the response is not valid'), request)
+    if (response.tunnel !== undefined) this.#answeredAt = this.#context.clock.now()
+    const sent = this.#identified(response)
     const { http3Port } = this.#context.limits
-    if (http3Port === 0 || !request.secure) return response
+    if (http3Port === 0 || !request.secure) return sent
     // RFC 7838. Browsers forget the offer within an hour after the front has ended.
-    return { ...response, fields: [...response.fields, ['Alt-Svc', `h3=":${http3Port}"; ma=3600`]] }
+    return { ...sent, fields: [...sent.fields, ['Alt-Svc', `h3=":${http3Port}"; ma=3600`]] }
   }
 
   #serverError(error: unknown, { target }: IngressRequest): IngressResponse {
@@ -157,7 +214,7 @@ export class Exchange {
       this.#context.log.error({ err: error, target }, 'a request failed because of a bug')
     }
     this.#final = rejection(500, 'Internal error', 'An error in the software of this edge ended the request.')
-    return this.#final
+    return this.#identified(this.#final)
   }
 }
 
@@ -173,6 +230,7 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
   readonly secure: boolean
   readonly client: string
   readonly receivedAt: number
+  readonly trace: RequestTrace
 
   constructor(
     { method, target, version, fields, body, trailers }: ReceivedRequest,
@@ -180,6 +238,7 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
     receivedAt: number,
     interim: ReceivedRequest['interim'],
     cancellation: Cancellation,
+    trace: RequestTrace,
   ) {
     super(cancellation)
     this.method = method
@@ -192,6 +251,7 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
     this.secure = isSecure
     this.client = address
     this.receivedAt = receivedAt
+    this.trace = trace
   }
 }
 

@@ -273,7 +273,7 @@ export class Http1Connection implements Receiver, BatchedConnection {
     try {
       let response = await exchange.response
       if (request.invalid)
-        response = rejection(request.invalid.status, 'Invalid request', request.invalid.message)
+        response = exchange.refuse(rejection(request.invalid.status, 'Invalid request', request.invalid.message))
       if (this.#socket.isClosed) return
       if (response.tunnel !== undefined && response.status === 101)
         return await this.#runTunnel(response, response.tunnel)
@@ -282,6 +282,7 @@ export class Http1Connection implements Receiver, BatchedConnection {
       // The unread rest of a body would be parsed as the next request.
       isLast ||= !isComplete || body?.hasEnded === false || request.invalid !== undefined
     } catch (error) {
+      exchange.cut(error)
       const hasLeft = exchange.reason !== undefined
       meter.count(hasLeft ? 'http.left' : 'http.cut')
       if (!hasLeft) log.warn({ err: error, target: head.target }, 'a response was cut')

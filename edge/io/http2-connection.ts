@@ -234,6 +234,7 @@ export class Http2Connection implements HttpConnection {
       if (!this.#sendNow(stream, method, response))
         await this.#send(stream, method === 'HEAD' ? { ...response, body: undefined } : response, request)
     } catch (error) {
+      exchange.cut(error)
       meter.count(exchange.reason !== undefined ? 'http.left' : 'http.cut')
       if (exchange.reason === undefined) log.warn({ err: error }, 'a response was cut')
       this.#session.reset(stream, codes.internalError)

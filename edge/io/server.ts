@@ -25,7 +25,7 @@ import { readProxyHeader } from './connections/proxy-protocol.ts'
 import { defaultLimits, type HttpLimits } from './http-limits.ts'
 import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
-export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResponse'> {
+export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResponse' | 'requestLog'> {
   readonly ingress: Handler
   readonly log: Log
   readonly meter: Meter
@@ -46,9 +46,9 @@ export interface HttpServer {
 
 /** Throws Fault `net/port-taken`, or `config/invalid` for an address that cannot be used. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
-  const { ingress, log, meter, secure, onResponse, budgets, clock = realClock } = options
+  const { ingress, log, meter, secure, onResponse, requestLog, budgets, clock = realClock } = options
   const limits = { ...defaultLimits, ...options.limits }
-  const context = createServerContext({ ingress, log, meter, limits, clock, onResponse }, budgets)
+  const context = createServerContext({ ingress, log, meter, limits, clock, onResponse, requestLog }, budgets)
   const open = new OpenConnections(context)
   const acceptor = secure && new TlsAcceptor(context, secure)
   const server = createServer({ ...streamOptions, noDelay: true })

@@ -7,7 +7,7 @@ import { emptyResponse, fieldValue, type IngressRequest, type IngressResponse } 
 /** Caches neither store this status by default nor take it for a failure of the server. */
 const probeStatus = 412
 
-export function probeNumberOf({ target, fields }: IngressRequest): string | undefined {
+function probeNumberOf({ target, fields }: IngressRequest): string | undefined {
   return target === '/' ? fieldValue(fields, probeField)?.match(/^\d{1,16}$/)?.[0] : undefined
 }
 

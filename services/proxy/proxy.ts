@@ -1,4 +1,4 @@
-// What edges do together for sites with origins: purges, shields, and the log of requests.
+// What edges do together for sites with origins: purges and shields.
 
 import { proxyApi } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
@@ -7,7 +7,6 @@ import { serve } from '../../edge/serve-route.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Service } from '../host.ts'
 import { checkPurgeKey } from './check-purge-key.ts'
-import { FollowedRequests } from './followed-requests.ts'
 import { exchangeJson } from './io/exchange-json.ts'
 import { measureOrigin } from './io/measure-origin.ts'
 import { shareProxyService } from './io/reader-proxy.ts'
@@ -31,30 +30,22 @@ export function openProxyService(host: Host): Service {
     if (shield === undefined || shield.peer === peers.self) return undefined
     return { peer: shield.peer, address: shield.address, purges: purges.recentOf(label) }
   }
-  const requestLog = new FollowedRequests(host)
   return {
     proxy: {
       connect(handler) {
         pipeline = handler
       },
-      requestLog,
       onPurge: apply => purges.onPurge(apply),
       knowsPurges: () => purges.knowsAll(),
       shieldOf: async (...question) => shields.wayTo(await chooseShield(...question)),
-      share: group => shareProxyService(group, { peers, purges, requestLog, chooseShield, connect }),
+      share: group => shareProxyService(group, { peers, purges, chooseShield, connect }),
     },
-    routes: {
-      ...serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
+    routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
         const { all, urls = [], prefixes = [], tags = [] } = body
         if (all || urls.length + prefixes.length + tags.length > 0) return purges.start(params.name, body)
         throw new Fault('input/invalid', 'the purge names nothing', {
           hint: 'Send JSON with urls, prefixes or tags, each a list, or with "all": true.',
         })
       }),
-      ...serve(proxyApi.requests, host.publishers, async ({ params, query }) => {
-        await requestLog.follow(params.name)
-        return requestLog.read(params.name, query.after, query.addresses)
-      }),
-    },
   }
 }

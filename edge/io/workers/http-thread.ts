@@ -22,7 +22,7 @@ import {
 } from './thread-protocol.ts'
 import { ping } from './watch-thread.ts'
 
-export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse'>
+export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse' | 'requestLog'>
 
 export class HttpThread {
   readonly #link = new Link(parentPort!)
@@ -74,7 +74,7 @@ export class HttpThread {
 
   async #open(
     { server, shared, isSecure, ...options }: ListenRequest,
-    { ingress, onResponse }: Pipeline,
+    { ingress, onResponse, requestLog }: Pipeline,
   ): Promise<HttpServer> {
     const { link, log, meter } = this.context
     const certificates = isSecure && new ThreadCertificates(link, server)
@@ -83,6 +83,7 @@ export class HttpThread {
       log,
       meter,
       ingress,
+      requestLog,
       budgets:
         shared && openSharedLimits(shared, await (this.#counts ??= openCounts(link, 'http')), options.limits),
       onResponse: (host, response, bytes, client, path) => {

@@ -1,8 +1,7 @@
-// This service in a reader thread: a lease on the knowledge of purges, connections to shields, and the request log.
+// This service in a reader thread: a lease on the knowledge of purges, and connections to shields.
 // Purges themselves need no message, because the cache is in shared memory.
 
 import type { Duplex } from 'node:stream'
-import type { LoggedRequest } from '../../../base/api/proxy.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import {
   createEpoch,
@@ -13,12 +12,9 @@ import {
 import { type Link, topic } from '../../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
-import type { RequestLog } from '../../../edge/pipeline/log-requests.ts'
 import type { OtherEdges } from '../../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { Host } from '../../host.ts'
-import { describeRequest, requestedHost } from '../describe-request.ts'
-import type { FollowedRequests } from '../followed-requests.ts'
 import type { PurgeLease, Purges } from '../purges.ts'
 import { type ChosenShield, ShieldClients } from './shield-clients.ts'
 
@@ -29,31 +25,25 @@ const leaseTopic = topic<undefined, PurgeLease>('proxy.lease')
 const shieldTopic = topic<ShieldQuestion, ChosenShield | undefined>('proxy.shield')
 const shieldStreams = streamTopic<PeerId>('proxy.connect')
 const membersTopic = topic<readonly PeerId[]>('proxy.members')
-const followedTopic = topic<ReadonlyMap<string, string>>('proxy.followed')
-const loggedTopic = topic<[label: string, tenure: string, request: LoggedRequest]>('proxy.logged')
 
 const renewMs = 500
 
 interface MainParts {
   readonly peers: Pick<Host['peers'], 'members' | 'onChange'>
   readonly purges: Pick<Purges, 'lease'>
-  readonly requestLog: FollowedRequests
   readonly chooseShield: (...question: ShieldQuestion) => Promise<ChosenShield | undefined>
   readonly connect: (peer: PeerId) => Promise<Duplex>
 }
 
 export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
-  const { peers, purges, requestLog, chooseShield, connect } = parts
+  const { peers, purges, chooseShield, connect } = parts
   const epoch = createEpoch()
   group.each(link => {
-    link.send(followedTopic, requestLog.tenures())
     link.handle(epochTopic, () => epoch)
     link.handle(leaseTopic, () => purges.lease())
     link.handle(shieldTopic, question => chooseShield(...question))
-    link.handle(loggedTopic, line => requestLog.add(...line))
     serveStreams(link, shieldStreams, connect)
   })
-  requestLog.announceWith(tenures => group.broadcast(followedTopic, tenures))
   peers.onChange(() => {
     revokeLeases(epoch)
     const members = peers.members().map(({ peer }) => peer)
@@ -61,18 +51,15 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
   })
 }
 
-type LabelOf = (host: string) => string | undefined
 
 export async function openReaderProxyService(
   { link, settings, meter, stack }: Pick<Host, 'settings' | 'meter' | 'stack'> & { readonly link: Link },
-  labelOf: LabelOf,
-): Promise<OtherEdges & { readonly requestLog: RequestLog }> {
+): Promise<OtherEdges> {
   const connect = (peer: PeerId) => openStream(link, shieldStreams, peer)
   const shields = new ShieldClients({ settings, meter, now: realClock.now, connect })
   link.handle(membersTopic, members => shields.keepOnly(members))
   stack.defer(() => shields.keepOnly([]))
   return {
-    requestLog: openRequestLog(link, labelOf),
     knowsPurges: leasedKnowledge(link, await link.call(epochTopic, undefined)),
     shieldOf: async (...question) => shields.wayTo(await link.call(shieldTopic, question)),
   }
@@ -89,24 +76,5 @@ function leasedKnowledge(link: Link, epoch: Epoch): OtherEdges['knowsPurges'] {
     const lease = leases.get('')
     // The process may have been paused while the answer was on its way.
     return lease instanceof Promise ? lease.then(({ knows, endsAt }) => now() < endsAt && knows) : lease.knows
-  }
-}
-
-function openRequestLog(link: Link, labelOf: LabelOf): RequestLog {
-  let tenures: ReadonlyMap<string, string> = new Map()
-  link.handle(followedTopic, followed => {
-    tenures = followed
-  })
-  return {
-    get isFollowed() {
-      return tenures.size > 0
-    },
-    begin(request) {
-      const label = labelOf(requestedHost(request)) ?? ''
-      const tenure = tenures.get(label)
-      if (tenure === undefined) return undefined
-      const describe = describeRequest(request, Date.now(), realClock.now)
-      return response => link.send(loggedTopic, [label, tenure, describe(response)])
-    },
   }
 }

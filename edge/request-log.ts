@@ -1,0 +1,23 @@
+// What the HTTP server tells the request log (services/request-log/).
+
+import type { IngressRequest, IngressResponse, RequestTrace } from './semantics/message.ts'
+
+export interface EndedRequest {
+  readonly request: Pick<IngressRequest, 'method' | 'target' | 'fields'>
+  readonly client: { readonly address: string; readonly isSecure: boolean }
+  readonly response: IngressResponse
+  /** The status of the response, or 499 if the client left before it, as in nginx. */
+  readonly status: number
+  readonly trace: RequestTrace
+  /** The id on the error page. */
+  readonly id: string | undefined
+  readonly begunAt: number
+  /** Undefined if the whole response was sent at once. */
+  readonly answeredAt: number | undefined
+}
+
+export interface RequestLog {
+  /** Returns the key of a site's log for a `Host` field, or undefined if its requests are not logged. */
+  keyOf(host: string): string | undefined
+  add(key: string, ended: EndedRequest): void
+}

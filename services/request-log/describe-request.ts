@@ -1,0 +1,53 @@
+// Turns a request and its response into a line of the request log, without credentials.
+
+import type { LoggedRequest } from '../../base/api/request-log.ts'
+import { cacheResultOf } from '../../edge/cache/cache-result.ts'
+import type { EndedRequest } from '../../edge/request-log.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
+
+const charactersMax = 300
+
+const shortened = (text: string): string =>
+  text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text
+
+/** Queries, fragments, parameters such as `;jsessionid=`, and user information may contain credentials. */
+const withoutCredentials = (url: string): string =>
+  url.replace(/^(\w+:\/\/)?[^/]*@/, '$1').replace(/[?#;].*/s, '')
+
+const rounded = (ms: number): number => Math.max(0, Math.round(10 * ms) / 10)
+
+/** `now` is the end of the response on the clock of `begunAt`, and `date` the system time. */
+export function describeRequest(ended: EndedRequest, now: number, date: number): LoggedRequest {
+  const { request, client, response, status, trace, id, begunAt, answeredAt = now } = ended
+  const { method, target, fields } = request
+  const host = fieldValue(fields, 'host')?.toLowerCase()
+  const url = target.startsWith('/') ? `${client.isSecure ? 'https' : 'http'}://${host}${target}` : target
+  const agent = fieldValue(fields, 'user-agent')
+  const cache = cacheResultOf(response)
+  const reason = trace.failure ?? response.failure ?? reasonOf(status, cache)
+  return {
+    at: Math.round(date - (now - begunAt)),
+    client: client.address,
+    method: method.slice(0, 20),
+    url: shortened(withoutCredentials(url)),
+    status,
+    cache,
+    ms: rounded(answeredAt - begunAt),
+    bytes: response.sizeBytes ?? null,
+    id,
+    agent: agent && shortened(agent),
+    rule: trace.rule,
+    origin: trace.origin && shortened(withoutCredentials(trace.origin)),
+    originMs: trace.originMs && rounded(trace.originMs),
+    totalMs: rounded(now - begunAt),
+    // A reason may quote the URL.
+    reason: reason && shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/]*@|(?<=\S)[?#;]\S+/g, '')),
+  }
+}
+
+function reasonOf(status: number, cache: string): string | undefined {
+  if (cache === 'stale') return 'The origin server failed, so a stale copy was sent.'
+  if (status < 400) return undefined
+  if (cache === 'file' || cache === 'edge') return `The site answered with status ${status}.`
+  return `The ${cache === 'function' ? 'function' : 'origin server'} answered with status ${status}.`
+}

@@ -1,0 +1,147 @@
+// The file of the request log. A full disk or damage costs lines, which searches then report, and never stops the edge.
+
+import { rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { isDamage, openDatabase } from '../../../base/io/database.ts'
+import { unlessMissing } from '../../../base/io/file.ts'
+import { inSlice, runInSlices } from '../../../base/io/yield.ts'
+import type { Host } from '../../host.ts'
+import type { Batch } from '../request-sampler.ts'
+import { BatchTable, schema } from './batch-table.ts'
+
+type StoreHost = Pick<Host, 'folder' | 'settings' | 'date' | 'log' | 'peers'>
+
+/** Room in the file for the largest transaction. */
+const spareBytes = 2 * 1024 * 1024
+/** Limit of the batches that wait for a slow disk. */
+const waitingCharactersMax = 32 * 1024 * 1024
+
+export class RequestStore {
+  readonly #host: StoreHost
+  readonly #path: string
+  readonly #inTurn = createKeyedMutex()
+  #table: BatchTable | undefined
+  #waiting: Batch[] = []
+  #waitingCharacters = 0
+  /** Start of the log if its file is new. */
+  readonly #startedAt: number
+  /** Time of the latest loss that the file does not record yet. */
+  #lostAt: number | undefined
+  #wasOn = true
+  #isClosed = false
+
+  constructor(host: StoreHost) {
+    this.#host = host
+    this.#path = join(host.folder, 'requests.sqlite')
+    this.#startedAt = host.date()
+  }
+
+  get isOn(): boolean {
+    return this.#host.settings['requestLog.retentionMs'] > 0
+  }
+
+  get #expiredAt(): number {
+    return this.#host.date() - this.#host.settings['requestLog.retentionMs']
+  }
+
+  add(batch: Batch): void {
+    const { settings, peers, date } = this.#host
+    if (this.#waitingCharacters > waitingCharactersMax || peers.hasFullDisk(peers.self)) {
+      this.#lostAt = date()
+      return
+    }
+    this.#waitingCharacters += batch.text.length
+    if (this.#waiting.push(batch) > 1) return
+    const take = (): Batch[] => {
+      this.#waitingCharacters = 0
+      return this.#waiting.splice(0)
+    }
+    void this.#inTurn('', async () => {
+      const batches = take()
+      await this.#use(table => runInSlices(table.add(batches, settings['requestLog.bytesMax'] - spareBytes)))
+    }).catch(() => {
+      this.#lostAt = date()
+    })
+  }
+
+  /** Passes on the batches from a time on, and returns since when none is missing. Fault edge/failed. */
+  async scan(tenure: string, sinceAt: number, take: (text: string) => void): Promise<number> {
+    const read = <T>(query: (table: BatchTable) => T) => this.#inTurn('', () => this.#use(query))
+    for (let position = { lastAt: sinceAt, id: 0 }; ; ) {
+      const rows = await read(table => table.after(tenure, position))
+      if (rows.length === 0) return Math.max(this.#expiredAt, await read(table => table.beginsAt(tenure)!))
+      for (const row of rows) {
+        await inSlice()
+        take(row.text)
+        position = row
+      }
+    }
+  }
+
+  /** Deletes expired lines, or the whole file if the log is off. */
+  expire(): Promise<void> {
+    return this.#inTurn('', async () => {
+      if (!this.#wasOn) this.#lostAt = this.#host.date()
+      this.#wasOn = this.isOn
+      if (!this.isOn) await this.#delete()
+      else await this.#use(table => runInSlices(table.expire(this.#expiredAt))).catch(() => {})
+    })
+  }
+
+  close(): Promise<void> {
+    return this.#inTurn('', async () => {
+      this.#isClosed = true
+      this.#release()
+    })
+  }
+
+  /** Logs a failure, and throws it as Fault edge/failed. */
+  async #use<T>(action: (table: BatchTable) => T | Promise<T>): Promise<T> {
+    if (this.#isClosed || !this.isOn) throw new Fault('edge/failed', 'the request log was closed')
+    try {
+      const table = (this.#table ??= await this.#open())
+      if (this.#lostAt !== undefined) table.addGap('', this.#lostAt)
+      this.#lostAt = undefined
+      return await action(table)
+    } catch (cause) {
+      this.#host.log.warn({ what: String(cause) }, 'the request log failed')
+      // A copy that is set aside would keep the addresses of visitors for ever.
+      if (isDamage(cause) || isFault(cause, 'state/broken')) await this.#delete()
+      // After a rollback, the sizes in memory are wrong.
+      else this.#release()
+      throw new Fault('edge/failed', 'the request log of this edge cannot be read', { cause })
+    }
+  }
+
+  async #open(): Promise<BatchTable> {
+    const [path, bytesMax] = [this.#path, this.#host.settings['requestLog.bytesMax']]
+    // An SQLite file does not shrink, so the log begins again when its limit was lowered.
+    if (((await stat(path).catch(unlessMissing))?.size ?? 0) > bytesMax) await this.#delete()
+    let table!: BatchTable
+    await openDatabase({
+      path,
+      bytesMax,
+      schema,
+      mayLoseLatest: true,
+      isVerifiedLater: true,
+      prepare: database => {
+        table = new BatchTable(database)
+        if (table.beginsAt('') === undefined) table.addGap('', this.#startedAt)
+      },
+    })
+    return table
+  }
+
+  #release(): void {
+    this.#table?.database.close()
+    this.#table = undefined
+  }
+
+  async #delete(): Promise<void> {
+    this.#release()
+    this.#lostAt = this.#host.date()
+    for (const end of ['-wal', '']) await rm(this.#path + end, { force: true })
+  }
+}

@@ -1,0 +1,74 @@
+// The request log: stores the lines of the reader threads, and shows them to the team of a site (decision 0073).
+
+import { type RequestLogResponse, requestLogApi, searchLimits } from '../../base/api/request-log.ts'
+import type { QueryOf } from '../../base/api/route.ts'
+import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
+import { Fault } from '../../base/fault.ts'
+import { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import { addressText, networkOf, parseIpv6 } from '../../base/ip-address.ts'
+import { requireValid, serve } from '../../edge/serve-route.ts'
+import type { Host, Service } from '../host.ts'
+import { FollowedRequests } from './followed-requests.ts'
+import { batchTopic, flushTopic, followTopic } from './io/reader-log.ts'
+import { RequestStore } from './io/request-store.ts'
+import { RequestSearch } from './request-search.ts'
+
+type Query = QueryOf<typeof requestLogApi.requests>
+
+const expiryIntervalMs = 10 * 60_000
+
+export function openRequestLog(host: Host): Service {
+  const { tenures, settings, date, log } = host
+  const threads = new ThreadGroup()
+  const followed = new FollowedRequests(host, keys => threads.broadcast(followTopic, keys))
+  const store = new RequestStore(host)
+  host.stack.defer(() => store.close())
+  threads.handle(batchTopic, batch => store.add(batch))
+  const expire = () => store.expire().catch(error => log.warn({ what: String(error) }, 'deleting the request log failed'))
+  host.every(expiryIntervalMs, 'deleting old requests', expire)
+  host.onReload(() => void expire())
+  void expire()
+
+  const searches = createKeyedSemaphore({ takenMax: 2, waitingMax: 32 })
+  const search = async (tenure: string, query: Query, signal: AbortSignal): Promise<RequestLogResponse> => {
+    const { sinceMs = 0, untilMs, limit = searchLimits.linesDefault } = query
+    const now = date()
+    const sinceAt = now - Math.min(sinceMs, settings['requestLog.retentionMs'])
+    const found = new RequestSearch({ ...query, sinceAt, untilAt: untilMs ? now - untilMs : Number.POSITIVE_INFINITY, limit })
+    const take = (text: string): void => {
+      signal.throwIfAborted()
+      found.add(text)
+    }
+    await threads.broadcast(flushTopic, tenure)
+    const { isOn } = store
+    const release = await searches.take('', signal)
+    if (release === undefined) throw new Fault('net/limited', 'too many searches of the request log are waiting')
+    const completeAt = await (isOn ? store.scan(tenure, sinceAt, take) : Promise.resolve(now)).finally(release)
+    const { top, ...counts } = found.summary()
+    const clients = top.clients.map(one => ({ ...one, country: host.countryOfClient(one.value) }))
+    const beginsAt = completeAt > now - sinceMs ? completeAt : undefined
+    const summary = { ...counts, isOn, beginsAt, top: { ...top, clients } }
+    return { last: 0, dropped: 0, requests: found.lines(), summary }
+  }
+
+  return {
+    requestLog: { share: group => group.each(link => threads.add(link)) },
+    routes: serve(requestLogApi.requests, host.publishers, async ({ params, query, caller, signal }) => {
+      const tenure = tenures.keyOf(params.name)
+      const response = await (query.sinceMs === undefined ? followed.read(tenure, query.after) : search(tenure, query, signal))
+      requireValid(caller)
+      const requests = response.requests.map(line => ({
+        ...line,
+        client: query.addresses === 'full' ? line.client : shortened(line.client),
+        country: host.countryOfClient(line.client),
+      }))
+      return { ...response, requests }
+    }),
+  }
+}
+
+function shortened(address: string): string {
+  const network = networkOf(address, 24)
+  const ipv6 = parseIpv6(network.replace(/\/.*/, ''))
+  return ipv6 === undefined ? network : `${addressText(ipv6.fill(0, 6))}/48`
+}
