@@ -11,6 +11,7 @@ const suites = [
   'upgrade:team',
   'dashboard',
   'rights',
+  'test:sign-in',
   'test:mission',
   'test:verdicts',
   'entrances',

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startEdge, startOrigin } from '../io/testing-proxy.ts'
+
+test("a site's 502.html replaces the edge's page, but no error of the origin itself", async t => {
+  const { url: origin } = await startOrigin(t, ({ url }, to) =>
+    url === '/own' ? to.writeHead(502).end('own') : to.destroy(),
+  )
+  const edge = await startEdge(t, { origin, files: { '502.html': 'Back soon' } })
+  for (const method of ['GET', 'POST', 'HEAD']) {
+    const { status, text, headers } = await edge.send('/', { method })
+    assert.deepEqual(
+      [status, text, headers['cache-control'], headers['content-length'], headers['content-security-policy']],
+      [502, method === 'HEAD' ? '' : 'Back soon', 'no-store', '9', undefined],
+    )
+  }
+  assert.equal((await edge.send('/own')).text, 'own')
+  assert.match((await edge.send('/', { headers: { 'user-agent': 'inxt' } })).text, /origin server failed/)
+})

@@ -1,0 +1,163 @@
+// `npm run test:sign-in`: a server behind a tunnel, with middleware, an error page and single sign-on, on three edges.
+// It needs curl, and conda-forge's oauth2-proxy in PATH. All servers listen on loopback.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { startOrigin } from '../edge/io/testing-proxy.ts'
+import { startCommandProcess } from './e2e/command-process.ts'
+import { freePorts, projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
+import { allServe } from './e2e/suite-devnet.ts'
+
+const middleware = `export const onRequest = ({ request, next }) =>
+  request.headers.get('user-agent') === 'Crawler' ? new Response('no', { status: 403 }) : next()`
+/** RFC 6455 §1.3 */
+const webSocketGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
+
+test('a server behind a router', async t => {
+  await using stack = new AsyncDisposableStack()
+  const place = stack.adopt(await reservePlace(), one => one.remove())
+  const file = (name: string): string => join(place.folder, name)
+  process.env['HOME'] = place.folder
+  const network = await stack.adopt(await startDevnet(place), async one => void (await one.stop())).network()
+  const commands = stack.adopt(startCommandProcess(), one => one.stop())
+  const { edges } = network
+  const site = `https://home.inxt:${edges[0]!.httpsPort}`
+  await allServe(network)
+
+  const wordsOf = (line: string): string[] => [...line.split(' '), '--data', file('.inxt')]
+  async function inxt(line: string): Promise<string> {
+    const { code, stdout, stderr } = await commands.run(wordsOf(line))
+    assert.equal(code, 0, stdout + stderr)
+    return stdout + stderr
+  }
+  async function start(program: string, words: string[], isReady: (output: string) => Promise<boolean>) {
+    const child = spawn(program, words)
+    const ended = once(child, 'exit')
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
+    const stop = async (): Promise<void> => {
+      child.kill('SIGINT')
+      await ended
+    }
+    stack.defer(stop)
+    await until(program, 60_000, async () => (await isReady(output)) || assert.fail(output))
+    return stop
+  }
+  async function curl(url: string, flags: string[] = [], { address } = edges[0]!) {
+    const usual = ['-sk', '--noproxy', '*', '--connect-to', `::${address}:`, '-w', '%{stderr}%{http_code} %{redirect_url}']
+    const { stdout, stderr } = await ran('curl', [...usual, ...flags, new URL(url, site).href])
+    return { status: Number(stderr.slice(0, 3)), location: stderr.slice(4), body: stdout }
+  }
+  /** Returns the request as the origin has seen it. */
+  async function echo(...words: Parameters<typeof curl>): Promise<Record<string, string>> {
+    const { status, body } = await curl(...words)
+    assert.equal(status, 200, body)
+    return JSON.parse(body)
+  }
+  async function checkWebSockets(): Promise<void> {
+    const upgrade = { connection: 'Upgrade', upgrade: 'websocket', 'sec-websocket-version': '13' }
+    const headers = { ...upgrade, host: 'home.inxt', 'sec-websocket-key': btoa('sixteen-bytes-xx') }
+    for (const { address: host, httpsPort: port } of edges) {
+      const deadline = { signal: AbortSignal.timeout(30_000) }
+      const sent = request({ host, port, headers, rejectUnauthorized: false, agent: false }).end()
+      const [, socket] = await once(sent, 'upgrade', deadline)
+      socket.write(Buffer.from([0x81, 0x81, 0, 0, 0, 0, 0x61]))
+      assert.equal(`${(await once(socket, 'data', deadline))[0].subarray(2)}`, 'https')
+      const closed = once(origin.server, 'left', deadline)
+      socket.destroy()
+      await closed
+    }
+  }
+
+  const origin = await startOrigin(t, async (from, to) => {
+    const { headers, method, url } = from
+    to.setHeader('Cache-Control', url!.startsWith('/private/') ? 'max-age=600' : 'no-store')
+    to.end(JSON.stringify({ ...headers, method, url, body: await text(from) }))
+  })
+  origin.server.on('upgrade', ({ headers }, socket) => {
+    const accept = hash('sha1', headers['sec-websocket-key'] + webSocketGuid, 'base64')
+    const scheme = Buffer.from(`${headers['x-forwarded-proto']}`)
+    socket.write(`HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)
+    socket.once('data', () => socket.write(Buffer.from([0x81, scheme.length, ...scheme])))
+    socket.on('error', () => {}).on('end', () => socket.destroy())
+    socket.on('close', () => origin.server.emit('left'))
+  })
+  const register = `service register nas --type origin --port ${new URL(origin.url).port} --under home --through-edge`
+  const openTunnel = () =>
+    start(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...wordsOf(register)], async output => {
+      if (!output.includes('tunnel:nas\n')) return false
+      return (await Promise.all(edges.map(edge => curl('/', [], edge)))).every(({ status }) => status === 200)
+    })
+
+  await t.test('shows the error page of its owner while there is no tunnel', async () => {
+    await inxt(`proxy home tunnel:nas --folder ${file('site')}`)
+    await writeFile(file('down.html'), 'Back soon')
+    assert.match(await inxt(`proxy home --error-page ${file('down.html')}`), /502.*tunnel nas\.home/)
+    assert.deepEqual(await curl('/'), { status: 502, location: '', body: 'Back soon' })
+  })
+
+  await t.test('is reached from every edge, and only through its site', async () => {
+    await openTunnel()
+    for (const edge of edges) {
+      const { host, body } = await echo('/form', ['-d', 'a=1'], edge)
+      assert.deepEqual([host, body], [new URL(site).host, 'a=1'])
+      for (const other of ['nas.home.inxt', '-origin.nas.home.inxt']) {
+        const { status } = await curl(`http://home.inxt:${edge.httpPort}/`, ['-H', `Host: ${other}`], edge)
+        assert.ok(status >= 400 && status < 500, `${other}: ${status}`)
+      }
+    }
+    await checkWebSockets()
+    assert.match(await inxt('proxy stranger tunnel:nas.home'), /answers 502/)
+  })
+
+  await t.test('sees the same requests with middleware as without', async () => {
+    const kinds = [[], ['--http1.1', '--compressed', '-b', 'a=1', '-H', 'Via: 1.1 squid'], ['-d', 'a=1']]
+    const all = () => Promise.all(kinds.map(flags => echo('/a%20b?c=%2F', flags)))
+    const without = await all()
+    await mkdir(file('site/functions'))
+    await writeFile(file('site/functions/_middleware.js'), middleware)
+    await inxt(`publish ${file('site')} home`)
+    assert.equal((await curl('/', ['-A', 'Crawler'])).status, 403)
+    assert.deepEqual(await all(), without)
+    await checkWebSockets()
+  })
+
+  await t.test('knows its users through oauth2-proxy', async () => {
+    const service = `127.0.0.1:${await freePorts(1)}`
+    const users = ['ann', 'bob']
+    await writeFile(file('users'), users.map(user => `${user}:{SHA}${hash('sha1', 'right', 'base64')}\n`))
+    const options = [
+      `--http-address=${service} --reverse-proxy --set-xauthrequest --whitelist-domain=home.inxt:*`,
+      `--htpasswd-file=${file('users')} --email-domain=* --cookie-secret=${'s'.repeat(32)}`,
+      // It demands a provider, which a sign-in by password never contacts.
+      '--provider=github --client-id=unused --client-secret=unused',
+    ]
+    const stop = await start('oauth2-proxy', options.join(' ').split(' '), async () => (await fetch(`http://${service}/ping`)).ok)
+    const field = 'x-auth-request-user'
+    const flags = `--service-path /oauth2/ --sign-in /oauth2/sign_in?rd= --copy-header ${field}`
+    await inxt(`rule add home auth http://${service}/oauth2/auth --path /private/* ${flags}`)
+    const forged = ['-H', `${field}: root`]
+    const as = (user: string): string[] => ['-b', file(user), '-c', file(user), ...forged]
+    const page = '/private/page?a=1&b=2'
+    assert.equal((await echo('/public', forged))[field], undefined)
+    for (const user of users) {
+      const { location } = await curl(page, as(user))
+      assert.match((await curl(location, as(user))).body, /name="password"/)
+      const signIn = (password: string) => curl(location, [...as(user), '-d', `username=${user}&password=${password}`])
+      assert.equal((await signIn('wrong')).location, '')
+      assert.equal((await signIn('right')).location, site + page)
+      for (const edge of edges) assert.equal((await echo(page, as(user), edge))[field], user)
+    }
+    await curl('/oauth2/sign_out', as('ann'))
+    assert.equal((await curl(page, as('ann'))).status, 302)
+    await stop()
+    assert.equal((await curl(page, as('bob'))).status, 502)
+  })
+})
