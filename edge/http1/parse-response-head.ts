@@ -1,7 +1,8 @@
 // Parses the status line and header fields of an HTTP/1 response (RFC 9112 §4 to §6), and rejects what is ambiguous.
 //
 // A wrong idea of where a response ends would give its rest to the next visitor. So folded lines, single line feeds, a
-// space before a colon and a second length are errors, as in requests (parse-head.ts).
+// space before a colon and a second length are errors, as in requests (parse-head.ts). The harmless cases get a second
+// chance in repair-response-head.ts.
 
 import { detachedString } from '../semantics/detached-string.ts'
 import { isValidValue, kindOfName } from '../semantics/header-validation.ts'

@@ -21,9 +21,11 @@ export interface ParserOptions {
 
 /** The size line of a chunk (RFC 9112 §7.1): up to 4 GiB, with extensions but without spaces. */
 const chunkLine =
-  /^([0-9a-fA-F]{1,8})((?:;[!#$%&'*+\-.^_`|~0-9A-Za-z]+(?:=(?:[!#$%&'*+\-.^_`|~0-9A-Za-z]+|"[\x20-\x7e]*"))?)*)$/
+  /^([0-9a-fA-F]{1,8})((?:;[!#$%&'*+\-.^_`|~0-9A-Za-z]+(?:=(?:[!#$%&'*+\-.^_`|~0-9A-Za-z]+|"[\x20-\x7e]*"))?)*)\r$/
 /** Some servers pad sizes with zeros. */
 const paddedChunkLine = new RegExp(`^0*${chunkLine.source.slice(1)}`)
+/** What nginx accepts too: blanks, any extension, or no CR. Parsers disagree about an extension without the CR. */
+const sloppyChunkLine = /^0*([0-9a-fA-F]{1,8})[ \t]*(|;[\t\x20-\x7e\x80-\xff]*(?=\r))\r?$/
 const chunkLineBytesMax = 256
 /** Maximum size of all chunk extensions of a body. None has a meaning here. */
 const extensionBytesMax = 16 * 1024
@@ -36,6 +38,8 @@ const endWithoutTrailers: ParserEvent = { kind: 'ended', trailers: [] }
 type State = 'head' | 'length' | 'chunk size' | 'chunk' | 'chunk end' | 'trailers' | 'waiting' | 'failed'
 
 export class Http1Parser {
+  /** Whether the chunks of a response have departed from the syntax. */
+  isSloppy = false
   readonly #options: ParserOptions
   #state: State = 'head'
   #rest: Buffer = empty
@@ -43,7 +47,7 @@ export class Http1Parser {
   /** Missing bytes of the present body or chunk. */
   #missingBytes = 0
   #extensionBytes = 0
-  #chunkLine = chunkLine
+  #isForResponse = false
   /** Whether the one empty line that may precede a request was skipped. */
   #hasSkippedLine = false
 
@@ -55,7 +59,7 @@ export class Http1Parser {
   static forChunksOfResponse(options: ParserOptions): Http1Parser {
     const parser = new Http1Parser(options)
     parser.#state = 'chunk size'
-    parser.#chunkLine = paddedChunkLine
+    parser.#isForResponse = true
     return parser
   }
 
@@ -172,25 +176,34 @@ export class Http1Parser {
   }
 
   #chunkSize(): boolean {
-    const end = this.#rest.subarray(0, chunkLineBytesMax).indexOf('\r\n')
+    const end = this.#rest.subarray(0, chunkLineBytesMax).indexOf(lf)
     if (end === -1) {
-      const bare = this.#rest.subarray(0, chunkLineBytesMax).indexOf(lf) !== -1
-      if (bare || this.#rest.length >= chunkLineBytesMax)
-        throw new InvalidRequest(400, 'A chunk has no size line.')
+      if (this.#rest.length >= chunkLineBytesMax) throw new InvalidRequest(400, 'A chunk has no size line.')
       return false
     }
-    const line = this.#chunkLine.exec(this.#rest.toString('latin1', 0, end))
+    const text = this.#rest.toString('latin1', 0, end)
+    let line = (this.#isForResponse ? paddedChunkLine : chunkLine).exec(text)
+    if (line === null && this.#isForResponse) {
+      this.isSloppy = true
+      line = sloppyChunkLine.exec(text)
+    }
     if (line === null) throw new InvalidRequest(400, 'The size line of a chunk is not valid.')
     this.#extensionBytes += line[2]!.length
     if (this.#extensionBytes > extensionBytesMax)
       throw new InvalidRequest(400, 'The chunk extensions are too long.')
     this.#missingBytes = Number.parseInt(line[1]!, 16)
-    this.#rest = this.#rest.subarray(this.#missingBytes === 0 ? end : end + 2)
+    this.#rest = this.#rest.subarray(this.#missingBytes === 0 ? end - 1 : end + 1)
     this.#state = this.#missingBytes === 0 ? 'trailers' : 'chunk'
     return true
   }
 
   #chunkEnd(): boolean {
+    if (this.#isForResponse && this.#rest[0] === lf) {
+      this.isSloppy = true
+      this.#rest = this.#rest.subarray(1)
+      this.#state = 'chunk size'
+      return true
+    }
     if (this.#rest.length > 0 && this.#rest[0] !== cr)
       throw new InvalidRequest(400, 'A chunk is longer than its size.')
     if (this.#rest.length < 2) return false
@@ -202,7 +215,7 @@ export class Http1Parser {
 
   /** The line break before the first trailer is kept, so that a missing trailer section looks like an empty one. */
   #trailers(events: ParserEvent[]): boolean {
-    const text = this.#block()
+    const text = this.#isForResponse ? this.#trailersOfResponse() : this.#block()
     if (text === undefined) return false
     const trailers = parseFields(text.slice(2), this.#options.fieldsMax)
     events.push({
@@ -213,9 +226,23 @@ export class Http1Parser {
     return true
   }
 
+  /** Like `#block`, with line ends of either kind. The first byte is the one before the size line's LF. */
+  #trailersOfResponse(): string | undefined {
+    const text = this.#rest.toString('latin1', 1, this.#options.headBytesMax)
+    const found = /\r?\n\r?\n/.exec(text)
+    if (found === null) {
+      if (this.#rest.length < this.#options.headBytesMax) return undefined
+      throw new InvalidRequest(431, 'The trailers are too long.')
+    }
+    const end = found.index + found[0].length
+    this.isSloppy ||= /[^\r]\n/.test(text.slice(0, end))
+    this.#rest = this.#rest.subarray(1 + end)
+    return text.slice(0, found.index).replace(/\r?\n/g, '\r\n')
+  }
+
   /**
-   * The same for a head whose lines all end without a carriage return, as scripts and small devices send it (RFC 9112
-   * §2.2). Line ends of both kinds are rejected, because another server could see another request in them.
+   * Like `#block`, for a head whose lines all end without a carriage return, as scripts and small devices send it
+   * (RFC 9112 §2.2). Mixed line ends are rejected, because another server could see another request in them.
    */
   #bareBlock(): string | undefined {
     const found = this.#rest.indexOf('\n\n')

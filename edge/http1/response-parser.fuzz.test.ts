@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { InvalidResponse } from './parse-response-head.ts'
 import { ResponseParser } from './response-parser.ts'
+import { ambiguousResponses, sloppyResponses } from './testing-responses.ts'
 
 interface Read {
   readonly interims: readonly number[]
@@ -39,7 +40,8 @@ function parse(method: string, text: string, cuts: readonly number[] = []) {
   if (!parser.isComplete) return undefined
   const { status, fields } = parser.head!
   const read: Read = { interims, status, fields: fields.flat(), body, trailers: parser.trailers.flat() }
-  return { read, rest: parser.rest.toString('latin1'), isClean: parser.leavesConnectionClean }
+  const { isSloppy, leavesConnectionClean: isClean } = parser
+  return { read, rest: parser.rest.toString('latin1'), isClean, isSloppy }
 }
 
 function readByNode(method: string, text: string): Promise<Read | undefined> {
@@ -138,19 +140,21 @@ test('fuzz: a valid response is read as node:http reads it', async () => {
     fc.asyncProperty(valid, cuts, async ({ method, text }, at) => {
       const ours = parse(method, text, at)
       assert.equal(ours?.rest, '')
+      assert.ok(!ours.isSloppy)
       assert.deepEqual(ours.read, await readByNode(method, text))
     }),
     { seed, numRuns: 300 },
   )
 })
 
-test('fuzz: a damaged response is refused, or ends where it ends for node:http', async () => {
+test('fuzz: a damaged response is refused, ends its connection, or ends where it ends for node:http', async () => {
   const counts = { refused: 0, compared: 0 }
   await fc.assert(
     fc.asyncProperty(damaged, cuts, async ({ method, text }, at) => {
       const ours = parse(method, text, at)
       if (ours === undefined) counts.refused++
       if (ours === undefined || ours.read.status === 101) return
+      if (ours.isSloppy) return assert.ok(!ours.isClean)
       // node:http takes a tab after these values for a part of them, against RFC 9110 §5.5.
       if (/(length|encoding):.*\t *\r/i.test(text)) return
       // The edge drops trailers about framing, while node:http keeps some and refuses others.
@@ -197,4 +201,13 @@ test('a compressing transfer coding is refused', () => {
   assert.equal(parse('GET', response('chunked'))?.read.body, 'a')
   for (const coding of ['gzip', 'deflate', 'compress', 'br', 'zstd'])
     assert.equal(parse('GET', response(`${coding}, chunked`)), undefined, coding)
+})
+
+test('a sloppy response is accepted if its length is beyond doubt, and ends its connection', () => {
+  for (const [what, text] of Object.entries(sloppyResponses))
+    for (const at of [[], [...Array(text.length).keys()]]) {
+      const { read, rest, isClean } = parse('GET', text, at) ?? assert.fail(what)
+      assert.deepEqual([read.status, read.body, rest, isClean], [200, 'a\r\n\r\nb', '', false], what)
+    }
+  for (const [what, text] of Object.entries(ambiguousResponses)) assert.equal(parse('GET', text), undefined, what)
 })

@@ -1,10 +1,12 @@
 // Parses the response to one HTTP/1 request, with the interim responses before it, from pieces of any size.
 //
-// A state machine without socket and clock. Chunks and trailers are read by the parser for requests.
+// A state machine without socket and clock. Chunks and trailers are read by the parser for requests. A sloppy
+// response is accepted but ends its connection, so that a misread length cannot reach the next visitor.
 
 import type { Field } from '../semantics/message.ts'
 import { InvalidResponse, parseResponseHead, type ResponseHead } from './parse-response-head.ts'
 import { Http1Parser } from './parser.ts'
+import { repairResponseHead } from './repair-response-head.ts'
 
 export interface ResponseEvents {
   /** Any status from 102 to 199. */
@@ -21,6 +23,7 @@ export class ResponseParser {
   /** That of the final response. */
   head: ResponseHead | undefined
   isComplete = false
+  isSloppy = false
   trailers = noFields
   /** The beginning of a head, or what follows a complete response. */
   rest: Buffer = empty
@@ -38,6 +41,7 @@ export class ResponseParser {
   get leavesConnectionClean(): boolean {
     const { head } = this
     if (!this.isComplete || this.rest.length > 0 || !head!.persists || head!.status === 101) return false
+    if (this.isSloppy) return false
     // Some servers send the content that they announce, although the method or the status forbids it.
     if (this.#isForHead) return false
     return hasNoContent(head!.status)
@@ -69,20 +73,25 @@ export class ResponseParser {
   #readHead(bytes: Buffer, from: number): number {
     // RFC 9112 §2.2: some servers send an empty line after a body.
     const start = bytes[from] === 0x0d && bytes[from + 1] === 0x0a ? from + 2 : from
-    const end = bytes.indexOf(emptyLine, start)
-    if ((end === -1 ? bytes.length : end + 4) - start > limits.headBytesMax)
-      throw new InvalidResponse('the header fields of its response are too long')
-    if (end === -1) {
-      checkPartial(bytes.toString('latin1', start))
-      this.rest = bytes.subarray(from)
-      return -1
+    const found = bytes.indexOf(emptyLine, start)
+    let end = found + 4
+    const fits = found !== -1 && end - start <= limits.headBytesMax
+    let head = fits ? validHead(bytes.toString('latin1', start, found)) : undefined
+    if (head === undefined) {
+      const text = sloppyHead(bytes.toString('latin1', start, start + limits.headBytesMax))
+      if (text === undefined) {
+        this.rest = bytes.subarray(from)
+        return -1
+      }
+      this.isSloppy = true
+      head = parseResponseHead(repairResponseHead(text))
+      end = start + text.length
     }
-    const head = parseResponseHead(bytes.toString('latin1', start, end))
     if (head.status >= 200 || head.status === 101) this.#begin(head)
     else if (head.body !== 0 && head.body !== 'until close')
       throw new InvalidResponse('its interim response announces content')
     else if (head.status > 101) this.#events.interim(head.status, head.fields)
-    return end + 4
+    return end
   }
 
   #begin(head: ResponseHead): void {
@@ -107,6 +116,7 @@ export class ResponseParser {
       else if (event.kind !== 'ended') throw new InvalidResponse('the chunks of its response are not valid')
       else {
         this.isComplete = true
+        this.isSloppy ||= chunks.isSloppy
         this.trailers = event.trailers
         this.rest = chunks.takeRest()
       }
@@ -116,10 +126,21 @@ export class ResponseParser {
 
 const hasNoContent = (status: number): boolean => status === 101 || status === 204 || status === 304
 
-/** Rejects early what cannot become a head, because its sender may never send more. */
-function checkPartial(text: string): void {
+function validHead(text: string): ResponseHead | undefined {
+  try {
+    return parseResponseHead(text)
+  } catch (error) {
+    if (error instanceof InvalidResponse) return undefined
+    throw error
+  }
+}
+
+/** Returns the text up to an empty line of any kind. Rejects early what cannot become a head. */
+function sloppyHead(text: string): string | undefined {
   if (text !== '\r' && !'HTTP/'.startsWith(text.slice(0, 5)))
     throw new InvalidResponse('its response is not HTTP')
-  if (/(?<!\r)\n/.test(text))
-    throw new InvalidResponse('a line of its response ends without a carriage return')
+  const found = /\n\r?\n/.exec(text)
+  if (found !== null) return text.slice(0, found.index + found[0].length)
+  if (text.length < limits.headBytesMax) return undefined
+  throw new InvalidResponse('the header fields of its response are too long')
 }
