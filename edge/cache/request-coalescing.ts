@@ -1,20 +1,19 @@
 // Request coalescing: concurrent requests for the same resource share one request to the origin (RFC 9111 §4).
 //
-// The first request is forwarded. The others wait for its response, but only for a short time, because a response may
-// be slow for one visitor and quick for another; then they are forwarded too. A response is shared if it is fresh,
-// cacheable, and either complete or of known length: such a body stays in memory as a whole, so a slow reader does not
-// hold up the others. Errors are never shared. After a response that could not be shared, requests for the same
-// resource are forwarded at once for a while.
+// The first request is forwarded, and the others wait for its response, however slow. A response is shared if it is
+// cacheable, and either complete or of known length: such a body is stored as a whole, so a slow reader does not hold
+// up the others. Errors are never shared. Requests for a resource that is known not to be shareable never wait.
 //
 // The fetches are entries of the store, so it makes no difference in which thread a request waits.
 
+import { within } from '../../base/concurrency/within.ts'
 import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { isNamed } from '../semantics/message.ts'
+import { fieldValue, isNamed } from '../semantics/message.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
@@ -22,7 +21,8 @@ import { PrivatePaths } from './private-paths.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
 import type { Store } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
-import { forbidsStoring, isCookie, storable } from './storable.ts'
+import { type Sharing, SharingHints } from './sharing-hints.ts'
+import { forbidsStoring, hasCredentials, hasStatedLifetime, isCookie, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -70,25 +70,27 @@ interface StoredOutcome {
 interface PassedOutcome {
   readonly kind: 'passed'
   readonly response: IngressResponse
-  /** Whether the next response may well be shareable: this one is an error, or there was no memory for it. */
-  readonly isTemporary: boolean
+  /** Absent if the next response may well be shareable: this one is an error, or there was no memory for it. */
+  readonly sharing?: Sharing | undefined
 }
 
-/**
- * How long a request waits for the response to another one. Longer if the resource is known to be shareable, because it
- * was stored before.
- */
-const waitMs = { known: 2000, unknown: 500 }
-/** How long requests are not coalesced after a response could not be shared. */
-const unsharedMs = 10_000
+/** Why a request did not get the response that it waited for. A list has the fields by which that one varies. */
+type Missed = 'failed' | 'late' | readonly string[]
+
+/** Wait for a response that was never shared, and may be personal or endless. nginx's proxy_cache_lock has the same. */
+const doubtfulWaitMs = 5000
+/** A request is forwarded after it has waited in vain for this many others. */
+const waitsMax = 3
 
 export class RequestCoalescer {
   readonly #options: CoalescerOptions
   readonly #privatePaths: PrivatePaths
+  readonly #hints: SharingHints
 
   constructor(options: CoalescerOptions) {
     this.#options = options
     this.#privatePaths = new PrivatePaths(options.hints)
+    this.#hints = new SharingHints(options)
   }
 
   /** `seen` is the stored response that the caller could not use. Rejects with the reason of the request's signal. */
@@ -98,35 +100,44 @@ export class RequestCoalescer {
     fetchOrigin: FetchFromOrigin,
     seen?: Stored,
   ): Promise<Outcome> {
-    const { store, now } = this.#options
-    const flightKey = store.flightKey(key, request.fields)
-    const until = now() + (store.has(key) ? waitMs.known : waitMs.unknown)
+    const { store } = this.#options
+    const isPersonal = hasCredentials(request.fields)
+    let flightKey = store.flightKey(key, request.fields)
     let previous: number | undefined
-    // After an error the first waiting request is forwarded, and the others wait for that one.
-    while (!this.#isUnshared(flightKey)) {
-      const flight = store.join(key, flightKey)
+    // After a miss the first waiting request is forwarded, and the others wait for that one.
+    for (let waits = 0; waits < waitsMax && !this.isUnshared(key, request); waits++) {
+      const flight = store.join(key, flightKey, isPersonal)
       if (!(flight instanceof JoinedFlight))
-        return (
-          this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, flightKey)
-        )
+        return this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, true)
       try {
-        if (flight.id === previous) break
+        const expected = this.#hints.expected(key, request)
+        if (flight.id === previous || expected === 'private' || asksForEvents(request)) break
         previous = flight.id
-        const shared = await this.#waitFor(flight, key, flightKey, request, until - now())
-        if (shared !== undefined) return shared
-        if (now() >= until) break
+        const result = await this.#waitFor(flight, key, request, expected === 'shared')
+        if (result === 'late') {
+          // Anonymous visitors share a second fetch, which nobody's cookie can slow down.
+          if (flight.hasCredentials && !isPersonal) flightKey++
+          else this.#hints.note(key, request, 'private')
+        } else if (result !== 'failed') {
+          if ('kind' in result) return result
+          flightKey = store.flightKey(key, request.fields, result)
+        }
       } finally {
         flight.leave()
       }
     }
-    return this.#forward(store.beginAlone(key), request, fetchOrigin)
+    return this.#forward(store.beginAlone(key), request, fetchOrigin, false)
   }
 
   /** For a request that nobody can wait for. The result takes its response, and stores it if that is allowed. */
   beginAlone(key: string, request: IngressRequest): (response: IngressResponse) => Outcome {
     const requestedAt = this.#options.now()
     const flight = this.#options.store.beginAlone(key)
-    return response => this.#land(flight, this.#evaluate(flight, request, undefined, response, requestedAt))
+    return response => {
+      const outcome = this.#evaluate(flight, request, undefined, response, requestedAt)
+      if (outcome.kind === 'stored') this.#learn(key, request, outcome, requestedAt)
+      return this.#land(flight, outcome)
+    }
   }
 
   /** Replaces `seen` in the background, unless another request does or did. Resolves when the body has arrived. */
@@ -137,20 +148,19 @@ export class RequestCoalescer {
     seen?: Stored,
   ): Promise<void> {
     const { store } = this.#options
-    const flightKey = store.flightKey(key, request.fields)
-    const flight = store.join(key, flightKey)
+    const flight = store.join(key, store.flightKey(key, request.fields), hasCredentials(request.fields))
     if (flight instanceof JoinedFlight) return flight.leave()
     if (this.#newerThan(seen, key, request) !== undefined) return flight.end()
-    const sharedAs = this.#isUnshared(flightKey) ? undefined : flightKey
-    const outcome = await this.#run(flight, request, fetchOrigin, new Canceller(), sharedAs)
-    if (outcome.kind === 'stored') {
-      // The next range request must not try again.
-      if ((await outcome.kept) === false) this.#markUnshared(flightKey)
-      return
-    }
+    const isShared = !this.isUnshared(key, request)
+    const outcome = await this.#run(flight, request, fetchOrigin, new Canceller(), isShared)
+    const isUseful =
+      outcome.kind === 'stored' && (await outcome.kept) !== false && this.#suitsWaiter(outcome.stored, request)
+    // The next range request must not try again.
+    if (!isUseful) this.#hints.note(key, request, 'paused')
+    if (outcome.kind === 'stored') return
     discard(outcome.response.body)
     // The resource is no longer cacheable.
-    if (outcome.response.status < 500 && !outcome.isTemporary) store.invalidate(key)
+    if (outcome.response.status < 500 && outcome.sharing !== undefined) store.invalidate(key)
   }
 
   /**
@@ -166,14 +176,15 @@ export class RequestCoalescer {
     const { store, meter, completing, now } = this.#options
     const seen = store.find(key, request.fields)
     if (seen !== undefined && useOf(seen.freshness, request.fields, now()) === 'fresh') return
-    if (!this.#hasRoom(bytes) || this.isUnshared(key, request.fields) || !completing.acquire(1)) return
+    const isPaused = this.#hints.obstacle(key, request) === 'paused'
+    if (!this.#hasRoom(bytes) || isPaused || !completing.acquire(1)) return
     meter.count('cache.completed')
     await this.refresh(key, request, fetchOrigin, seen).finally(() => completing.release(1))
   }
 
   /** Whether recent responses for such requests could not be shared. */
-  isUnshared(key: string, request: readonly Field[]): boolean {
-    return this.#isUnshared(this.#options.store.flightKey(key, request))
+  isUnshared(key: string, request: IngressRequest): boolean {
+    return this.#hints.obstacle(key, request) !== undefined
   }
 
   /** Whether the origin has forbidden to store all responses for similar paths. */
@@ -189,17 +200,32 @@ export class RequestCoalescer {
     return true
   }
 
-  #markUnshared(flightKey: number): void {
-    this.#options.hints.set(String(flightKey), this.#options.now() + unsharedMs)
-  }
-
-  #isUnshared(flightKey: number): boolean {
-    return this.#options.hints.get(String(flightKey)) > this.#options.now()
-  }
-
   /** Whether the response may be used for other requests at this moment. */
   #isShared(head: Head, request: IngressRequest): boolean {
     return matches(head, request.fields) && useOf(head.freshness, [], this.#options.now()) !== 'validate'
+  }
+
+  /** A page that takes longer than its lifetime is stale on arrival, but no newer one can be had. */
+  #suitsWaiter(head: Head, request: IngressRequest): boolean {
+    const { freshness } = head
+    const isPublic = hasStatedLifetime(freshness) && !freshness.directives.has('no-cache')
+    return isPublic ? matches(head, request.fields) : this.#isShared(head, request)
+  }
+
+  #replacesError({ freshness }: Head, { proxied }: IngressRequest): boolean {
+    const { staleOnErrorMs, now } = this.#options
+    return mayReplaceError(freshness, proxied?.staleOnErrorMs ?? staleOnErrorMs, now())
+  }
+
+  #learn(key: string, request: IngressRequest, outcome: Outcome, requestedAt: number): void {
+    const note = (sharing: Sharing): void =>
+      this.#hints.note(key, request, sharing, this.#options.now() - requestedAt)
+    if (isError(outcome.kind === 'passed' ? outcome.response.status : outcome.status)) return
+    if (outcome.kind === 'passed') {
+      if (outcome.sharing !== undefined) note(outcome.sharing)
+    } else if (!this.#suitsWaiter(outcome.stored, request)) note('private')
+    else if (outcome.kept === undefined || outcome.stored.sizeBytes !== undefined) note('shared')
+    else void outcome.kept.then(isWhole => note(isWhole ? 'shared' : 'paused'))
   }
 
   #collapsed(stored: Stored, status: number): StoredOutcome {
@@ -227,33 +253,37 @@ export class RequestCoalescer {
     return this.#collapsed(stored, status)
   }
 
-  /** Returns the response to another client's request, or undefined if it is late or cannot be shared. */
+  /** Returns the response to another client's request. The timeouts of that request limit the wait. */
   async #waitFor(
     flight: JoinedFlight,
     key: string,
-    flightKey: number,
     request: IngressRequest,
-    ms: number,
-  ): Promise<StoredOutcome | undefined> {
-    const { store, after } = this.#options
-    const late = Promise.withResolvers<'late'>()
-    const cancel = after(ms, () => late.resolve('late'))
-    const ended = orCancelled(late.promise, cancellationOf(request))
-    ended.catch(() => {})
-    const share = (stored: Stored | undefined, status: number) =>
-      stored?.key === key && this.#isShared(stored, request) ? this.#collapsed(stored, status) : undefined
-    try {
-      for (;;) {
-        const changed = flight.nextChange()
-        const result = flight.result()
-        if (result === 'failed') return undefined
-        if (typeof result === 'number') return share(store.find(key, request.fields), result)
-        if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
-        if (result !== 'pending' && !this.#isShared(result.announced, request)) return undefined
-        if ((await Promise.race([changed, ended])) === 'late') return void this.#markUnshared(flightKey)
-      }
-    } finally {
-      cancel()
+    wasShared: boolean,
+  ): Promise<StoredOutcome | Missed> {
+    const { store, now } = this.#options
+    const deadlines: { head?: number; body?: number } = {}
+    const cancelled = orCancelled(new Promise<never>(() => {}), cancellationOf(request))
+    cancelled.catch(() => {})
+    const share = (stored: Stored | undefined, status: number): StoredOutcome | Missed => {
+      if (stored?.key !== key) return 'failed'
+      const suits = isError(status)
+        ? this.#isShared(stored, request) || (status !== stored.status && this.#replacesError(stored, request))
+        : this.#suitsWaiter(stored, request)
+      return suits ? this.#collapsed(stored, status) : stored.names
+    }
+    for (;;) {
+      const changed = flight.nextChange()
+      const result = flight.result()
+      if (result === 'failed') return result
+      if (typeof result === 'number') return share(store.find(key, request.fields), result)
+      if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
+      const head = result === 'pending' ? undefined : result.announced
+      if (head !== undefined && !this.#suitsWaiter(head, request)) return head.names
+      const isDoubtful = !wasShared && (head === undefined ? flight.hasCredentials : mayBeEndless(head))
+      const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + doubtfulWaitMs) - now()
+      if (isDoubtful && leftMs <= 0) return 'late'
+      const next = Promise.race([changed, cancelled])
+      await (isDoubtful ? within(this.#options, leftMs, next) : next)
     }
   }
 
@@ -262,10 +292,10 @@ export class RequestCoalescer {
     flight: OwnFlight,
     request: IngressRequest,
     fetchOrigin: FetchFromOrigin,
-    sharedAs?: number,
+    isShared: boolean,
   ): Promise<Outcome> {
     const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
-    const outcome = this.#run(flight, request, fetchOrigin, canceller, sharedAs)
+    const outcome = this.#run(flight, request, fetchOrigin, canceller, isShared)
     const cancelled = (reason: unknown): void => void flight.whenUnwanted(() => canceller.cancel(reason!))
     if (cancellation.reason === undefined) cancellation.watch({ cancelled })
     else {
@@ -275,13 +305,13 @@ export class RequestCoalescer {
     return orCancelled(outcome, cancellation)
   }
 
-  /** `sharedAs` is the flight key, if others may wait for this request. */
+  /** `isShared`: whether others may wait for this request. */
   async #run(
     flight: OwnFlight,
     request: IngressRequest,
     fetchOrigin: FetchFromOrigin,
     canceller: Canceller,
-    sharedAs: number | undefined,
+    isShared: boolean,
   ): Promise<Outcome> {
     const { store, now } = this.#options
     const old = store.find(flight.key, request.fields)
@@ -289,15 +319,13 @@ export class RequestCoalescer {
     const requestedAt = now()
     const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
     // The body of a GET is not part of the key, so it is not forwarded.
-    const send = (fields: Field[]) => fetchOrigin({ fields, body: noBody }, sharedAs !== undefined, canceller)
+    const send = (fields: Field[]) => fetchOrigin({ fields, body: noBody }, isShared, canceller)
     try {
       let response = await send([...kept, ...(conditions ?? [])])
       const isGone = old?.body.keep() === false
       if (isGone && response.status === 304) response = await send(kept)
       const outcome = this.#evaluate(flight, request, isGone ? undefined : old, response, requestedAt)
-      const isUnshared =
-        outcome.kind === 'stored' ? !this.#isShared(outcome.stored, request) : !outcome.isTemporary
-      if (isUnshared && sharedAs !== undefined) this.#markUnshared(sharedAs)
+      if (isShared || outcome.kind === 'stored') this.#learn(flight.key, request, outcome, requestedAt)
       return this.#land(flight, outcome)
     } catch (error) {
       flight.end()
@@ -327,7 +355,6 @@ export class RequestCoalescer {
   ): Outcome {
     const { heuristic, sharesCookies, meter, store, now } = this.#options
     const receivedAt = now()
-    const staleOnErrorMs = request.proxied?.staleOnErrorMs ?? this.#options.staleOnErrorMs
     const { status } = response
     const fields = withDate(response.fields, receivedAt)
     const times = { requestedAt, receivedAt }
@@ -342,28 +369,31 @@ export class RequestCoalescer {
       else store.invalidate(flight.key)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
-    if (old !== undefined && isError(status) && mayReplaceError(old.freshness, staleOnErrorMs, receivedAt)) {
+    if (old !== undefined && isError(status) && this.#replacesError(old, request)) {
       discard(response.body)
       meter.count('cache.staleOnError')
       return { kind: 'stored', stored: old, status, cookies: [] }
     }
     // This is an error page of the edge.
     if (response.body instanceof Uint8Array && response.source === undefined)
-      return { kind: 'passed', response, isTemporary: true }
+      return { kind: 'passed', response }
     if (forbidsStoring(controlOf(fields))) {
       if (status < 400) this.#privatePaths.noteForbidden(request.target)
-      return { kind: 'passed', response, isTemporary: false }
+      return { kind: 'passed', response, sharing: unstorableSharing(status) }
     }
     const freshness = freshnessOf({ status, fields }, times, heuristic)
-    if (!storable({ request, response, freshness, sharesCookies }))
-      return { kind: 'passed', response, isTemporary: false }
+    if (!storable({ request, response, freshness, sharesCookies })) {
+      // One visitor's request must not end the coalescing for all.
+      const isByRequest = /no-store/i.test(fieldValue(request.fields, 'cache-control') ?? '')
+      return { kind: 'passed', response, sharing: isByRequest ? undefined : unstorableSharing(status) }
+    }
     this.#privatePaths.noteStorable(request.target)
     const names = variantNames(fields, request.fields)
     const variant = variantOf(names, request.fields)
     const head = { status, fields, freshness, names, variant, publicTarget: request.proxied?.publicTarget }
     const arriving = storeArriving(this.#options, flight, response, head)
     if (typeof arriving === 'string')
-      return { kind: 'passed', response, isTemporary: arriving === 'no memory' }
+      return { kind: 'passed', response, sharing: arriving === 'no memory' ? undefined : 'paused' }
     return { kind: 'stored', ...arriving, status, cookies: [] }
   }
 }
@@ -372,6 +402,15 @@ export class RequestCoalescer {
 export function isError(status: number): boolean {
   return status === 500 || (status >= 502 && status <= 504)
 }
+
+/** A page that is missing or refused now may be published in a moment. */
+const unstorableSharing = (status: number): Sharing => (status < 400 ? 'private' : 'paused')
+
+const asksForEvents = ({ fields }: IngressRequest): boolean => fieldValue(fields, 'accept') === 'text/event-stream'
+
+/** For a body of unknown length. Documents end, while radio and logs may not. */
+const mayBeEndless = ({ fields }: Head): boolean =>
+  !/^[^;]*[/+](html|xml|json)\s*(;|$)/i.test(fieldValue(fields, 'content-type') ?? '')
 
 /** The watcher ends with the cancellation, which belongs to one request. */
 function orCancelled<T>(promise: Promise<T>, cancellation: Cancellation): Promise<T> {

@@ -48,23 +48,28 @@ export class Store {
     return this.#parts.entries.table.get(variable.slices) > 0
   }
 
-  /** Identifies requests that can share a response, as far as the stored variants tell. */
-  flightKey(key: string, request: readonly Field[]): number {
-    const names = this.#variants(key)[0]?.names ?? []
+  hashOf(key: string): number {
+    const { url, slice } = this.#addressOf(key)
+    return url + slice
+  }
+
+  /** Identifies requests that can share a response which varies by `names`. */
+  flightKey(key: string, request: readonly Field[], names = this.#variants(key)[0]?.names ?? []): number {
     const { url, slice } = this.#addressOf(key)
     return this.#parts.entries.table.keyOf(`${slice} ${variantOf(names, request)}`, url)
   }
 
   /** Joins the fetch with this flight key, or else makes the caller the one who fetches. */
-  join(key: string, flightKey: number): OwnFlight | JoinedFlight {
+  join(key: string, flightKey: number, hasCredentials: boolean): OwnFlight | JoinedFlight {
     const { entries } = this.#parts
     const { table } = entries
     const address = this.#addressOf(key)
     return table.transact(() => {
       for (let row = table.first(address.url); row !== noRow; row = table.next(row))
-        if (table.get(row + entry.flight) === flightKey && table.get(row + entry.site) === this.#site)
+        if (Math.abs(table.get(row + entry.flight)) === flightKey && table.get(row + entry.site) === this.#site)
           return new JoinedFlight(this.#parts, row)
-      return new OwnFlight(this.#parts, key, address, entries.request(address, flightKey))
+      const row = entries.request(address, hasCredentials ? -flightKey : flightKey)
+      return new OwnFlight(this.#parts, key, address, row)
     })
   }
 

@@ -67,7 +67,7 @@ describe('what belongs to one visitor', () => {
 })
 
 describe('a visitor does not wait for another one', () => {
-  test('longer than half a second, and then later ones do not wait at all', async () => {
+  test('with a cookie for more than five seconds, and then later ones do not wait at all', async () => {
     const slow = Promise.withResolvers<void>()
     const { get, forwarded, pass } = createTestCache(async request => {
       if (cookieOf(request) === 'heavy') await slow.promise
@@ -75,11 +75,14 @@ describe('a visitor does not wait for another one', () => {
     })
     const heavy = get('/', cookie('heavy'))
     const light = get('/', cookie('light'))
+    const anonymous = get('/')
     assert.equal(forwarded.length, 1)
-    pass(500)
+    pass(5000)
+    assert.equal((await anonymous).text, 'page')
     assert.equal((await light).text, 'page')
     assert.equal((await get('/')).text, 'page')
-    assert.equal(forwarded.length, 3)
+    assert.equal((await get('/', cookie('late'))).text, 'page')
+    assert.equal(forwarded.length, 5)
     slow.resolve()
     assert.equal((await heavy).text, 'page')
   })

@@ -121,7 +121,7 @@ class CacheRequest {
     const { store, coalescer, meter } = this.#cache
     const hasCondition = isConditional(this.#request)
     const isPrivate = !hasCondition && coalescer.isPrivate(this.#request)
-    const isAlone = !isStale && (isPrivate || coalescer.isUnshared(this.#key, this.#request.fields))
+    const isAlone = !isStale && (isPrivate || coalescer.isUnshared(this.#key, this.#request))
     if (isAlone && hasCondition) return this.#bypass('bypass')
     meter.count('cache.misses')
     const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
@@ -150,7 +150,7 @@ class CacheRequest {
     const sliced = await this.#fromSlices()
     if (sliced !== undefined) return sliced
     const requestedAt = now()
-    const isShared = !coalescer.isUnshared(this.#key, request.fields)
+    const isShared = !coalescer.isUnshared(this.#key, request)
     const response = await this.#bypass('partial', { ...this.#context, isShared })
     if (stale !== undefined && isError(response.status)) {
       discard(response.body)

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { eventually } from '../../base/io/eventually.ts'
+import { type Field, fieldValue } from '../semantics/message.ts'
+import { type Answer, bytes, cacheable, createTestCache, respond } from './testing-cache.ts'
+
+const personal = () => respond('page', ['Cache-Control', 'private'])
+const withCookie = (i: number): Field[] => [['Cookie', `_ga=${i}`]]
+
+/** Each response takes 20 s. */
+function slowCache(answer: Answer) {
+  let gate = Promise.withResolvers<void>()
+  const cache = createTestCache(request => gate.promise.then(() => answer(request)))
+  const threads = [cache, cache.addThread()]
+  /** Sends 12 visitors. Returns how many requests reached the origin at once, and how many in all. */
+  const crowd = async (path = '/', fieldsOf = (_: number): Field[] => []) => {
+    const before = cache.forwarded.length
+    gate = Promise.withResolvers()
+    const texts: string[] = []
+    for (let i = 0; i < 12; i++) void threads[i % 2]!.get(path, ...fieldsOf(i)).then(({ text }) => texts.push(text))
+    const atOnce = cache.forwarded.length - before
+    cache.pass(20_000)
+    await nextTurn()
+    gate.resolve()
+    await eventually('all are answered', () => texts.length === 12)
+    assert.deepEqual(texts, Array(12).fill('page'))
+    return [atOnce, cache.forwarded.length - before]
+  }
+  return { ...cache, crowd, purge: () => cache.state.storeOf('shop').purge('all') }
+}
+
+test('a crowd on two threads sends one request for a slow page, also with cookies after a purge', async () => {
+  const { crowd, purge } = slowCache(() => cacheable('page'))
+  assert.deepEqual(await crowd(), [1, 1])
+  purge()
+  assert.deepEqual(await crowd('/', withCookie), [1, 1])
+})
+
+test('a page is shared if it has no length, or takes longer than its lifetime', async () => {
+  const unsized = () => ({ ...cacheable('page'), sizeBytes: undefined })
+  for (const answer of [unsized, () => respond('page', ['Cache-Control', 'max-age=1'])])
+    assert.deepEqual(await slowCache(answer).crowd(), [1, 1])
+})
+
+test('a crowd sends one request for each variant', async () => {
+  const { crowd } = slowCache(() => cacheable('page', ['Vary', 'Theme']))
+  assert.deepEqual(await crowd('/', i => [['Theme', `${i % 3}`]]), [1, 3])
+})
+
+test('nobody waits for a page that is known to be personal, until it is public', async () => {
+  let answer = personal
+  const { crowd, pass, purge } = slowCache(() => answer())
+  assert.deepEqual(await crowd('/poll?after=1'), [1, 12])
+  pass(86_400_000)
+  assert.deepEqual(await crowd('/poll?after=1'), [12, 12])
+  assert.deepEqual(await crowd('/poll?after=2'), [12, 12])
+  answer = () => cacheable('page')
+  await crowd('/poll?after=1')
+  purge()
+  assert.deepEqual(await crowd('/poll?after=1'), [1, 1])
+})
+
+test('visitors who are logged in, or who forbid storing, do not end the coalescing for others', async () => {
+  const { crowd } = slowCache(({ fields }) => (fieldValue(fields, 'cookie') ? personal() : cacheable('page')))
+  await crowd('/', withCookie)
+  await crowd('/', () => [['Cache-Control', 'no-store']])
+  assert.deepEqual(await crowd(), [1, 1])
+})
+
+test('the whole crowd gets the stale page after one failed request', async () => {
+  let status = 200
+  const { crowd, pass } = slowCache(() => (status === 200 ? cacheable('page') : { ...respond('no'), status }))
+  await crowd()
+  pass(60_000)
+  status = 503
+  assert.deepEqual(await crowd(), [1, 1])
+})
+
+test('a cacheable stream without an end holds up others once', async () => {
+  async function* radio(): AsyncGenerator<Uint8Array> {
+    yield bytes('la')
+    await new Promise(() => {})
+  }
+  const { send, pass, forwarded } = createTestCache(() => ({ ...cacheable(''), body: radio(), sizeBytes: undefined }))
+  await send('/')
+  const second = send('/')
+  pass(5000)
+  await second
+  await send('/')
+  assert.equal(forwarded.length, 3)
+})
