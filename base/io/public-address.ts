@@ -6,9 +6,9 @@
 // /etc/hosts, add the search domains of the machine, and let slow names of other sites occupy the thread pool. (IANA
 // special-purpose address registries, RFC 6890.)
 
-import { Resolver } from 'node:dns/promises'
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { createHostResolver } from './host-addresses.ts'
 
 export interface Guard {
   /** All addresses of a host name. Rejects if the look-up failed. */
@@ -60,7 +60,7 @@ export function createGuard({
 }: {
   readonly allowed: readonly string[]
   readonly isOurs: (address: string) => boolean
-  readonly resolve?: Guard['resolve']
+  readonly resolve?: Guard['resolve'] | undefined
   /** Networks of this machine as CIDRs: other addresses and neighbours may offer services that are not public. */
   readonly ownNetworks?: () => readonly string[]
 }): Guard {
@@ -101,15 +101,7 @@ function listOf(cidrs: readonly string[]): BlockList {
   return list
 }
 
-/** An attempt takes at most a second. Connections have their own time limit. */
-const resolver = new Resolver({ timeout: 1000, tries: 3 })
-
-async function lookUp(host: string): Promise<readonly string[]> {
-  const both = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
-  const found = both.flatMap(one => (one.status === 'fulfilled' ? one.value : []))
-  if (found.length === 0 && both[0].status === 'rejected') throw both[0].reason
-  return found
-}
+const lookUp = createHostResolver()
 
 /** The address if the host of a URL is one: '[::1]' and '127.0.0.1', not '127.1'. */
 export function literalOf(hostname: string): string | undefined {

@@ -92,6 +92,7 @@ const reuses: [what: string, connections: number, response: string, request?: Pa
 ]
 for (const [what, connections, response, request] of reuses)
   test(`a connection is ${connections === 1 ? '' : 'not '}used again after ${what}`, async t => {
+    t.mock.method(performance, 'now', () => 0)
     const { sockets, read } = await open(t, socket => socket.write(response))
     const body = response.includes('ok') ? 'ok' : ''
     assert.deepEqual([await read(request), await read(request), sockets.length], [body, body, connections])
@@ -290,4 +291,22 @@ test('a switch before the end of the upload keeps the order of bytes in both dir
   assert.ok(!('failure' in outcome))
   assert.equal(Buffer.from(await collect(outcome.tunnel!(parts('c')), 10)).toString(), '12')
   assert.match(received, /\r\n\r\nabc$/)
+})
+
+test('a POST takes no connection that the origin may be closing', async t => {
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  const { sockets, read } = await open(t, socket => socket.write(ok))
+  const connectionsAfter = async (unusedMs: number, method: string): Promise<number> => {
+    now += unusedMs
+    assert.equal(await read({ method }), 'ok')
+    return sockets.length
+  }
+  assert.equal(await connectionsAfter(0, 'GET'), 1)
+  assert.equal(await connectionsAfter(1990, 'GET'), 1)
+  assert.equal(await connectionsAfter(100, 'POST'), 1)
+  assert.equal(await connectionsAfter(1990, 'POST'), 2)
+  await once(sockets[1]!.end(), 'close')
+  assert.equal(await connectionsAfter(0, 'POST'), 3)
+  assert.equal(await connectionsAfter(0, 'POST'), 4, 'this origin closes connections early')
 })

@@ -3,6 +3,9 @@
 // The number of connections is limited in proxy/request-slots.ts, which knows long responses. Requests are sent at the
 // end of a turn of the event loop. By then the edge has read what was waiting on its unused connections: a connection
 // that the origin has closed, or on which it has sent anything, is no longer in the pool.
+//
+// The origin may still close a connection while a request is on its way. A request that cannot be repeated therefore
+// takes only a connection that is far from the end of its idle time, or else a new one.
 
 import { requestHead } from '../../http1/request-head.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
@@ -12,6 +15,11 @@ import type { Connector } from './origin-connector.ts'
 import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
+
+/** Servers wait for a second or more (gunicorn: 2 s). The other half is for the round trip. */
+const safeUnusedMs = 500
+/** For this long after a server closed a connection earlier than that, none counts as safe. */
+const distrustMs = 60_000
 
 /** All pools of a thread keep this many unused connections together. Beyond it, the largest pool loses its oldest. */
 export const unusedMax = 1024
@@ -27,6 +35,7 @@ export class Http1Origin implements Pool {
   /** The last one was used most recently. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
+  #distrustedUntil = 0
   /** It is set once the pool is closing. */
   #closed: PromiseWithResolvers<void> | undefined
 
@@ -44,7 +53,11 @@ export class Http1Origin implements Pool {
     if (head === undefined)
       return Promise.resolve({ failure: 'malformed', what: 'the request for it is not valid HTTP' })
     const exchange = new OriginExchange(request, head, cancellation, this.#timeouts)
-    if (this.#unsent.push(exchange) === 1) setImmediate(this.#sendAll)
+    if (this.#unsent.push(exchange) === 1) {
+      const checking = this.#connector.addresses.check()
+      if (checking === undefined) setImmediate(this.#sendAll)
+      else void checking.then(() => setImmediate(this.#sendAll))
+    }
     return exchange.outcome
   }
 
@@ -80,6 +93,11 @@ export class Http1Origin implements Pool {
     this.#reportClosed()
   }
 
+  closedAfter(unusedMs: number): void {
+    // Timers of servers fire a little early.
+    if (unusedMs < 1.8 * safeUnusedMs) this.#distrustedUntil = performance.now() + distrustMs
+  }
+
   #reportClosed(): void {
     if (this.#all.size === 0 && this.#unsent.length === 0) this.#closed?.resolve()
   }
@@ -94,7 +112,7 @@ export class Http1Origin implements Pool {
   #send(exchange: OriginExchange): void {
     const name = this.#connector.serverName(exchange.head.host)
     // A tunnel needs a socket that is a stream.
-    const unused = exchange.isUpgrade ? undefined : this.#take(name)
+    const unused = exchange.isUpgrade ? undefined : this.#take(name, exchange)
     if (unused !== undefined) unused.send(exchange)
     else {
       pools.add(this)
@@ -102,14 +120,22 @@ export class Http1Origin implements Pool {
     }
   }
 
-  #take(name: string): OriginConnection | undefined {
+  #take(name: string, exchange: OriginExchange): OriginConnection | undefined {
     const unused = this.#unused
-    if (unused.at(-1)?.serverName === name) return this.#takeAt(unused.length - 1)
-    const at = unused.findLastIndex(connection => connection.serverName === name)
-    if (at !== -1) return this.#takeAt(at)
-    // Visitors may choose the name, so a connection for a new one replaces another.
-    unused[0]?.close()
+    const isLast = unused.at(-1)?.serverName === name
+    const at = isLast ? unused.length - 1 : unused.findLastIndex(connection => connection.serverName === name)
+    const found = at === -1 ? undefined : unused[at]!
+    if (found?.isCurrent!() && (exchange.isRepeatable || this.#staysOpen(found))) return this.#takeAt(at)
+    // The new connection replaces another, also because visitors may choose the name.
+    const replaced = found ?? unused[0]
+    replaced?.close()
     return undefined
+  }
+
+  #staysOpen({ hasKeepAlive, releasedAt }: OriginConnection): boolean {
+    if (this.#timeouts.keepsConnections) return true
+    const now = performance.now()
+    return now >= this.#distrustedUntil && (hasKeepAlive || now - releasedAt < safeUnusedMs)
   }
 
   #takeAt(at: number): OriginConnection | undefined {

@@ -6,17 +6,17 @@
 
 import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
-import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { hasConnectionLogin } from '../../proxy/connection-login.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
-import { type Connector, failureOf, ProtocolMissing } from './origin-connector.ts'
+import { type Connector, failureOf, type Opened, ProtocolMissing } from './origin-connector.ts'
 import type { Timeouts } from './origin-exchange.ts'
 
 interface Connection {
   readonly session: Promise<ClientHttp2Session>
+  isCurrent?: Opened['isCurrent']
   streams: number
   streamsMax: number
   idleTimer: NodeJS.Timeout | undefined
@@ -45,6 +45,9 @@ export class Http2Origin {
   }
 
   async request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
+    const checking = this.#connector.addresses.check()
+    if (checking !== undefined) await checking
+    for (const one of this.#usable) if (one.isCurrent?.() === false) this.#retire(one)
     const isShared = !hasConnectionLogin(request.fields)
     const open = isShared ? [...this.#usable].find(one => one.streams < one.streamsMax) : undefined
     const connection = open ?? this.#connect()
@@ -81,7 +84,8 @@ export class Http2Origin {
 
   #connect(): Connection {
     const forget = (): void => void this.#usable.delete(connection)
-    const session = this.#openSocket().then(socket => {
+    const session = this.#openSocket().then(({ socket, isCurrent }) => {
+      connection.isCurrent = isCurrent
       const settings = { enablePush: false, initialWindowSize: unreadBytesMax }
       const opened = connect(this.#url, { createConnection: () => socket, settings })
       this.#sessions.add(opened)
@@ -101,9 +105,10 @@ export class Http2Origin {
     return connection
   }
 
-  async #openSocket(): Promise<Duplex> {
-    const socket = await this.#connector.open('h2', this.#connector.serverName(this.#url.host))
-    if (!('alpnProtocol' in socket) || socket.alpnProtocol === 'h2') return socket
+  async #openSocket(): Promise<Opened> {
+    const opened = await this.#connector.open('h2', this.#connector.serverName(this.#url.host))
+    const { socket } = opened
+    if (!('alpnProtocol' in socket) || socket.alpnProtocol === 'h2') return opened
     socket.destroy()
     throw new ProtocolMissing('it does not offer HTTP/2')
   }

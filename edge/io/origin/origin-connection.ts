@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { OriginFailure } from '../../proxy/origin-messages.ts'
-import { type Connector, failureOf } from './origin-connector.ts'
+import { type Connector, failureOf, type Opened } from './origin-connector.ts'
 import type { Line, OriginExchange } from './origin-exchange.ts'
 
 export interface Pool {
@@ -11,6 +11,8 @@ export interface Pool {
   released(connection: OriginConnection): void
   /** `wasStale`: it had been used before, and broke without a byte of the response. */
   removed(connection: OriginConnection, wasStale: boolean): void
+  /** The server has closed a connection that was unused for this long. */
+  closedAfter(unusedMs: number): void
 }
 
 /** Node.js, Apache and workerd close an unused connection after five seconds. */
@@ -23,6 +25,10 @@ const ignore = (): void => {}
 
 export class OriginConnection implements Line {
   readonly serverName: string
+  isCurrent: Opened['isCurrent'] | undefined
+  releasedAt = 0
+  /** Whether the last response said how long the connection stays open. */
+  hasKeepAlive = false
   readonly #pool: Pool
   /** Streams of the encrypted channel lack the methods of sockets. */
   #socket: (Duplex & Partial<Pick<Socket, 'ref' | 'unref'>>) | undefined
@@ -44,7 +50,7 @@ export class OriginConnection implements Line {
     first.waitFor(this)
     const received = first.isUpgrade ? undefined : this.#received
     connector.open('http/1.1', serverName, received, this.#opening!.signal).then(
-      socket => this.#opened(socket),
+      opened => this.#opened(opened),
       (error: Error) => this.#fail(failureOf(error, false)),
     )
   }
@@ -71,6 +77,8 @@ export class OriginConnection implements Line {
     this.#mayBeStale = true
     socket.unref?.()
     this.expectWithin(ms)
+    this.releasedAt = this.#dueAt - ms
+    this.hasKeepAlive = keepAliveS !== undefined
     this.#pool.released(this)
   }
 
@@ -85,7 +93,7 @@ export class OriginConnection implements Line {
     this.#fail({ failure: this.#socket === undefined ? 'down' : 'broken', what })
   }
 
-  #opened(socket: Duplex): void {
+  #opened({ socket, isCurrent }: Opened): void {
     const exchange = this.#exchange
     this.#opening = undefined
     socket.on('error', ignore)
@@ -94,6 +102,7 @@ export class OriginConnection implements Line {
       return
     }
     this.#socket = socket
+    this.isCurrent = isCurrent
     if (exchange.isUpgrade) socket.on('data', this.#received)
     socket.on('end', this.#ended).on('error', this.#broke).on('close', this.#broke).resume()
     if (!socket.readable || !socket.writable) this.#broke()
@@ -126,7 +135,9 @@ export class OriginConnection implements Line {
     clearTimeout(this.#timer)
     this.#opening?.abort('closed')
     this.#socket?.destroy()
-    this.#pool.removed(this, this.#mayBeStale && exchange !== undefined && failure.failure === 'broken')
+    const wasDropped = this.#mayBeStale && failure.failure === 'broken'
+    if (wasDropped) this.#pool.closedAfter(performance.now() - this.releasedAt)
+    this.#pool.removed(this, wasDropped && exchange !== undefined)
     exchange?.fail(failure)
   }
 

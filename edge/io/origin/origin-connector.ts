@@ -1,11 +1,14 @@
 // Opens connections to an origin: to permitted addresses only, and with the TLS settings of its owner.
 
+import { once } from 'node:events'
 import { connect as connectPlain, isIP, type OnReadOpts, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
-import { type Guard, literalOf, lookupBy, NotPublic } from '../../../base/io/public-address.ts'
+import { type Guard, literalOf, NotPublic } from '../../../base/io/public-address.ts'
 import type { OriginFailure } from '../../proxy/origin-messages.ts'
 import type { ConnectionSettings } from '../../proxy/origin-server.ts'
+import { raceConnections } from './connection-race.ts'
+import { OriginAddresses } from './origin-addresses.ts'
 
 export interface ConnectorOptions extends ConnectionSettings {
   readonly connectMs: number
@@ -24,6 +27,14 @@ interface Credentials {
   last?: { readonly name: string; readonly session: Buffer }
 }
 
+export interface Opened {
+  readonly socket: Duplex
+  /** Whether the name of the origin still has the address of this connection. */
+  readonly isCurrent: () => boolean
+}
+
+const always = (): boolean => true
+
 /** The kernel probes a silent connection after this time. */
 const probeAfterMs = 60_000
 
@@ -32,6 +43,7 @@ let shared: Buffer | undefined
 
 export class Connector {
   readonly url: URL
+  readonly addresses: OriginAddresses
   readonly #options: ConnectorOptions
   readonly #isSecure: boolean
   readonly #hostname: string
@@ -42,6 +54,7 @@ export class Connector {
     this.#options = options
     this.#isSecure = this.url.protocol === 'https:'
     this.#hostname = literalOf(this.url.hostname) ?? this.url.hostname
+    this.addresses = new OriginAddresses(this.#hostname, options.guard)
   }
 
   /** The name that TLS sends for a request with this Host field, or ''. It is never an address (RFC 6066 §3). */
@@ -58,52 +71,42 @@ export class Connector {
     name: string,
     received?: (bytes: Buffer) => void,
     signal?: AbortSignal,
-  ): Promise<Duplex> {
-    const { connectMs, guard, socketPath, connect } = this.#options
-    const host = this.#hostname
-    // For an IP address, the look-up function is not called.
-    if (guard !== undefined && isIP(host) !== 0 && !guard.permits(host)) throw new NotPublic()
+  ): Promise<Opened> {
+    const { connectMs, socketPath, connect } = this.#options
     if (connect !== undefined) {
       const stream = await connect()
-      return received === undefined ? stream : stream.on('data', received)
+      return { socket: received === undefined ? stream : stream.on('data', received), isCurrent: always }
     }
+    const addresses = socketPath === undefined ? await this.addresses.toTry() : [this.#hostname]
+    if (signal?.aborted) throw new Error('the connection is no longer needed')
     const to = {
-      host,
       port: Number(this.url.port) || (this.#isSecure ? 443 : 80),
-      ...(guard && { lookup: lookupBy(guard) }),
       ...(socketPath !== undefined && { path: socketPath }),
       ...(received && { onread: readInto(received) }),
     }
-    const socket = this.#isSecure ? this.#connectTls(to, protocol, name) : connectPlain(to)
-    socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
-    const giveUp = (): void => void socket.destroy(new Error('no connection in time'))
+    const credentials = this.#isSecure ? this.#currentCredentials() : undefined
+    const dial = (host: string): Socket =>
+      credentials ? connectWith(credentials, { ...to, host }, protocol, name) : connectPlain({ ...to, host })
+    const attempts = new AbortController()
+    const giveUp = (): void => attempts.abort(new Error('no connection in time'))
     const timer = setTimeout(giveUp, connectMs)
     signal?.addEventListener('abort', giveUp)
-    let isNameAtStake = false
-    if (this.#options.tlsName === undefined && name !== '' && name !== host)
-      socket.once('connect', () => {
-        isNameAtStake = true
-      })
-    return new Promise<Socket>((resolve, reject) => {
-      socket.once(this.#isSecure ? 'secureConnect' : 'connect', () => resolve(socket))
-      // The error of `giveUp` has no code.
-      socket.on('error', (error: Error & { code?: string }) =>
-        reject(isNameAtStake && error.code !== undefined ? Object.assign(error, { isOfHost: true }) : error),
-      )
-    }).finally(() => clearTimeout(timer))
+    try {
+      const { socket, address } = await raceConnections(addresses, dial, attempts.signal)
+      if (address !== addresses[0]) this.addresses.prefer(address)
+      socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
+      if (this.#isSecure) await this.#handshake(socket, name, attempts.signal)
+      return { socket, isCurrent: socketPath === undefined ? () => this.addresses.has(address) : always }
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
-  #connectTls(to: { host: string; port: number }, protocol: 'http/1.1' | 'h2', name: string): Socket {
-    const credentials = this.#currentCredentials()
-    const { context, last } = credentials
-    return connectTls({
-      ...to,
-      secureContext: context,
-      ALPNProtocols: protocol === 'h2' ? ['h2', 'http/1.1'] : ['http/1.1'],
-      ...(name !== '' && { servername: name }),
-      ...(last?.name === name && { session: last.session }),
-    }).on('session', session => {
-      credentials.last = { name, session }
+  async #handshake(socket: Socket, name: string, signal: AbortSignal): Promise<void> {
+    const isOfHost = this.#options.tlsName === undefined && name !== '' && name !== this.#hostname
+    await once(socket, 'secureConnect', { signal }).catch((error: Error) => {
+      socket.destroy()
+      throw signal.reason ?? Object.assign(error, { isOfHost })
     })
   }
 
@@ -117,6 +120,24 @@ export class Connector {
       throw new Error('the client certificate is not a key with its certificate in PEM format', { cause })
     }
   }
+}
+
+function connectWith(
+  credentials: Credentials,
+  to: { host: string; port: number },
+  protocol: 'http/1.1' | 'h2',
+  name: string,
+): Socket {
+  const { context, last } = credentials
+  return connectTls({
+    ...to,
+    secureContext: context,
+    ALPNProtocols: protocol === 'h2' ? ['h2', 'http/1.1'] : ['http/1.1'],
+    ...(name !== '' && { servername: name }),
+    ...(last?.name === name && { session: last.session }),
+  }).on('session', session => {
+    credentials.last = { name, session }
+  })
 }
 
 function readInto(received: (bytes: Buffer) => void): OnReadOpts {
@@ -139,7 +160,7 @@ export function failureOf(
   error: Error & { code?: string; isOfHost?: boolean },
   connected: boolean,
 ): OriginFailure {
-  // The error for several addresses has no message. Node's advice about its flags is of no use to a visitor.
+  // An AggregateError has no message. Node's advice about its flags is of no use to a visitor.
   const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$|; if the root ca .*/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
   // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.

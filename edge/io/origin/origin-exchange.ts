@@ -8,7 +8,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { ResponseHead } from '../../http1/parse-response-head.ts'
 import type { RequestHead } from '../../http1/request-head.ts'
 import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
-import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import { isRepeatable, type OriginAnswer, type OriginFailure, type OriginRequest } from '../../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
 import { type Field, fieldValue } from '../../semantics/message.ts'
@@ -22,6 +22,8 @@ export interface Timeouts {
   readonly headMs: number
   /** A body may pause for this long. */
   readonly idleMs: number
+  /** Whether the server is known to keep an unused connection open for five seconds or more. */
+  readonly keepsConnections?: boolean
 }
 
 /** What an exchange needs from its connection. */
@@ -79,6 +81,10 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     this.#timeouts = timeouts
     this.#parser = new ResponseParser(request.method, this)
     cancellation.watch(this)
+  }
+
+  get isRepeatable(): boolean {
+    return isRepeatable(this.#request)
   }
 
   /** The line is still being opened. It is closed if the exchange ends first. */

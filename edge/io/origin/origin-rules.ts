@@ -9,6 +9,7 @@ export interface OriginPolicy {
   readonly suffix: string
   /** Whether an address belongs to an edge of this network. */
   readonly isOurs: (address: string) => boolean
+  readonly resolve?: Guard['resolve']
 }
 
 export interface OriginRules {
@@ -25,12 +26,12 @@ interface Configured {
 /** Throws Fault config/invalid for invalid networks and ports. */
 export function createOriginRules(
   { settings, onReload }: Configured,
-  { suffix, isOurs }: OriginPolicy,
+  { suffix, isOurs, resolve }: OriginPolicy,
 ): OriginRules {
   const createPolicy = () => {
     const ports = settings['origin.ports']
     return {
-      guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs }),
+      guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs, resolve }),
       refuses: memoized((text): string | false => {
         const { hostname, port, protocol } = originParts(text)
         const host = hostname.replace(/\.$/, '')

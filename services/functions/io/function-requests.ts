@@ -63,7 +63,12 @@ const anywhere = { isOnlyHere: false }
 export const isDevnet = (settings: Settings): boolean => settings['edge.address'].startsWith('127.')
 
 export function functionTimeouts(settings: Settings) {
-  return { connectMs: 1000, headMs: settings['functions.answerMs'], idleMs: settings['origin.idleMs'] }
+  return {
+    connectMs: 1000,
+    headMs: settings['functions.answerMs'],
+    idleMs: settings['origin.idleMs'],
+    keepsConnections: true,
+  }
 }
 
 export function openProcessClient(origin: FunctionProcess['origin'], settings: Settings): OriginClient {
