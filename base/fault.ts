@@ -148,6 +148,18 @@ export const faultCodes = {
     'An edge or the payment contract refused the request.',
     'Read the reason above. `inxt earnings show` and `inxt account show` list the present state.',
   ],
+  'rule/weakens': [
+    'The site would be less protected, so nothing was changed.',
+    'Keep these rules in _proxy.json, or accept that with --weaken-protection. Those of `inxt rule add` always stay.',
+  ],
+  'rule/unsupported': [
+    'Visitors would get past the rule at these edges, so it was not added.',
+    'Upgrade them first, or accept that with --allow-earlier-edges.',
+  ],
+  'rule/unconfirmed': [
+    'The change is in force at the edges that confirmed it. The others fetch it when they reach one of those.',
+    'Repair or remove the edges named above. Run the command again to confirm the change.',
+  ],
   'secret/refused': [
     'The edge did not store the secret.',
     'Read the reason above, then set the secret again.',
@@ -204,6 +216,8 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
   'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
   'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
+  'rule/weakens': [undefined, 'Keep these rules, or confirm the question.'],
+  'rule/unsupported': [undefined, 'Upgrade them first.'],
   'publish/unsupported': [undefined, 'Change the project as described above.'],
   'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
   'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],

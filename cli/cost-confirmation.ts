@@ -5,7 +5,7 @@
 
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
-import type { CostQuestion } from '../client/question.ts'
+import type { Ask, ConsentQuestion, CostQuestion } from '../client/question.ts'
 import {
   consentToExpenses,
   costQuestion,
@@ -95,6 +95,20 @@ async function promptForConsent(): Promise<void> {
 export async function requireConsent(yes: boolean): Promise<void> {
   if (yes || (canAsk() && (await askYesOrNo('  Continue?')))) return
   throw new Fault('input/declined', 'Nothing was changed.')
+}
+
+export interface ConsentOptions extends Partial<SpendingOptions> {
+  readonly weakenProtection?: boolean
+}
+
+/** `--yes` does not weaken protection, because build servers pass it with every command. */
+export function askerFor({ json = false, yes, weakenProtection }: ConsentOptions): Ask<ConsentQuestion> {
+  return async ({ text, details = [], weakens }) => {
+    // The error has the details.
+    if (weakens && !weakenProtection && (yes || !canAsk())) return false
+    for (const line of details) noticeTerminal({ json }).line(`  ${line}`)
+    return (weakens ? weakenProtection : yes) || (canAsk() && (await askYesOrNo(`  ${text}`)))
+  }
 }
 
 export async function askYesOrNo(question: string): Promise<boolean> {

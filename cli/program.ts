@@ -20,6 +20,7 @@ import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publishing.ts'
 import { addResolver } from './program/resolver.ts'
+import { addRules } from './program/rules.ts'
 import { addDeny, addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
 import { addDiscovery, addServices } from './program/services.ts'
 import { addTeams } from './program/teams.ts'
@@ -80,6 +81,7 @@ addDeny(program)
 program.commandsGroup('Sites:')
 addPublishing(program)
 addProxy(program)
+addRules(program)
 addIpfs(program)
 
 program.commandsGroup('Functions of a site:')

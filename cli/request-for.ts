@@ -2,7 +2,7 @@
 
 import type { Network } from '../client/network-profile.ts'
 import type { SignedRequest } from '../client/signed-request.ts'
-import { askYesOrNo, confirmCost } from './cost-confirmation.ts'
+import { askerFor, type ConsentOptions, confirmCost } from './cost-confirmation.ts'
 import {
   type AccountOptions,
   findEdges,
@@ -12,10 +12,9 @@ import {
   walletFileOf,
 } from './open-chain.ts'
 import { printingWallet } from './print-transactions.ts'
-import { canAsk } from './standard-streams.ts'
 import { noticeTerminal, printWarning, resultTerminal } from './terminal.ts'
 
-type RequestOptions = AccountOptions & { readonly json?: boolean; readonly yes?: boolean }
+type RequestOptions = AccountOptions & ConsentOptions
 
 /** Faults of `findEdges`. */
 export async function requestFor(options: RequestOptions): Promise<Required<SignedRequest>> {
@@ -44,9 +43,6 @@ export function requestOn(network: Network, options: RequestOptions): Required<S
     onEarlier: noteEarlier,
     ...printerFor(options),
     confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes),
-    async ask({ text, details = [] }) {
-      for (const line of details) noticeTerminal({ json }).line(`  ${line}`)
-      return yes || (canAsk() && (await askYesOrNo(`  ${text}`)))
-    },
+    ask: askerFor(options),
   }
 }

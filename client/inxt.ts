@@ -121,6 +121,15 @@ export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { FollowRequest, RequestLogLine } from './site-logs.ts'
 export type { SiteStatistics, TrafficRequest } from './site-statistics.ts'
 
+// ## Rules
+
+const rules = () => import('./rules/site-rules.ts')
+export const listRules = lazy(rules, 'listRules')
+export const addRule = lazy(rules, 'addRule')
+export const removeRule = lazy(rules, 'removeRule')
+export type { RuleConditions, SiteRule } from '../base/api/rules.ts'
+export type { AddRuleRequest, ChangedRule, ListedRule, SiteRules } from './rules/site-rules.ts'
+
 // ## Members and keys
 
 export const listMembers = lazy(team, 'listMembers')

@@ -17,6 +17,8 @@ export interface ConsentQuestion {
   /** Paragraphs that say what will happen. */
   readonly details?: readonly string[]
   readonly text: string
+  /** A yes leaves a site with less protection. */
+  readonly weakens?: boolean
 }
 
 export type Question = CostQuestion | ConsentQuestion

@@ -5,19 +5,16 @@ import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../registry-contract/io/wallet/wallet-file.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
-import type { Ask, ConsentQuestion } from './question.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 /** Without `openWallet`, the key in the network's `walletFile` signs: on a private network, that of the member. */
 export interface SignedRequest
   extends Pick<
     SessionOptions,
-    'network' | 'passphrase' | 'openWallet' | 'onEarlier' | 'onProgress' | 'confirm'
+    'network' | 'passphrase' | 'openWallet' | 'onEarlier' | 'onProgress' | 'confirm' | 'ask'
   > {
   /** Receives what the caller must know although the operation goes on. */
   readonly onWarning?: (text: string) => void
-  /** Called before a change that cannot be undone. Without it, the answer is no. */
-  readonly ask?: Ask<ConsentQuestion>
 }
 
 /** Faults: config/unreadable, chain/*, wallet/*. */

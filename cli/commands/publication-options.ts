@@ -3,7 +3,7 @@
 import type { Network } from '../../client/network-profile.ts'
 import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
-import { confirmCost } from '../cost-confirmation.ts'
+import { askerFor, confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
 import { noticeTerminal, type Terminal } from '../terminal.ts'
@@ -14,6 +14,7 @@ export interface PublishingOptions extends AccountOptions {
   copies?: number
   json: boolean
   makePublic?: boolean
+  weakenProtection?: boolean
   dropEarlier?: boolean
   allowEarlierEdges?: boolean
   skipTrial?: boolean
@@ -38,6 +39,7 @@ export function sessionOptions(
     allowEarlierEdges: options.allowEarlierEdges,
     skipTrial: options.skipTrial,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
+    ask: askerFor(options),
   }
 }
 

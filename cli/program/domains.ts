@@ -10,6 +10,7 @@ import {
   onChain,
   repeatable,
   spending,
+  weakenOption,
   wholeNumber,
   withWallet,
   yesOption,
@@ -94,6 +95,7 @@ export function addDomains(program: Command): void {
     .option(...yesOption)
     .option('--unsigned', 'do not let the edges sign the zone', false)
     .option(...dropMxOption)
+    .option(...weakenOption)
     .option('--dry-run', 'show all differences, and change nothing', false)
     .action(async (domain, file, options) => (await imports()).domainImport(domain, file, options))
 

@@ -27,6 +27,7 @@ Sites:
   promote          make a preview the live version
   rollback         return to an earlier version
   logs, stats      show what a site printed, and count its requests
+  rule             block visitors, ask for a password, or show maintenance
   secret           set the secrets of a site
   db, kv, bucket   read and change the data of a site
   proxy, purge     cache an existing web server, and empty that cache

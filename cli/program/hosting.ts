@@ -5,7 +5,7 @@ import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
 import {
   example,
   granting,
-  makePublicOption,
+  makePublicOption, weakenOption,
   onNetwork,
   repeatable,
   spending,
@@ -62,6 +62,7 @@ export function addHosting(program: Command): void {
       false,
     )
     .option(...makePublicOption)
+    .option(...weakenOption)
     .action(async (file, name, options) =>
       (await import('../commands/app/deploy.ts')).appDeploy(file, name, options),
     )

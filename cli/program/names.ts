@@ -1,7 +1,7 @@
 // `inxt name`: names in the registry.
 
 import type { Command } from 'commander'
-import { example, makePublicOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
+import { example, makePublicOption, weakenOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
 
 const names = () => import('../commands/name/name.ts')
 
@@ -56,6 +56,7 @@ export function addNames(program: Command): void {
     .option('--content <cid>', 'root of the content; `none` removes it')
     .option('--force', 'accept content that no edge stores', false)
     .option(...makePublicOption)
+    .option(...weakenOption)
     .option('--zone <cid>', 'root of a signed zone; `none` removes it')
     .option(
       '--delegate <address>',

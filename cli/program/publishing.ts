@@ -6,7 +6,7 @@ import {
   copiesOption,
   example,
   granting,
-  makePublicOption,
+  makePublicOption, weakenOption,
   onChain,
   repeatable,
   spending,
@@ -28,6 +28,7 @@ export function publishing(command: Command): Command {
   return spending(command)
     .option(...copiesOption)
     .option(...makePublicOption)
+    .option(...weakenOption)
     .option(
       '--allow-earlier-edges',
       'go live although edges of an earlier release ignore access rules',

@@ -270,8 +270,6 @@ class Deployment {
         `${once.join(', ')}: without "restart", a service stays down after a crash, as in Compose`,
       )
     if (project.proxyText !== undefined) this.#remark('note', `${name} has the settings of ${proxyFileName}`)
-    if (this.#before?.isGuarded && !isGuarded)
-      this.#remark('warning', `this version ends the access rules that ${name} had from its ${proxyFileName}`)
     for (const { site } of isGuarded ? sites : [])
       this.#remark(
         'warning',

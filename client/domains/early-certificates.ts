@@ -32,6 +32,11 @@ export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
 
 /** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
 export function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
+  return new Set(sitesByName(domain, sets).keys().map(name => hostOf(name, domain)))
+}
+
+/** Returns the site that each of those names shows. Undefined stands for the site of the claim. */
+export function sitesByName(domain: string, sets: readonly RecordSet[]): Map<string, string | undefined> {
   const apex = parseName(domain)
   const byKey = new Map(sets.map(set => [setKey(set), set.entries]))
   const entriesOf = (name: string, type: string) => byKey.get(setKey({ name, type })) ?? []
@@ -42,9 +47,9 @@ export function siteHosts(domain: string, sets: readonly RecordSet[]): Set<strin
   const isOnlyAlias = ({ name, type }: RecordSet): boolean =>
     (type === 'CNAME' || type === 'ALIAS') && addressKinds.flatMap(kind => entriesOf(name, kind)).length === 1
   const aliases = Map.groupBy(sets.filter(isOnlyAlias), ({ entries }) => targetOf(entries[0]!, apex))
-  const found = new Set(names)
-  for (const name of found) for (const alias of aliases.get(name) ?? []) found.add(alias.name)
-  return new Set([...found].map(name => hostOf(name, domain)))
+  const found = new Map(names.map(name => [name, entriesOf(name, 'SITE')[0]?.data]))
+  for (const [name, site] of found) for (const alias of aliases.get(name) ?? []) found.set(alias.name, site)
+  return found
 }
 
 /** Edges use the certificate of a wildcard for the hosts beside it. */

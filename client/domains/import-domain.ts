@@ -13,6 +13,7 @@ import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
 import { zoneFileContent } from '../../resolver/zone/io/zone-file-with-includes.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { readRights } from '../rights.ts'
+import { confirmWeakening } from '../rules/keep-protection.ts'
 import { addedRecords } from './added-records.ts'
 import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
 import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
@@ -23,6 +24,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
+import { describeLostRules } from './moved-hosts.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
 import {
   prepareSigning,
@@ -96,6 +98,10 @@ export interface DomainImport extends ImportPlan {
   readonly stored: StoredImport | undefined
 }
 
+const keepRulesHint =
+  'To keep the rules, leave the old address in the export, and run `inxt proxy SITE --url URL` for the new server. ' +
+  'Or accept the loss with --weaken-protection.'
+
 /** Imports the records of a claimed domain. Faults: input/invalid, dns/*, config/*, and those of `addRecord`. */
 export async function importDomain(request: ImportRequest): Promise<DomainImport> {
   const { file } = request
@@ -138,6 +144,9 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
     !zone.log.settings.signing || !zone.log.hasZone
       ? await wantsSigning(session, parent, edges !== undefined, request)
       : false
+  const lostRules = await describeLostRules(session, draft.recordSets())
+  if (author !== undefined) await confirmWeakening(request, lostRules, keepRulesHint)
+  else if (lostRules.length > 0) warn(lostRules.join('\n'))
   if (author === undefined) return { ...shown, warnings: [...warnings, ...later], stored: undefined }
   await publishOrigins(session, plan.origins, { ...request, onWarning: warn })
   const prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined

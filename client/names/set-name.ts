@@ -6,6 +6,7 @@ import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contra
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { edgesInRegistry, requireStored } from '../registry-from-edges.ts'
+import { keepProtection } from '../rules/keep-protection.ts'
 import type { SiteRequest } from '../site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
@@ -50,7 +51,11 @@ export function setName(request: SetNameRequest): Promise<ChangedName> {
           makePublic: request.makePublic,
           publisher: session.wallet.address,
         }
-        await keepEncrypted(session.chain, await edgesInRegistry(session.chain), next)
+        const { chain } = session
+        const edges = await edgesInRegistry(chain)
+        await keepEncrypted(chain, edges, next)
+        const name = { label, contenthash: (await session.registrar.record(label)).contenthash }
+        await keepProtection(request, { chain, edges, name, next: next.version })
       }
       add('content', content, await calls.setContenthash(label, contenthash))
     }

@@ -11,6 +11,8 @@ import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../open-to-read.ts'
+import { createSteps } from '../progress.ts'
+import { describeWeakening } from '../rules/keep-protection.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
@@ -61,6 +63,10 @@ export async function planPublication(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
     localTree(imported),
   )
+  if (isLive && !isFree) {
+    const change = { chain, edges, name: { label: name, contenthash: record.contenthash }, next: imported }
+    for (const line of await describeWeakening(request, change)) await createSteps(request.onProgress).note(line)
+  }
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)

@@ -132,6 +132,8 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
     if (results.every(({ status }) => status === 'rejected')) await Promise.all(preparing)
     return awaitVersion(session, name.label, source)
   })
+  const { root } = edges.find(({ isCurrent }) => isCurrent)!
+  if (root !== null) await session.keepProtection(name, parseCid(root))
   const { transaction, ...pointed } = await steps.step(`${name.label} follows its source`, () =>
     pointName(account, name, sourceContenthash(source)),
   )
@@ -139,7 +141,7 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
   await awaitEdges(session, { name: name.label, what: source, isPrivate }, edge =>
     hasReadChange(edge, name.label, pointed),
   )
-  return { source, root: edges.find(({ isCurrent }) => isCurrent)!.root, transaction, edges }
+  return { source, root, transaction, edges }
 }
 
 /** Returns when enough edges have the version, and every other one has named its problem. */

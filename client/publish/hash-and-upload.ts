@@ -85,6 +85,7 @@ export async function storeFolder(
   const session = stack.use(await openSession(request, edges))
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
+  if (isLive) await session.keepProtection(owned, imported)
   await request.siteKey?.store?.()
   const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)

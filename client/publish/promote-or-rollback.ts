@@ -49,6 +49,7 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
+  await session.keepProtection(owned, cid)
   using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
   const { keyId, hasFunctions } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)

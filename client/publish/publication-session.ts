@@ -10,6 +10,8 @@ import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
+import type { Ask, ConsentQuestion } from '../question.ts'
+import { keepProtection } from '../rules/keep-protection.ts'
 import { type ChainOptions, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
@@ -43,6 +45,8 @@ export interface SessionOptions extends TrialOptions {
   readonly onEarlier?: ChainOptions['onEarlier']
   /** Called before anything is spent, except on a devnet. Throw an error to cancel. */
   readonly confirm?: ConfirmCost
+  /** Called before a change that cannot be undone, or that weakens protection. Without it, the answer is no. */
+  readonly ask?: Ask<ConsentQuestion>
   /** A version that everybody can read may replace an encrypted site. */
   readonly makePublic?: boolean | undefined
   /** The earlier versions of the site lose their addresses. */
@@ -135,6 +139,11 @@ export class Session implements Delivery, AsyncDisposable {
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, { clearsFirst })
+  }
+
+  /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */
+  keepProtection(name: OwnedName, next: NextVersion['version']): Promise<void> {
+    return keepProtection(this.#options, { chain: this.account.chain, edges: this.monitor.live(), name, next })
   }
 
   /**

@@ -1,4 +1,4 @@
-// Who changed what in a private network: the chain, the logs of domains and the secrets of a site, as one list.
+// Who changed what in a private network: the chain, the logs of domains and the secrets and rules of a site.
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -15,6 +15,8 @@ import { listDnsChanges } from '../domains/list-domains.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
+import { ruleHistory } from '../rules/rule-changes.ts'
+import { RuleEdges } from '../rules/rule-edges.ts'
 import { signedGrant } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -42,7 +44,7 @@ export interface HistoryRequest {
   /** It names a site, a domain, a member or a key. If it names several, all of them count. */
   readonly subject?: string | undefined
   readonly limit: number
-  /** With it, the history of a site includes its secrets, for which the wallet of the chain signs. */
+  /** With it, the history of a site includes its secrets and rules, for which the wallet of the chain signs. */
   readonly hasSecrets?: boolean
 }
 
@@ -65,7 +67,7 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
   const [onChain, ...parts] = await Promise.all([
     chainChanges(chain, history, subjects, limit),
     recordChanges(chain, history, subjects, limit),
-    label === undefined ? { changes: [], gaps: [] } : secretChanges(chain, history.team.people, label),
+    ...(label === undefined ? [] : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
   ])
   const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
   return { changes: merge(onChain, others).slice(0, limit), gaps: parts.flatMap(({ gaps }) => gaps) }
@@ -181,5 +183,16 @@ async function secretChanges(chain: OpenChain, roster: Roster, name: string): Pr
   } catch (error) {
     if (!isFault(error)) throw error
     return { changes: [], gaps: [`the secrets of ${name} are not listed: ${error.message}`] }
+  }
+}
+
+async function ruleChanges(chain: OpenChain, name: string): Promise<History> {
+  try {
+    const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
+    await using site = await RuleEdges.open({ chain, wallet, edges, name })
+    return { changes: ruleHistory(name, (await site.read()).changes, site.rights.nameOf), gaps: [] }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { changes: [], gaps: [`the rules of ${name} are not listed: ${error.message}`] }
   }
 }

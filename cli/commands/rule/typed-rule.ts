@@ -1,0 +1,107 @@
+// Makes a rule from the words and options of `inxt rule add`.
+
+import { domainToASCII } from 'node:url'
+import { type RuleAction, ruleActions } from '../../../base/api/rules.ts'
+import { Fault } from '../../../base/fault.ts'
+import { fileLimits, readTextFile } from '../../../base/io/file.ts'
+import { parseAddressList } from '../../../client/rules/address-list.ts'
+import type { NewRule } from '../../../client/rules/site-rules.ts'
+import { rateOf } from '../../../edge/sites/proxy-file.ts'
+
+type Condition = 'host' | 'path' | 'address' | 'addressFile' | 'country'
+type ListOption = Condition | `except${Capitalize<Condition>}` | 'method' | 'userAgent' | 'header'
+
+export interface RuleOptions
+  extends Partial<Record<ListOption | 'skip' | 'copyHeader', string[]>>,
+    Partial<Record<'page' | 'secret' | 'servicePath' | 'signIn' | 'note', string>>,
+    Partial<Record<'status' | 'expires' | 'copies', number>> {
+  readonly keepPath?: boolean
+}
+
+const actionOfOption = {
+  skip: 'allow',
+  page: 'maintenance',
+  status: 'redirect',
+  keepPath: 'redirect',
+  secret: 'password',
+  copies: 'password',
+  copyHeader: 'auth',
+  servicePath: 'auth',
+  signIn: 'auth',
+} satisfies Partial<Record<keyof RuleOptions, RuleAction>>
+
+/** `addRule` checks the values. Faults: input/invalid, config/unreadable. */
+export async function typedRule(action: string, value: string | undefined, options: RuleOptions): Promise<NewRule> {
+  if (!ruleActions.includes(action as RuleAction))
+    throw new Fault('input/invalid', `the action must be one of ${ruleActions.join(', ')}`)
+  for (const [name, own] of Object.entries(actionOfOption)) {
+    const flag = `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+    if (own !== action && options[name as keyof RuleOptions] !== undefined)
+      throw new Fault('input/invalid', `${flag} is only for the action ${own}`)
+  }
+  const { page, status, secret, servicePath, signIn, expires, note } = options
+  return given({
+    action,
+    ...valueFields(action, value),
+    ...{ status, secret, servicePath, signIn, note },
+    skips: words(options.skip),
+    keepsPath: options.keepPath,
+    copyHeaders: words(options.copyHeader),
+    page: page === undefined ? undefined : await readTextFile(page),
+    expiresAt: expires === undefined ? undefined : Date.now() + expires,
+    when: given({
+      hosts: hosts(options.host),
+      paths: options.path,
+      methods: capitals(options.method),
+      addresses: await addresses(options.address, options.addressFile),
+      countries: capitals(options.country),
+      agents: options.userAgent,
+      headers: options.header?.map(headerOf),
+    }),
+    unless: given({
+      hosts: hosts(options.exceptHost),
+      paths: options.exceptPath,
+      addresses: await addresses(options.exceptAddress, options.exceptAddressFile),
+      countries: capitals(options.exceptCountry),
+    }),
+  }) as NewRule
+}
+
+function valueFields(action: string, value: string | undefined): object {
+  if (action === 'limit') return rateOf(value ?? '') ?? refuse('limit needs a rate, such as 10/s, 30/min or 100/h')
+  if (action === 'redirect' || action === 'auth')
+    return { [action === 'auth' ? 'url' : 'to']: value ?? refuse(`${action} needs a URL`) }
+  if (value === undefined) return {}
+  return refuse(
+    action === 'password'
+      ? 'password takes no further argument: the password comes from a prompt, or from standard input'
+      : `${action} takes no further argument: name the requests with options, such as --address`,
+  )
+}
+
+function refuse(what: string): never {
+  throw new Fault('input/invalid', what)
+}
+
+/** Leaves out undefined fields, and returns undefined if none remains. */
+function given(fields: object): object | undefined {
+  const entries = Object.entries(fields).filter(([, value]) => value !== undefined)
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
+}
+
+const words = (texts?: string[]) => texts?.flatMap(text => text.split(',')).map(text => text.trim())
+const capitals = (texts?: string[]) => words(texts)?.map(text => text.toUpperCase())
+/** `domainToASCII` would silently cut a path off. */
+const hosts = (texts?: string[]) =>
+  words(texts)?.map(text => (/[/\\?#]/.test(text) ? text : domainToASCII(text).replace(/\.$/, '')))
+
+async function addresses(typed?: string[], files: string[] = []): Promise<string[] | undefined> {
+  const read = async (file: string) => parseAddressList(await readTextFile(file, fileLimits.json), file)
+  const all = [words(typed) ?? [], ...(await Promise.all(files.map(read)))].flat()
+  return all.length > 0 ? [...new Set(all)] : undefined
+}
+
+function headerOf(text: string): object {
+  const colon = text.indexOf(':')
+  return colon < 0 ? { name: text } : { name: text.slice(0, colon), value: text.slice(colon + 1).trim() }
+}

@@ -1,0 +1,68 @@
+// `inxt rule`: who may visit a site, whatever its version.
+
+import type { Command } from 'commander'
+import { durationMs } from '../commands/service/parse-duration.ts'
+import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
+import { siteWords } from './publishing.ts'
+
+const rules = () => import('../commands/rule/rule.ts')
+
+const nameWords = ['<name>', 'name of the site, without suffix'] as const
+const yesOption = ['--yes', 'accept less protection without a prompt', false] as const
+
+export function addRules(program: Command): void {
+  const rule = program.command('rule').description('block visitors, ask for a password, or show a maintenance page')
+  const add = rule
+    .command('add')
+    .optionsGroup('Conditions (repeatable; each kind must match):')
+    .option('--host <host>', 'host name, or *.example.com', collect)
+    .option('--path <pattern>', 'path, such as /admin/*', collect)
+    .option('--method <method>', 'method, such as POST', collect)
+    .option('--address <address>', 'address of the visitor, or a network such as 192.0.2.0/24', collect)
+    .option('--address-file <file>', 'file with an address or network on each line', collect)
+    .option('--country <code>', 'country of the visitor, such as DE', collect)
+    .option('--user-agent <text>', 'part of User-Agent, in any letter case', collect)
+    .option('--header <field>', '"Name", or "Name: value"; the value may begin or end with *', collect)
+    .optionsGroup('Exceptions (repeatable; one match is enough):')
+    .option('--except-host <host>', 'host that the rule leaves out', collect)
+    .option('--except-path <pattern>', 'path that the rule leaves out', collect)
+    .option('--except-address <address>', 'address or network that the rule leaves out', collect)
+    .option('--except-address-file <file>', 'file with such addresses', collect)
+    .option('--except-country <code>', 'country that the rule leaves out', collect)
+    .optionsGroup('For one action:')
+    .option('--skip <action>', 'allow: skip only the rules with this action (repeatable)', collect)
+    .option('--page <file>', 'maintenance: HTML file to show')
+    .option('--status <status>', 'redirect: 301, 302, 303, 307 or 308 (default: 302)', wholeNumber)
+    .option('--keep-path', 'redirect: append the path and query of the request')
+    .option('--secret <name>', 'password: existing secret to use (default: a prompt, or standard input)')
+    .option('--copies <count>', 'password: edges that must store it (default: 2, or 1 with one edge)', wholeNumber)
+    .option('--copy-header <name>', 'auth: field of the service’s response to pass on (repeatable)', collect)
+    .option('--service-path <prefix>', 'auth: paths that go to the service itself, such as /oauth2/')
+    .option('--sign-in <url>', 'auth: where a 401 redirects to; the URL of the page is appended')
+    .optionsGroup('Options:')
+    .option('--expires <duration>', 'end the rule after this time, such as 30m, 2h or 7d', durationMs)
+    .option('--note <text>', 'reason for the rule, for `inxt rule list`')
+    .option('--allow-earlier-edges', 'add the rule although edges of an earlier release ignore it', false)
+    .option(...yesOption)
+
+  const actions = 'allow, block, maintenance, redirect, limit, password or auth'
+  example(withWallet(onChain(add)), 'inxt rule add mysite block --address 192.0.2.7 --expires 1d')
+    .description('put a rule in force on every edge; publications and rollbacks leave it as it is')
+    .argument(...nameWords)
+    .argument('<action>', actions)
+    .argument('[value]', 'the rate of limit, such as 10/min, or the URL of redirect or auth')
+    .action(async (name, action, value, options) => (await rules()).ruleAdd(name, action, value, options))
+
+  example(withWallet(onChain(rule.command('list'))), 'inxt rule list mysite')
+    .description('list the rules of a site, including those of its _proxy.json')
+    .argument(...siteWords)
+    .option('--history', 'list who added and removed rules instead', false)
+    .action(async (name, options) => (await rules()).ruleList(name, options))
+
+  example(withWallet(onChain(rule.command('remove'))), 'inxt rule remove mysite maintenance')
+    .description('end a rule on every edge')
+    .argument(...nameWords)
+    .argument('<rule>', 'id from `inxt rule list`, or the action of the only such rule')
+    .option(...yesOption)
+    .action(async (name, id, options) => (await rules()).ruleRemove(name, id, options))
+}

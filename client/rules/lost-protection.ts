@@ -1,0 +1,99 @@
+// Compares two sets of rules, and names the protection that the second one lacks. In doubt, a rule counts as lost.
+
+import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
+import { type AccessRule, parseProxyFile } from '../../edge/sites/proxy-file.ts'
+import { ruleSummary } from './describe-rule.ts'
+
+export interface Protection {
+  readonly rules: readonly SiteRule[]
+  readonly httpsOnly: boolean
+}
+
+export const isProtective = ({ action }: SiteRule): boolean =>
+  ['block', 'limit', 'password', 'auth'].includes(action)
+
+/** Reads a `_proxy.json`. An invalid one closes the site. */
+export function protectionOfFile(text = '{}'): Protection {
+  const { settings } = parseProxyFile(text)
+  if (settings === undefined) return { rules: [{ action: 'block' }], httpsOnly: false }
+  return { rules: settings.access.flatMap(rule => [...siteRulesOf(rule)]), httpsOnly: settings.httpsOnly }
+}
+
+function* siteRulesOf({ path, except, methods, allow, deny, rate, passwordSecret }: AccessRule): Generator<SiteRule> {
+  const [when, unless] = [{ paths: path, methods }, { paths: except }]
+  const { addresses, countries } = visitorsOf(deny)
+  if (addresses.length > 0) yield { action: 'block', when: { ...when, addresses }, unless }
+  if (countries.length > 0) yield { action: 'block', when: { ...when, countries }, unless }
+  if (allow) yield { action: 'block', when, unless: { ...unless, ...visitorsOf(allow) } }
+  if (rate) yield { action: 'limit', ...rate, when, unless }
+  if (passwordSecret) yield { action: 'password', secret: passwordSecret, when, unless }
+}
+
+function visitorsOf(list: AccessRule['allow'] = []) {
+  return {
+    addresses: list.flatMap(one => (typeof one === 'string' ? [] : `${addressText(one.octets)}/${one.bits}`)),
+    countries: list.filter(one => typeof one === 'string'),
+  }
+}
+
+/** Returns one line for each rule of `before` that `after` drops or relaxes. */
+export function lostProtection(before: Protection, after: Protection): string[] {
+  const isIn = ({ rules }: Protection, rule: SiteRule): boolean =>
+    rules.some(other => isAsStrong(other, rule) && appliesToAllOf(other, rule))
+  const newExemptions = after.rules.flatMap(one => (one.action === 'allow' && !isIn(before, one) ? one : []))
+  const isKept = (rule: SiteRule): boolean =>
+    !newExemptions.some(({ skips }) => skips?.some(one => one === rule.action) ?? true) &&
+    (rule.when?.paths ?? ['/*']).every(path => isIn(after, { ...rule, when: { ...rule.when, paths: [path] } }))
+  const lost = before.rules.filter(rule => isProtective(rule) && !isKept(rule)).map(ruleSummary)
+  return before.httpsOnly && !after.httpsOnly ? [...lost, 'redirect to HTTPS (httpsOnly)'] : lost
+}
+
+function isAsStrong(rule: SiteRule, other: SiteRule): boolean {
+  const endOf = ({ expiresAt = Number.POSITIVE_INFINITY }: SiteRule): number => expiresAt
+  if (endOf(rule) < endOf(other)) return false
+  switch (rule.action) {
+    case 'block':
+      return isProtective(other)
+    case 'limit':
+      return (
+        other.action === 'limit' &&
+        rule.count <= other.count &&
+        rule.count * other.periodS <= other.count * rule.periodS
+      )
+    case 'password':
+      return other.action === 'password' && rule.secret === other.secret
+    case 'auth':
+      return other.action === 'auth' && rule.url === other.url
+    case 'allow':
+      return other.action === 'allow' && `${rule.skips}` === `${other.skips}`
+    default:
+      return false
+  }
+}
+
+type Field = keyof RuleConditions
+
+/** Whether `rule` applies to every request that `other` applies to. */
+export function appliesToAllOf(rule: SiteRule, other: SiteRule): boolean {
+  const fieldsOf = (all: RuleConditions = {}) => (Object.keys(all) as Field[]).filter(field => all[field])
+  return (
+    fieldsOf(rule.when).every(field => other.when?.[field] && includes(field, rule.when, other.when)) &&
+    fieldsOf(rule.unless).every(field => includes(field, other.unless, rule.unless))
+  )
+}
+
+function includes(field: Field, wide: RuleConditions = {}, narrow: RuleConditions = {}): boolean {
+  const textsOf = (all: RuleConditions): string[] =>
+    (all[field] ?? []).map(one => (typeof one === 'string' ? one.toLowerCase() : JSON.stringify(one)))
+  const wider = textsOf(wide)
+  const rest = [...new Set(textsOf(narrow)).difference(new Set(wider))]
+  if (field === 'paths')
+    return rest.every(path => wider.some(one => one.endsWith('*') && `${path}/`.startsWith(one.slice(0, -1))))
+  if (field !== 'addresses') return rest.length === 0
+  const networks = wider.map(text => parseIpNetwork(text)!)
+  return rest.every(text => {
+    const { octets, bits } = parseIpNetwork(text)!
+    return isInNetworks(addressText(octets), networks.filter(network => network.bits <= bits))
+  })
+}

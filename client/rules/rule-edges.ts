@@ -1,0 +1,125 @@
+// Reads the rules of a site from all edges, and sends a change to all of them, over the encrypted channel.
+
+import { type RuleChange, ruleApi, ruleLimits } from '../../base/api/rules.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { listed } from '../../base/text/counted.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { isLeftOut } from '../checks/named-edges.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { whenRegistered } from '../publish/upload-missing-blocks.ts'
+import { readRights, type SiteRights } from '../rights.ts'
+import { signedGrant } from '../signed-grant.ts'
+import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { mergeChanges } from './rule-changes.ts'
+
+interface RuleSite {
+  readonly chain: OpenChain
+  readonly wallet: Wallet
+  readonly edges: readonly NetworkEdge[]
+  readonly name: string
+}
+
+const grantMs = 60_000
+const timeoutMs = 15_000
+
+const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
+const isOutdated = ({ status }: EdgeReport): boolean => status !== undefined && !status.content.enforcesRules
+const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
+
+export class RuleEdges implements AsyncDisposable {
+  readonly rights: SiteRights
+  /** Addresses of the edges whose release ignores rules. */
+  readonly outdated: readonly string[]
+  readonly #site: RuleSite
+  readonly #reports: readonly EdgeReport[]
+  readonly #channel: PrivateEdges
+  readonly #isPrivate: boolean
+  readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
+
+  private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
+    this.rights = rights
+    this.outdated = addressesOf(reports.filter(isOutdated))
+    this.#site = site
+    this.#reports = reports.filter(report => !isOutdated(report))
+    this.#channel = channel
+    this.#isPrivate = isPrivateNetwork(site.chain.addresses)
+  }
+
+  /** Faults: net/unreachable, chain/*. */
+  static async open(site: RuleSite): Promise<RuleEdges> {
+    const [rights, reports] = await Promise.all([readRights(site.chain, site.name), edgeReports(site)])
+    requireLive(reports)
+    return new RuleEdges(site, rights, reports, await PrivateEdges.open(site.chain))
+  }
+
+  /** Returns the last change of each rule, the oldest first. Faults: access/denied, net/unreachable. */
+  async read(): Promise<{ changes: RuleChange[]; unanswered: string[] }> {
+    const { wallet, name } = this.#site
+    const { holder } = this.#channel
+    const terms = { name, root: logsRoot, untilAt: Date.now() + grantMs, holder }
+    const call = { params: { name }, authorization: await signedGrant(wallet, terms), timeoutMs }
+    const ask = async ({ edge }: EdgeReport): Promise<void> => {
+      const answer = await whenRegistered(() => callEdge(this.#channel.encrypted(edge), ruleApi.list, call))
+      this.#stored.set(edge, answer.changes)
+    }
+    const [fault] = await Promise.all(this.#reports.flatMap(one => (one.status ? ask(one).catch(asFault) : [])))
+    if (this.#stored.size === 0 && fault) throw fault
+    const isAuthentic = (change: RuleChange): boolean =>
+      this.#isPrivate ||
+      (this.rights.refusal(change.by, 'manage') === undefined &&
+        signerOfText(ruleChangeText(holder.network, name, change), change.signature) === change.by)
+    return {
+      changes: mergeChanges([...this.#stored.values()], isAuthentic),
+      unanswered: addressesOf(this.#reports.filter(({ edge }) => !this.#stored.has(edge))),
+    }
+  }
+
+  /** Faults: input/invalid, wallet/*. */
+  async sign(terms: Omit<RuleChange, 'by' | 'signature'>): Promise<RuleChange> {
+    const { wallet, name } = this.#site
+    const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, terms))
+    const change = { ...terms, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
+    if (Buffer.byteLength(JSON.stringify(change)) <= ruleLimits.ruleBytesMax) return change
+    throw new Fault('input/invalid', `the rule has more than ${ruleLimits.ruleBytesMax} bytes`, {
+      hint: 'Split its addresses into several rules.',
+    })
+  }
+
+  /** Returns the addresses of the edges that confirmed. Faults: rule/unconfirmed, or the refusal of all edges. */
+  async send(change: RuleChange, warn: (text: string) => void = () => {}): Promise<string[]> {
+    const call = { params: { name: this.#site.name }, body: change, timeoutMs }
+    const faults = new Map<string, Fault>()
+    const sendTo = async ({ edge }: EdgeReport): Promise<void> => {
+      const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, call).catch(asFault)
+      // An edge may refuse a repeated change whose signer has left since.
+      const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
+      if (isFault(answer) && !isStored) faults.set(edge.address, answer)
+    }
+    await Promise.all(this.#reports.map(sendTo))
+    const confirmed = addressesOf(this.#reports).filter(address => !faults.has(address))
+    const [first] = faults.values()
+    if (first === undefined) return confirmed
+    if (confirmed.length === 0 && !faults.values().some(({ code }) => code.startsWith('net/'))) throw first
+    // An owner cannot repair or remove the dead edge of a stranger.
+    const statuses = this.#reports.map(({ status }) => status)
+    if (!this.#isPrivate && confirmed.length > 0 && faults.keys().every(one => isLeftOut(one, statuses))) {
+      warn(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
+      return confirmed
+    }
+    const what = `${change.rule ? 'rule' : 'the removal of rule'} ${change.id}`
+    const lines = [...faults].map(([address, { message }]) => `\n${address}: ${message}`)
+    const count = `only ${confirmed.length} of ${this.#reports.length} edges`
+    throw new Fault('rule/unconfirmed', `${count} confirmed ${what}. These did not:${lines.join('')}`)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#channel[Symbol.asyncDispose]()
+  }
+}

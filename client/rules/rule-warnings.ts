@@ -1,0 +1,32 @@
+// Says where a new rule protects less, or more, than its owner may expect.
+
+import type { SiteRule } from '../../base/api/rules.ts'
+import { ruleSummary } from './describe-rule.ts'
+import { appliesToAllOf, isProtective } from './lost-protection.ts'
+
+interface SiteFacts {
+  /** The site's host below the suffix. */
+  readonly host: string
+  readonly isTeam: boolean
+  readonly others: readonly { readonly id: string; readonly rule: SiteRule }[]
+}
+
+export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFacts): Generator<string> {
+  const { action, when, unless } = rule
+  const isForInsiders = action === 'password' || action === 'auth' || (action === 'block' && unless?.addresses)
+  if (isForInsiders) {
+    if (when?.hosts?.includes(host) === false)
+      yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
+    for (const path of when?.paths ?? [])
+      if (!/[*.]/.test(path))
+        yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
+    if (!isTeam) yield 'On this network, everybody can still read the published files by their CID.'
+  }
+  for (const { id, rule: other } of others) {
+    if (other.action === 'allow' && isProtective(rule) && (other.skips?.some(one => one === action) ?? true))
+      yield `Rule ${id} exempts some requests from this rule (${ruleSummary(other)}).`
+    const differs = rule.action === 'password' && other.action === 'password' && rule.secret !== other.secret
+    if (differs && (appliesToAllOf(rule, other) || appliesToAllOf(other, rule)))
+      yield `Rule ${id} also asks for a password. Where both apply, only a password that both accept works.`
+  }
+}
