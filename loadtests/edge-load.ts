@@ -1,12 +1,13 @@
 // `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx and Knot.
 //
 //   npm run load -- edge [--json] [--rounds 5] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
-//                        [--baseline CHECKOUT]
+//                        [--baseline CHECKOUT] [--baseline-set NAME=VALUE]
 //
 // The edge and its peer take turns on core 0, and the load comes from core 1. A first round fills the caches and does
 // not count. The figures are medians of the other rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
 // `--baseline` names a built checkout of another release, whose edge takes turns too, with one thread.
+// `--baseline-set` changes its settings: `--baseline . --baseline-set requestLog.retentionMs=0` shows the log's cost.
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -27,6 +28,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '1' },
     workers: { type: 'string', multiple: true },
     baseline: { type: 'string' },
+    'baseline-set': { type: 'string', multiple: true },
     row: { type: 'string', multiple: true },
     profile: { type: 'string' },
   },
@@ -64,7 +66,7 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
   const nodeFlags = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
   for (const workers of flags.workers ?? [undefined]) {
     await network.startEdge(nodeFlags, workers === undefined ? [] : [`http.workers=${workers}`])
-    await baseline?.startEdge()
+    await baseline?.startEdge([], flags['baseline-set'])
     if (!flags.json) {
       if (workers !== undefined) console.log(`http.workers=${workers}`)
       console.log(

@@ -8,7 +8,7 @@ import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 const optionalText = (description: string) => about(v.optional(v.string()), description)
 const optionalNumber = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER))
 
-export const loggedRequest = v.object({
+const loggedRequest = v.object({
   at: v.pipe(nonNegative, v.maxValue(8.64e15)),
   client: v.string(),
   method: v.string(),

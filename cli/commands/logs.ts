@@ -1,19 +1,23 @@
 // `inxt logs`: what the functions of a site printed, or the requests of its visitors, at all its edges.
 
-import type { LoggedRequest } from '../../base/api/request-log.ts'
-import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { printableLines, printableText } from '../../base/text/printable-text.ts'
+import { typedLine } from '../../base/io/shell.ts'
+import { printableJson, printableLines, printableText } from '../../base/text/printable-text.ts'
 import type { FunctionLogLine } from '../../client/function-log.ts'
+import { type RequestQuery, readRequests } from '../../client/requests/read-requests.ts'
 import { followLogs, followRequests, type RequestLogLine, readLogs } from '../../client/site-logs.ts'
 import type { SiteRequest } from '../../client/site-request.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
+import { requestText, summaryLines } from './request-lines.ts'
 
-interface LogOptions extends AccountOptions {
+interface LogOptions extends AccountOptions, Pick<RequestQuery, 'id' | 'client' | 'status' | 'path' | 'limit'> {
+  /** Ages in ms. */
+  readonly since?: number
+  readonly until?: number
   readonly json: boolean
   readonly follow: boolean
   readonly requests: boolean
@@ -21,13 +25,18 @@ interface LogOptions extends AccountOptions {
   readonly isApplication?: boolean
 }
 
-/** With `follow` or `requests`, it runs until a signal arrives. */
+const searchFlags = ['since', 'until', 'id', 'client', 'status', 'path', 'limit'] as const
+
+/** Runs until a signal arrives with `follow`, or with `requests` and no search. */
 export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
   if (options.fullAddresses && !options.requests)
     throw new Fault('input/invalid', '--full-addresses is only for --requests')
+  const search = searchFlags.find(flag => options[flag] !== undefined)
+  if (search && (!options.requests || options.follow))
+    throw new Fault('input/invalid', `--${search} searches past requests`, { hint: 'Use it with --requests, and without --follow.' })
   const site = await siteLabel(typed)
   const request = { ...(await requestFor(options)), site }
-  await (options.requests ? showRequests : showOutput)(request, options)
+  await (search ? showPastRequests : options.requests ? showRequests : showOutput)(request, options)
 }
 
 async function showOutput(request: SiteRequest, options: LogOptions): Promise<void> {
@@ -52,16 +61,20 @@ function showRequests(request: SiteRequest, options: LogOptions): Promise<void> 
   return followRequests({ ...request, ...following, fullAddresses: options.fullAddresses })
 }
 
-function requestText({ client, status, cache, ms, bytes, method, url }: LoggedRequest): string {
-  const size = bytes === null ? '-' : sizeText(bytes)
-  const columns = [
-    client.padEnd(18),
-    status,
-    cache.padEnd(11),
-    `${ms.toFixed(1)} ms`.padStart(9),
-    size.padStart(8),
-  ]
-  return printableText(`${columns.join('  ')}  ${method} ${url}`)
+async function showPastRequests(request: SiteRequest, options: LogOptions): Promise<void> {
+  const { since, until, id, client, status, path, limit, fullAddresses } = options
+  const query = { sinceMs: since, untilMs: until, id, client, status, path, limit, fullAddresses }
+  const past = await readRequests({ ...request, ...query })
+  if (options.json) return printJson(past)
+  past.requests.forEach(printer<RequestLogLine>(options, line => ['', requestText(line)]))
+  const terminal = createTerminal()
+  if (past.total === 0) terminal.line(`The log of ${past.site} has no such request.`)
+  else if (id !== undefined) return
+  else {
+    const flags = (['network', 'data'] as const).flatMap(flag => (options[flag] ? [`--${flag}`, options[flag]] : []))
+    for (const line of summaryLines(past, typedLine(flags))) terminal.line(line)
+  }
+  for (const note of past.notes) printWarning(note)
 }
 
 /** `describe` returns the end of the dimmed head of a line, and its text. */
@@ -71,7 +84,7 @@ function printer<Line extends { readonly edge: string; readonly at: number }>(
 ): (line: Line) => void {
   const terminal = createTerminal()
   return line => {
-    if (json) return terminal.line(JSON.stringify(line))
+    if (json) return terminal.line(printableJson(JSON.stringify(line)))
     const [more, text] = describe(line)
     const head = `${new Date(line.at).toISOString()}  ${line.edge.padEnd(15)}${more}`
     terminal.line(`${terminal.paint('dim', head)}  ${text}`)

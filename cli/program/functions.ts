@@ -1,6 +1,7 @@
 // `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
+import { durationMs } from '../commands/service/parse-duration.ts'
 import { addBucket } from './bucket.ts'
 import { addDatabases } from './databases.ts'
 import {
@@ -15,11 +16,18 @@ import {
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
-  example(granting(program.command('logs')), 'inxt logs mysite --follow')
-    .description('show what the functions of your site printed, or follow its requests')
+  example(granting(program.command('logs')), 'inxt logs mysite --follow', 'inxt logs mysite --requests --since 1h')
+    .description('show what the functions of your site printed, or its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
-    .option('--requests', 'print the requests of visitors at all edges until Ctrl-C', false)
+    .option('--requests', 'print the requests of visitors at all edges until Ctrl-C, or search past ones', false)
+    .option('--since <age>', 'with --requests: search this far back, such as 10m, 1h or 2d', durationMs)
+    .option('--until <age>', 'with --requests: leave out newer requests', durationMs)
+    .option('--id <id>', 'with --requests: find the request id of an error page')
+    .option('--client <address>', 'with --requests: search for an address or a network')
+    .option('--status <status>', 'with --requests: search for a status, such as 404 or 5xx')
+    .option('--path <prefix>', 'with --requests: search for paths that begin with this')
+    .option('--limit <count>', 'with --requests: number of past requests to list (default: 100)', wholeNumber)
     .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 

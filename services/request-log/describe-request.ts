@@ -12,7 +12,7 @@ const shortened = (text: string): string =>
 
 /** Queries, fragments, parameters such as `;jsessionid=`, and user information may contain credentials. */
 const withoutCredentials = (url: string): string =>
-  url.replace(/^(\w+:\/\/)?[^/]*@/, '$1').replace(/[?#;].*/s, '')
+  url.replace(/^(\w+:\/\/)?[^/?#]*@/, '$1').replace(/[?#;].*/s, '')
 
 const rounded = (ms: number): number => Math.max(0, Math.round(10 * ms) / 10)
 
@@ -41,7 +41,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     originMs: trace.originMs && rounded(trace.originMs),
     totalMs: rounded(now - begunAt),
     // A reason may quote the URL.
-    reason: reason && shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/]*@|(?<=\S)[?#;]\S+/g, '')),
+    reason: reason && shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/?#]*@|(?<=\S)[?#;]\S+/g, '')),
   }
 }
 

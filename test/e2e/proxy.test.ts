@@ -129,6 +129,19 @@ describe('a site that is nothing but its origin', () => {
     assert.match(stderr, /The start page answers 502/)
   })
 
+  test('explains an error page by its id, and lists past requests with rules for the top clients', async () => {
+    const [first] = shared.network.edges as [NetworkEdge]
+    const page = await send(first, '/closed?token=secret', { 'cache-control': 'only-if-cached' })
+    const id = /Request id: (\w+)/.exec(page.text)![1]!
+    const { requests } = await json('logs', 'front', '--requests', '--id', id)
+    assert.partialDeepStrictEqual(requests, [{ edge: first.address, url: 'http://front.inxt/closed', status: 504 }])
+    const { stdout } = await run('logs', 'front', '--requests', '--since', '1h', '--limit', '1000')
+    for (const { address } of shared.network.edges) assert.match(stdout, new RegExp(`Z +${address} `))
+    assert.match(stdout, new RegExp(`miss .* origin=${origin} +originMs=`))
+    assert.match(stdout, /reason="No cached copy/)
+    assert.match(stdout, /inxt rule add front block --address 127\.[\d.]+ --expires 1d/)
+  })
+
   test('shows its requests at all edges, with shortened addresses', async t => {
     const words = [join(projectRoot, 'cli/inxt.mjs'), 'logs', 'front', '--requests', '--data', shared.data]
     const child = spawn(process.execPath, words)

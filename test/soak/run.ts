@@ -14,6 +14,7 @@ import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
+import { requestLogActions } from './request-log-actions.ts'
 import { openOrigin } from './origin.ts'
 import { useText } from './resources.ts'
 import { restoreActions } from './restore-actions.ts'
@@ -76,6 +77,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...actions,
       ...teamActions,
       ...objectActions,
+      ...requestLogActions,
       ...databaseActions,
       ...(options.hasRestores && restoreActions),
       ...(hasApplication && applicationActions),

@@ -26,6 +26,7 @@ const queries = {
     FROM pragma_page_count, pragma_freelist_count, pragma_page_size`,
   addGap: 'INSERT INTO gaps VALUES (?, ?) ON CONFLICT DO UPDATE SET untilAt = max(untilAt, excluded.untilAt)',
   gap: "SELECT max(untilAt) AS untilAt FROM gaps WHERE tenure IN ('', ?)",
+  limitGaps: 'UPDATE gaps SET untilAt = min(untilAt, ?)',
   expireGaps: "DELETE FROM gaps WHERE tenure != '' AND untilAt < ?",
 }
 
@@ -58,12 +59,14 @@ export class BatchTable {
     }
   }
 
-  *expire(beforeAt: number): Work<void> {
+  *expire(beforeAt: number, now: number): Work<void> {
     for (const tenure of this.#sizes.keys()) {
       do yield
       while (this.#remove(tenure, beforeAt, 8).length > 0)
     }
     this.#sql.expireGaps.run(beforeAt)
+    // The clock may have been ahead.
+    this.#sql.limitGaps.run(Math.ceil(now))
     this.addGap('', beforeAt)
     // The write-ahead log still has the deleted lines.
     this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)')

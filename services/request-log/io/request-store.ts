@@ -1,6 +1,6 @@
 // The file of the request log. A full disk or damage costs lines, which searches then report, and never stops the edge.
 
-import { rm, stat } from 'node:fs/promises'
+import { appendFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
@@ -86,7 +86,7 @@ export class RequestStore {
       if (!this.#wasOn) this.#lostAt = this.#host.date()
       this.#wasOn = this.isOn
       if (!this.isOn) await this.#delete()
-      else await this.#use(table => runInSlices(table.expire(this.#expiredAt))).catch(() => {})
+      else await this.#use(table => runInSlices(table.expire(this.#expiredAt, this.#host.date()))).catch(() => {})
     })
   }
 
@@ -119,6 +119,7 @@ export class RequestStore {
     const [path, bytesMax] = [this.#path, this.#host.settings['requestLog.bytesMax']]
     // An SQLite file does not shrink, so the log begins again when its limit was lowered.
     if (((await stat(path).catch(unlessMissing))?.size ?? 0) > bytesMax) await this.#delete()
+    await appendFile(path, '', { mode: 0o600 })
     let table!: BatchTable
     await openDatabase({
       path,

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import type { RequestSummary } from '../../base/api/request-log.ts'
+import { Fault } from '../../base/fault.ts'
+import { mergeRequests } from './read-requests.ts'
+import { suggestRule } from './suggest-rule.ts'
+
+const line = { client: '', method: 'GET', url: '', status: 200, cache: 'hit', ms: 1, bytes: 1 }
+
+function answerWith(times: number[], more: Partial<RequestSummary>) {
+  const top = { clients: [{ value: '192.0.2.7', count: times.length }], agents: [], paths: [] }
+  const summary = { isOn: true, isSampled: false, total: times.length, top, ...more }
+  return { last: 0, dropped: 0, requests: times.map(at => ({ ...line, at })), summary }
+}
+
+test('the answers of edges are added up, and every gap is named', () => {
+  const failed = { address: 'e', answer: new Fault('net/unreachable', 'no connection') }
+  const answers = [
+    { address: 'a', answer: answerWith([1, 3], { isSampled: true }) },
+    { address: 'b', answer: answerWith([2], { beginsAt: 0 }) },
+    { address: 'c', answer: answerWith([], { isOn: false }) },
+    { address: 'd', answer: { last: 1, dropped: 0, requests: [] } },
+    failed,
+  ]
+  const { total, requests, top, notes } = mergeRequests('shop', answers, 2)
+  assert.deepEqual([total, requests.map(({ edge, at }) => edge + at)], [3, ['b2', 'a3']])
+  const command = 'inxt rule add shop block --address 192.0.2.7 --expires 1d'
+  assert.deepEqual(top.clients, [{ value: '192.0.2.7', count: 3, command }])
+  assert.match(notes.join('\n'), /sampled.*\n.* b .*1970.*\nc stores no.*\nd runs an earlier.*\n.* e .*no connection$/)
+  assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
+})
+
+test('a suggested command passes on what a visitor sent as one word, or is left out', () => {
+  const agent = 'Bot $(echo a) `echo b`; echo $HOME * !! #'
+  const command = suggestRule('shop', 'agents', agent)
+  const words = execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' }).split('\n')
+  assert.deepEqual(words.slice(4, 8), ['block', '--user-agent', agent, '--expires'])
+  assert.match(suggestRule('shop', 'agents', 'Mozilla/5.0')!, / limit /)
+  for (const value of ['', "a'b", 'a\\', 'a\nb', '\x1b[2J', '--help', 'cut…'])
+    assert.equal(suggestRule('shop', 'agents', value), undefined, value)
+  for (const value of ['/*', '/:any', 'a', '/%zz']) assert.equal(suggestRule('shop', 'paths', value), undefined)
+  assert.equal(suggestRule('shop', 'clients', '0.0.0.0/0'), undefined)
+})
