@@ -74,7 +74,7 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
     const flags = (['network', 'data'] as const).flatMap(flag => (options[flag] ? [`--${flag}`, options[flag]] : []))
     for (const line of summaryLines(past, typedLine(flags))) terminal.line(line)
   }
-  for (const note of past.notes) printWarning(note)
+  for (const note of past.notes) printWarning(printableText(note))
 }
 
 /** `describe` returns the end of the dimmed head of a line, and its text. */

@@ -62,8 +62,10 @@ export class RequestSampler {
     if (++this.#lineCount > 1.5 * linesMax) {
       this.#lineCount = 0
       this.#quota = Math.ceil(this.#quota / 4)
-      this.flush()
-    } else if (stratum.lines.length >= quotaMax) this.#send(tenure, stratum)
+      // Sending ends the skips of a stratum. With thousands of sites, that would give every request a line.
+      this.flush(undefined, 8)
+    }
+    if (stratum.lines.length >= quotaMax) this.#send(tenure, stratum)
     const line = describe(ended)
     stratum.lines.push({ count: 1, json: JSON.stringify(line) })
     stratum.lastAt = Math.max(stratum.lastAt, line.at)
@@ -72,10 +74,10 @@ export class RequestSampler {
     stratum.skipsLeft = Math.floor(2 * meanSkips * random() + random())
   }
 
-  /** Sends the waiting lines. */
-  flush(tenures: Iterable<string> = this.#sites.keys()): void {
+  /** Sends the waiting lines of the strata that have at least `linesMin`. */
+  flush(tenures: Iterable<string> = this.#sites.keys(), linesMin = 1): void {
     for (const tenure of tenures)
-      for (const stratum of this.#sites.get(tenure) ?? []) this.#send(tenure, stratum)
+      for (const stratum of this.#sites.get(tenure) ?? []) if (stratum.lines.length >= linesMin) this.#send(tenure, stratum)
   }
 
   /** Sends all lines, and chooses the largest quota at which the same traffic fits into the next window. */
@@ -97,7 +99,6 @@ export class RequestSampler {
 
   #send(tenure: string, stratum: Stratum): void {
     const { lines, lastAt } = stratum
-    if (lines.length === 0) return
     stratum.lines = []
     stratum.lastAt = stratum.skipsLeft = 0
     const text = `[${lines.map(({ count, json }) => `[${count},${json}]`).join()}]`

@@ -78,7 +78,8 @@ export function useText({ memoryBytes, descriptors, diskBytes }: Use): string {
 async function useOf(edge: Host): Promise<Use> {
   const folder = `/proc/${edge.edgePid}`
   const [, kibibytes] = /VmRSS:\s*(\d+)/.exec(readFileSync(`${folder}/status`, 'utf8'))!
-  const { stdout } = await edge.run('du --summarize --block-size=1 /var/lib/inxt')
+  // The request log grows with the traffic, up to its own limit.
+  const { stdout } = await edge.run('du --summarize --block-size=1 --exclude=requests.sqlite /var/lib/inxt')
   return {
     memoryBytes: 1024 * Number(kibibytes),
     descriptors: readdirSync(`${folder}/fd`).length,
