@@ -14,7 +14,14 @@ const blockStoreLimit = {
 const limitOfCounter = new Map<string, Limit>([
   ...[...settingOfRefusal].map(([counter, name]) => [counter, { name }] as const),
   ['http.refused', { name: 'http.connectionsMax or http.connectionsPerClientMax' }],
-  ['origin.limited', { name: 'origin.requestsPerSiteMax or origin.streamsPerSiteMax' }],
+  ['origin.limited', { name: 'origin.waitingPerSiteMax or origin.streamsPerSiteMax' }],
+  [
+    'origin.unbuffered',
+    {
+      name: 'origin.bufferTotalBytesMax',
+      hint: 'Bodies were streamed without a buffer. Raise origin.bufferTotalBytesMax, or free disk space.',
+    },
+  ],
   ['dns.tcp.refused', { name: 'dns.tcpConnectionsMax' }],
   ['certificates.limited', { name: 'certificates.ordersPerHour' }],
   ['zones.full', { name: 'zones.totalBytesMax' }],
@@ -22,7 +29,7 @@ const limitOfCounter = new Map<string, Limit>([
   ['store.full', blockStoreLimit],
 ])
 /** Refusals of single clients and sites, which are routine in an open network. */
-const routineCounters = ['http.limited.rate', 'http.tls.limited', 'http.limited.buffers', 'origin.limited']
+const routineCounters = ['http.limited.rate', 'http.tls.limited', 'http.limited.buffers', 'origin.limited', 'origin.unbuffered']
 
 interface Content {
   readonly store: Pick<BlockStore, 'usage'>

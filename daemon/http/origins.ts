@@ -3,9 +3,10 @@
 import { totalmem } from 'node:os'
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
-import { createBodyFiles } from '../../edge/io/body-files.ts'
+import { createBodyFiles, createSpoolFile, spoolFilesMax } from '../../edge/io/body-files.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
+import { withBuffering } from '../../edge/proxy/origin-buffering.ts'
 import { createOriginPull, type OriginPull, type OriginPullOptions } from '../../edge/proxy/origin-pull.ts'
 import { allocateOriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import { withSlots } from '../../edge/proxy/request-slots.ts'
@@ -49,7 +50,7 @@ export function openProxy(url: string, context: Part, shared = openOriginState(c
   stack.defer(() => client.close())
   const options = { ...proxyOptions(context), ...shared.of('', url) }
   const acquire = queueSlots(options, settings['origin.connectionsMax'])
-  const origin = withSlots(client, acquire, { ...options, what: 'too many requests are in progress' })
+  const origin = withBuffering(withSlots(client, acquire, options), '', options)
   const passesHost = settings['origin.passHost'] === 'on'
   return createProxy({ ...options, origin, passesHost })
 }
@@ -83,7 +84,7 @@ export function openOrigins(
     log.warn(
       {
         sites: Object.fromEntries(refused),
-        settings: ['origin.requestsPerSiteMax', 'origin.streamsPerSiteMax'],
+        settings: ['origin.requestsPerSiteMax', 'origin.waitingPerSiteMax', 'origin.streamsPerSiteMax'],
       },
       'requests were refused because their site has too many requests to its origins',
     )
@@ -96,6 +97,7 @@ export function openOrigins(
     connectionsMax: settings['origin.connectionsMax'],
     streamsPerSiteMax: settings['origin.streamsPerSiteMax'],
     requestsPerSiteMax: settings['origin.requestsPerSiteMax'],
+    waitingPerSiteMax: settings['origin.waitingPerSiteMax'],
     onFull(site) {
       context.meter.count('origin.limited')
       if (refused.has(site) || refused.size < loggedSitesMax) refused.set(site, (refused.get(site) ?? 0) + 1)
@@ -122,7 +124,7 @@ export function openOrigins(
   })
 }
 
-function proxyOptions({ settings, meter, log }: Part) {
+function proxyOptions({ settings, meter, log, folder }: Part) {
   const bytesMax = memoryBytesOf(settings)
   const diskBytesMax = settings['cache.diskBytesMax']
   return {
@@ -134,6 +136,12 @@ function proxyOptions({ settings, meter, log }: Part) {
     backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),
     sliceBytes: diskBytesMax >= 4 * sliceBytes ? sliceBytes : Math.min(sliceBytes, Math.floor(bytesMax / 16)),
     bodyBytesMax: Math.floor(bytesMax / 8),
+    buffers: {
+      bytesMax: settings['origin.bufferBytesMax'],
+      totalBytesMax: settings['origin.bufferTotalBytesMax'],
+      filesMax: spoolFilesMax,
+      createFile: () => createSpoolFile(folder),
+    },
     heuristic: {
       share: settings['cache.heuristicPercent'] / 100,
       lifetimeMaxMs: settings['cache.heuristicMaxS'] * 1000,

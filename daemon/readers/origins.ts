@@ -1,5 +1,7 @@
 // Origins for reader threads. Each has its own connections, and all share one cache and one set of limits.
 
+import { createHostResolver } from '../../base/io/host-addresses.ts'
+import { SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { topic } from '../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
@@ -41,7 +43,8 @@ export async function openReaderOrigins(
 ): Promise<{ pull: OriginPull | undefined }> {
   const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
   const otherEdges = hasOtherEdges ? await openReaderProxyService(context) : undefined
-  const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs })
+  const resolve = createHostResolver({ shared: new SharedCache(memory.addresses) })
+  const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs, resolve })
   const shared = openOriginState(context, memory)
   const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {

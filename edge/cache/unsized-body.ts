@@ -7,7 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
-import { chunksOf } from '../semantics/body.ts'
+import { chunksOf, trimmed } from '../semantics/body.ts'
 import type { Body } from '../semantics/message.ts'
 import type { Arriving } from './store/flights.ts'
 import type { StoredBody } from './store/stored-body.ts'
@@ -143,9 +143,4 @@ export class UnsizedBody {
 
 async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* chunks
-}
-
-/** A small slice would retain its large buffer. */
-function trimmed(chunk: Uint8Array): Uint8Array {
-  return chunk.length * 4 < chunk.buffer.byteLength * 3 ? new Uint8Array(chunk) : chunk
 }

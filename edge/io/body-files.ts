@@ -1,14 +1,16 @@
-// Files for large responses of origins. None has a name, so the system deletes all of them when this program ends,
-// however that happens. A file outlives the thread that opened it, so workers need `trackUnmanagedFds: false`.
+// Files for cached and buffered bodies. None has a name, so the system deletes all of them when this program ends,
+// however that happens. A cached file outlives the thread that opened it, so workers need `trackUnmanagedFds: false`.
 
 import { randomUUID } from 'node:crypto'
 import { close, fstatSync, openSync, read, statfsSync, unlinkSync, writev } from 'node:fs'
+import { open, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import type { BodyFiles } from '../cache/store/body-files.ts'
+import type { SpoolFile } from '../proxy/spool.ts'
 
 const [readAsync, writeAsync] = [promisify(read), promisify(writev)]
 const filesMax = Math.min(2048, openFilesMax() / 8)
@@ -46,6 +48,30 @@ export function createBodyFiles(
       }
     },
     close: descriptor => close(descriptor),
+  }
+}
+
+export const spoolFilesMax = filesMax / 2
+/** Twice the reserve below which an edge refuses publications. */
+const spoolSpareBytes = 512 * 1024 * 1024
+
+/** Unlike a plain descriptor, a file handle is closed when its thread ends. */
+export function createSpoolFile(folder = tmpdir()): SpoolFile {
+  const path = join(folder, `inxt-body-${randomUUID()}`)
+  const opened = open(path, 'wx+', 0o600)
+  const unnamed = opened.then(file => unlink(path).then(() => file))
+  return {
+    async write(bytes, start) {
+      const file = await unnamed
+      const written = hasSpace(folder, spoolSpareBytes, 0) && (await file.write(bytes, 0, bytes.length, start))
+      if (!written || written.bytesWritten < bytes.length) throw new Error('the disk is full')
+    },
+    async read(start, sizeBytes) {
+      const { buffer, bytesRead } = await (await unnamed).read(Buffer.allocUnsafeSlow(sizeBytes), 0, sizeBytes, start)
+      if (bytesRead < sizeBytes) throw new Error('its file is too short')
+      return buffer
+    },
+    close: () => void opened.then(file => file.close()).catch(() => {}),
   }
 }
 

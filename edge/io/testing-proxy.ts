@@ -16,10 +16,12 @@ import { createIngress, type IngressOptions } from '../ingress.ts'
 import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
 import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
 import type { OtherEdges } from '../proxy/other-edges.ts'
+import { createSpoolFile } from './body-files.ts'
 import { createOrigin } from './origin/origin-client.ts'
 import { serveHttp } from './server.ts'
 
 export const sliceBytes = 16 * 1024
+export const buffers = { bytesMax: 64 << 20, totalBytesMax: 1 << 30, filesMax: 64, createFile: createSpoolFile }
 
 /** Returns the port. The server ends with the test. */
 export async function listen(t: TestContext, server: Server, port = 0): Promise<number> {
@@ -117,7 +119,9 @@ export async function startEdge(t: TestContext, site: TestSite) {
     sliceBytes,
     connectionsMax: 256,
     requestsPerSiteMax: 256,
+    waitingPerSiteMax: 1000,
     streamsPerSiteMax: 1000,
+    buffers,
     onFull() {},
     onBug: error => assert.fail(String(error)),
     ...site.pull,

@@ -91,6 +91,7 @@ function bench(
     sliceBytes: 1 << 14,
     connectionsMax: 100,
     requestsPerSiteMax: 2,
+    waitingPerSiteMax: 0,
     streamsPerSiteMax: 0,
     onFull: () => {},
     refuses: origin => (origin === 'https://private.example' ? 'nobody may' : undefined),
@@ -228,7 +229,7 @@ test('502 for refused origins, sites under a CID, disabled origins and loops', a
   assert.equal((await load('http://one.inxt/api/a')).status, 200)
 })
 
-test('concurrent requests of a site are limited; further ones fail at once', async () => {
+test('concurrent requests of a site are limited; without a queue, further ones fail at once', async () => {
   const { send: load, end } = bench({ held: true, fields: [['Cache-Control', 'no-store']] })
   for (const client of ['192.0.2.1', '192.0.2.2'])
     assert.equal((await load(`http://one.inxt/${client}/a`, { client })).status, 200)

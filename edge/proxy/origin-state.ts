@@ -18,6 +18,7 @@ export interface OriginMemory {
   /** Visitors can fill the hints, so the health of servers is kept apart. */
   readonly hints: CacheMemory
   readonly health: CacheMemory
+  readonly addresses: CacheMemory
   /** Absent for the first thread. */
   readonly counts?: CountsMemory
 }
@@ -41,6 +42,7 @@ export function allocateOriginMemory(
     compressed: allocateSharedCache({ bytesMax: bytesMax / 8 }),
     hints: allocateSharedCache({ bytesMax: 4 * 1024 * 1024, entriesMax: 32_768 }),
     health: allocateSharedCache({ bytesMax: 1024 * 1024, entriesMax: 8192 }),
+    addresses: allocateSharedCache({ bytesMax: 1024 * 1024, entriesMax: 4096 }),
   }
 }
 

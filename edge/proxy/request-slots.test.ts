@@ -3,8 +3,11 @@ import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { OriginAnswer, OriginRequest } from './origin-messages.ts'
-import { type AcquireSlot, type SlotScope, siteSlots, withSlots } from './request-slots.ts'
+import { type AcquireSlot, type SlotScope, withSlots } from './request-slots.ts'
+import { siteSlots } from './site-slots.ts'
 import { queueSlots } from './slot-queue.ts'
+
+const limits = { requestsPerSiteMax: 8, waitingPerSiteMax: 0, streamsPerSiteMax: 8, after: () => () => {} }
 
 /** An origin whose responses end on request, and a timer that fires on request. */
 function createTestOrigin(slotsOf: (scope: SlotScope) => AcquireSlot, counts = new SharedCounts()) {
@@ -25,7 +28,7 @@ function createTestOrigin(slotsOf: (scope: SlotScope) => AcquireSlot, counts = n
       },
     },
     slotsOf(scope),
-    { ...scope, after, what: 'full' },
+    { ...scope, after },
   )
   const request = async (path: string, client = 'a', signal = new AbortController().signal) => {
     const about = { method: 'GET', path, fields: [], body: undefined, upgrade: undefined, client, signal }
@@ -66,7 +69,7 @@ test('waiting requests proceed in order, and a client that leaves gives up its t
 test('no client takes all places of a site, neither for requests nor for streams', async () => {
   for (const path of ['/page', '/events']) {
     const { request } = createTestOrigin(scope =>
-      siteSlots(scope, { requestsMax: 8, streamsMax: 8 }, () => {}),
+      siteSlots(scope, limits, () => {}),
     )
     // Addresses of one IPv6 customer.
     const greedy = await Promise.all(
@@ -102,7 +105,7 @@ test('threads share one queue, and one that ends gives up its slot and its turn'
 })
 
 test('two threads admit as many requests of a site as one', async () => {
-  const slotsOf = (scope: SlotScope) => siteSlots(scope, { requestsMax: 8, streamsMax: 8 }, () => {})
+  const slotsOf = (scope: SlotScope) => siteSlots(scope, limits, () => {})
   const admitted = (threads: readonly ReturnType<typeof createTestOrigin>[]) =>
     Promise.all(
       Array.from({ length: 20 }, (_, i) => threads[i % threads.length]!.request('/', `192.0.2.${i % 3}`)),
@@ -110,4 +113,36 @@ test('two threads admit as many requests of a site as one', async () => {
   const outcomes = await admitted(twoThreads(slotsOf))
   assert(outcomes.includes('busy'))
   assert.deepEqual(outcomes, await admitted([createTestOrigin(slotsOf)]))
+})
+
+test('a burst waits on both threads, within the limit, and another client passes it', async () => {
+  const threads = twoThreads(scope => siteSlots(scope, { ...limits, waitingPerSiteMax: 40 }, () => {}))
+  const outcomes: unknown[] = []
+  for (let i = 0; i < 40; i++) void threads[i % 2]!.request(`/${i}`, '192.0.2.1').then(one => outcomes.push(one))
+  await eventually('one client has three quarters of the slots and of the queue', () => outcomes.length === 10)
+  assert.equal(await threads[1].request('/', '192.0.2.2'), 200)
+  await eventually('all are answered', () => {
+    const running = threads.flatMap(({ ends }) => ends.splice(0))
+    assert.ok(running.length <= 8)
+    for (const end of running) end()
+    return outcomes.length === 40
+  })
+  assert.equal(outcomes.filter(outcome => outcome === 200).length, 36)
+})
+
+test('a request that waits too long is refused, and leaves its place in the queue', async () => {
+  let expire = (): void => {}
+  const after = (_: number, action: () => void) => {
+    expire = action
+    return () => {}
+  }
+  const narrow = { ...limits, requestsPerSiteMax: 1, waitingPerSiteMax: 1, after }
+  const { request, ends } = createTestOrigin(scope => siteSlots(scope, narrow, () => {}))
+  await request('/1')
+  const second = request('/2')
+  expire()
+  assert.equal(await second, 'busy')
+  const third = request('/3')
+  ends[0]!()
+  assert.equal(await third, 200)
 })

@@ -5,14 +5,11 @@
 // thousands may arrive at once. So a request also counts as a stream from the start if several others below the same
 // first path segment are being held by the origin, or if these fill half of the site's slots.
 //
-// The slots of a site are shared fairly among its clients, so one client cannot take all of them. All counts are
-// those of the whole edge.
+// All counts are those of the whole edge.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
-import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
-import { networkOf } from '../../base/ip-address.ts'
-import { memoized } from '../semantics/memoized.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { firstSegment } from '../semantics/request-target.ts'
 import {
@@ -29,11 +26,14 @@ export interface Slot {
   release(): void
 }
 
-/** Undefined if there is no room; rejects with the reason of the signal. */
+/** Why there is no room. */
+export type Refusal = string
+
+/** Rejects with the reason of the signal. */
 export type AcquireSlot = (
   request: OriginRequest,
   isStream: boolean,
-) => Promise<Slot | undefined> | Slot | undefined
+) => Promise<Slot | Refusal> | Slot | Refusal
 
 /** After this time a request counts as a stream. */
 const streamAfterMs = 1000
@@ -48,8 +48,6 @@ export interface SlotScope {
 
 export interface SlotOptions extends SlotScope {
   readonly after: Clock['after']
-  /** Describes the failure if there is no room. */
-  readonly what: string
   /** Further requests with the same first path segment count as streams. */
   readonly crowdedAt?: number
 }
@@ -63,11 +61,11 @@ interface Group {
 }
 
 export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOptions): Origin {
-  const { counts, scope, what, crowdedAt = Number.POSITIVE_INFINITY } = options
+  const { counts, scope, crowdedAt = Number.POSITIVE_INFINITY } = options
   const groups = counts.keyOf('groups', scope)
   const isHeld = (group: Group): boolean => counts.get(group.held) >= heldMin
-  const send = (request: OriginRequest, running: Running | undefined) => {
-    if (running === undefined) return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what })
+  const send = (request: OriginRequest, running: Running | Refusal) => {
+    if (typeof running === 'string') return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what: running })
     const outcome = origin.request(request)
     outcome.then(
       known => running.answered(known),
@@ -78,9 +76,9 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   const admit = (request: OriginRequest, group: Group, isKnownStream: boolean) => {
     const isStream = isKnownStream || isHeld(group) || counts.get(group.short) >= crowdedAt
     const slot = acquire(request, isStream)
-    if (!(slot instanceof Promise)) return slot && new Running(options, group, slot, isStream)
+    if (!(slot instanceof Promise)) return typeof slot === 'string' ? slot : new Running(options, group, slot, isStream)
     // The group may have proved to be held while this request waited for its slot.
-    return slot.then(later => later && new Running(options, group, later, isStream || isHeld(group)))
+    return slot.then(later => typeof later === 'string' ? later : new Running(options, group, later, isStream || isHeld(group)))
   }
   return {
     name: origin.name,
@@ -149,56 +147,30 @@ function isStreamResponse({ fields }: OriginAnswer): boolean {
   return /^text\/event-stream\b/i.test(fieldValue(fields, 'content-type') ?? '')
 }
 
-/** A request needs a slot of both. `first` never waits. */
+/** A request needs a slot of both. */
 export function bothSlots(first: AcquireSlot, second: AcquireSlot): AcquireSlot {
-  return (request, isStream) => {
-    const one = first(request, isStream) as Slot | undefined
-    if (one === undefined) return undefined
-    const join = (other: Slot | undefined): Slot => ({
-      becomeStream() {
-        one.becomeStream()
-        other?.becomeStream()
-      },
-      release() {
-        one.release()
-        other?.release()
-      },
+  return (request, isStream) =>
+    andThen(first(request, isStream), one => {
+      if (typeof one === 'string') return one
+      const other = second(request, isStream)
+      if (other instanceof Promise) other.catch(one.release)
+      return andThen(other, known => joined(one, known))
     })
-    const other = second(request, isStream)
-    if (!(other instanceof Promise)) return join(other)
-    other.catch(one.release)
-    return other.then(join)
-  }
 }
 
-const clientOf = memoized(address => networkOf(address, 32))
-
-/** Requests and streams of one site, each shared fairly among its clients. `onFull` is called for each refusal. */
-export function siteSlots(
-  { counts, scope }: SlotScope,
-  { requestsMax, streamsMax }: { readonly requestsMax: number; readonly streamsMax: number },
-  onFull: () => void,
-): AcquireSlot {
-  const requests = new SharedFairShare(counts, `requests ${scope}`, requestsMax)
-  const streams = new SharedFairShare(counts, `streams ${scope}`, streamsMax)
-  return ({ client: address }, isStream) => {
-    const client = clientOf(address)
-    let share: SharedFairShare | undefined = isStream ? streams : requests
-    if (!share.acquire(client)) {
-      onFull()
-      return undefined
-    }
-    return {
-      becomeStream() {
-        // Without room among the streams it still counts as a request.
-        if (share !== requests || !streams.acquire(client)) return
-        requests.release(client)
-        share = streams
-      },
-      release() {
-        share?.release(client)
-        share = undefined
-      },
-    }
+function joined(one: Slot, other: Slot | Refusal): Slot | Refusal {
+  if (typeof other === 'string') {
+    one.release()
+    return other
+  }
+  return {
+    becomeStream() {
+      one.becomeStream()
+      other.becomeStream()
+    },
+    release() {
+      one.release()
+      other.release()
+    },
   }
 }

@@ -1,6 +1,6 @@
 // The origins of one site, each with the steps that a request takes to it:
 //
-//   proxyCache ─ throughShield ─ overrideLifetime ─ forwardToOrigin ─ slots ─ failover ─ one server
+//   proxyCache ─ throughShield ─ overrideLifetime ─ forwardToOrigin ─ buffering ─ slots ─ failover ─ one server
 //
 // They are put together once for each origin and its settings, and last over the versions of the site.
 
@@ -14,24 +14,24 @@ import type { Answer } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
 import { applicationIn, tunnelIn } from '../sites/redirects.ts'
 import { overrideLifetime } from './apply-cache-rule.ts'
+import { type BufferingOptions, withBuffering } from './origin-buffering.ts'
 import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
 import { openServer, type ServerSources } from './origin-server.ts'
 import type { OriginState } from './origin-state.ts'
 import type { OtherEdges } from './other-edges.ts'
-import { type AcquireSlot, bothSlots, siteSlots, withSlots } from './request-slots.ts'
+import { type AcquireSlot, bothSlots, withSlots } from './request-slots.ts'
 import { throughShield } from './shield.ts'
+import { type SiteLimits, siteSlots } from './site-slots.ts'
 import { queueSlots } from './slot-queue.ts'
 
 export interface SiteOriginsOptions
-  extends Omit<CacheOptions & ForwardOptions, 'origin' | keyof ReturnType<OriginState['of']>>,
+  extends Omit<CacheOptions & ForwardOptions & BufferingOptions, 'origin' | keyof ReturnType<OriginState['of']>>,
+    SiteLimits,
     ServerSources {
   readonly state: OriginState
   /** Further requests to one origin wait. */
   readonly connectionsMax: number
-  /** Further requests of one site are refused. Streams are counted apart. */
-  readonly requestsPerSiteMax: number
-  readonly streamsPerSiteMax: number
   /** Called when a request is refused because its site has too many. */
   readonly onFull: (site: string) => void
   /** A single server has none. */
@@ -54,9 +54,8 @@ export class SiteOrigins {
     this.#label = label
     this.#tenure = tenure
     this.#options = options
-    const limits = { requestsMax: options.requestsPerSiteMax, streamsMax: options.streamsPerSiteMax }
     const { counts } = options.state
-    this.#slots = siteSlots({ counts, scope: counts.keyOf(tenure) }, limits, () => options.onFull(label))
+    this.#slots = siteSlots({ counts, scope: counts.keyOf(tenure) }, options, () => options.onFull(label))
   }
 
   /** An origin that `_proxy.json` does not list has no settings. */
@@ -70,13 +69,16 @@ export class SiteOrigins {
   #join(url: string, settings: OriginSettings | undefined): Chain {
     const { after, name, otherEdges, connectionsMax, requestsPerSiteMax } = this.#options
     const shared = this.#options.state.of(this.#tenure, settings?.id ?? url)
-    const acquire = bothSlots(this.#slots, queueSlots(shared, connectionsMax))
-    const origin = withSlots(this.#open(url, settings, shared.health), acquire, {
+    const acquire =
+      connectionsMax < requestsPerSiteMax ? bothSlots(this.#slots, queueSlots(shared, connectionsMax)) : this.#slots
+    const limited = withSlots(this.#open(url, settings, shared.health), acquire, {
       ...shared,
       after,
-      what: 'too many requests of the site are in progress',
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
+    // A server with HTTP/2 has no worker for each request, and may expect streams in both directions.
+    const isBuffered = settings?.buffer ?? !settings?.http2
+    const origin = isBuffered ? withBuffering(limited, this.#tenure, { ...this.#options, ...shared }) : limited
     // Applications and tunnels have no host names of their own.
     const passesHost = settings ? settings.host === 'visitor' : (applicationIn(url) ?? tunnelIn(url)) !== undefined
     const options = { ...this.#options, ...shared, origin, passesHost }

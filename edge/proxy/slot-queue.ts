@@ -1,105 +1,132 @@
-// Lets a limited number of requests run at a time in all threads together. The others wait in order.
+// Lets a limited number of requests run at a time in all threads together. The others wait, and clients take turns.
 //
-// A waiting request draws a ticket. Each thread publishes its oldest ticket, and takes a free slot only if that leaves
+// A waiting request draws a ticket. Each thread publishes its next ticket, and takes a free slot only if that leaves
 // one for every thread with an older ticket.
 
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { AcquireSlot, Slot, SlotScope } from './request-slots.ts'
 
+interface SlotPool {
+  free(): number
+  /** May refuse a client who has many slots, although some are free. */
+  acquire(client: string): boolean
+  release(client: string): void
+}
+
 interface Waiter {
+  readonly client: string
   readonly ticket: number
   readonly start: () => void
 }
 
 const noSlot: Slot = { becomeStream() {}, release() {} }
 
-export function queueSlots(scope: SlotScope, max: number): AcquireSlot {
-  const queue = new SlotQueue(scope, max)
-  return (request, isStream) => (isStream ? noSlot : (queue.takeFree() ?? queue.wait(request.signal)))
+/** Slots that go to requests in the order of their arrival. */
+export function queueSlots({ counts, scope }: SlotScope, max: number): AcquireSlot {
+  const key = counts.keyOf('slots', scope)
+  const pool: SlotPool = {
+    free: () => max - counts.get(key),
+    acquire: () => counts.get(key) < max && counts.add(key, 1),
+    release: () => counts.add(key, -1),
+  }
+  const queue = new SlotQueue({ counts, scope: key }, pool)
+  const slot = (): Slot => {
+    let isCounted = true
+    const release = (): void => {
+      if (isCounted) queue.release('')
+      isCounted = false
+    }
+    return { becomeStream: release, release }
+  }
+  return (request, isStream) => {
+    if (isStream) return noSlot
+    return queue.takeFree('') ? slot() : queue.wait('', request.signal).then(slot)
+  }
 }
 
-class SlotQueue {
+export class SlotQueue {
   readonly #counts: SharedCounts
-  readonly #usedKey: number
   readonly #ticketKey: number
-  readonly #max: number
-  readonly #waiting = new Set<Waiter>()
+  readonly #pool: SlotPool
+  /** Waiters by client, in the order of the clients' turns. */
+  readonly #waiting = new Map<string, Set<Waiter>>()
   #publishedTicket = 0
   #isServing = false
 
-  constructor({ counts, scope }: SlotScope, max: number) {
+  constructor({ counts, scope }: SlotScope, pool: SlotPool) {
     this.#counts = counts
-    this.#usedKey = counts.keyOf('slots', scope)
     this.#ticketKey = counts.keyOf('tickets', scope)
-    this.#max = max
+    this.#pool = pool
   }
 
-  takeFree(): Slot | undefined {
-    return this.#waiting.size === 0 && this.#take(Number.POSITIVE_INFINITY) ? this.#slot() : undefined
+  /** Takes a slot if one is free and nobody waits. */
+  takeFree(client: string): boolean {
+    const counts = this.#counts
+    return counts.atomically(() => counts.get(this.#ticketKey) === 0 && this.#pool.acquire(client))
   }
 
-  wait(signal: AbortSignal): Promise<Slot> {
+  /** Resolves when the client has a slot. Rejects with the reason of the signal. */
+  wait(client: string, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
+      signal.throwIfAborted()
       const stop = (): void => {
         this.#remove(waiter)
         reject(signal.reason)
       }
       const start = (): void => {
         signal.removeEventListener('abort', stop)
-        resolve(this.#slot())
+        resolve()
       }
-      const waiter = { ticket: this.#counts.nextSerial(), start }
+      const waiter = { client, ticket: this.#counts.nextSerial(), start }
       signal.addEventListener('abort', stop, { once: true })
-      this.#waiting.add(waiter)
+      this.#waiting.set(client, (this.#waiting.get(client) ?? new Set<Waiter>()).add(waiter))
       this.#publish()
       if (!this.#isServing) void this.#serve()
     })
   }
 
+  release(client: string): void {
+    const counts = this.#counts
+    const isAwaited = counts.atomically(() => {
+      this.#pool.release(client)
+      return counts.get(this.#ticketKey) > 0
+    })
+    if (isAwaited) counts.signals.notify(this.#ticketKey)
+  }
+
   async #serve(): Promise<void> {
     this.#isServing = true
     while (this.#waiting.size > 0) {
-      const changed = this.#counts.signals.next(this.#usedKey)
-      const [oldest] = this.#waiting
-      if (this.#take(oldest!.ticket)) {
-        this.#remove(oldest!)
-        oldest!.start()
-      } else await changed
+      const changed = this.#counts.signals.next(this.#ticketKey)
+      const next = this.#counts.atomically(() => this.#takeForNext())
+      if (next === undefined) await changed
+      else {
+        this.#remove(next)
+        next.start()
+      }
     }
     this.#isServing = false
   }
 
-  #take(ticket: number): boolean {
-    const counts = this.#counts
-    return counts.atomically(() => {
-      const ahead = counts.othersBelow(this.#ticketKey, ticket)
-      return counts.get(this.#usedKey) + ahead < this.#max && counts.add(this.#usedKey, 1)
-    })
-  }
-
-  #slot(): Slot {
-    const counts = this.#counts
-    let isCounted = true
-    const release = (): void => {
-      if (!isCounted) return
-      isCounted = false
-      const isAwaited = counts.atomically(
-        () => counts.add(this.#usedKey, -1) && counts.get(this.#ticketKey) > 0,
-      )
-      if (isAwaited) counts.signals.notify(this.#usedKey)
-    }
-    return { becomeStream: release, release }
+  #takeForNext(): Waiter | undefined {
+    if (this.#pool.free() <= this.#counts.othersBelow(this.#ticketKey, this.#publishedTicket)) return undefined
+    for (const [client, [first]] of this.#waiting) if (this.#pool.acquire(client)) return first
+    return undefined
   }
 
   #remove(waiter: Waiter): void {
-    this.#waiting.delete(waiter)
+    const waiters = this.#waiting.get(waiter.client)!
+    waiters.delete(waiter)
+    this.#waiting.delete(waiter.client)
+    if (waiters.size > 0) this.#waiting.set(waiter.client, waiters)
     this.#publish()
-    this.#counts.signals.notify(this.#usedKey)
   }
 
   #publish(): void {
-    const [oldest] = this.#waiting
-    const ticket = oldest?.ticket ?? 0
+    const [waiters = []] = this.#waiting.values()
+    const [next] = waiters
+    const ticket = next?.ticket ?? 0
     if (this.#counts.add(this.#ticketKey, ticket - this.#publishedTicket)) this.#publishedTicket = ticket
+    this.#counts.signals.notify(this.#ticketKey)
   }
 }

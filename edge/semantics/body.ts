@@ -116,3 +116,8 @@ export function discard(body: Body | undefined): void {
   const iterator = body[Symbol.asyncIterator]()
   iterator.return?.().catch(() => {})
 }
+
+/** Copies a small slice, which would retain its large buffer. */
+export function trimmed(chunk: Uint8Array): Uint8Array {
+  return chunk.length * 4 < chunk.buffer.byteLength * 3 ? new Uint8Array(chunk) : chunk
+}

@@ -127,6 +127,7 @@ const origin = fields({
   tlsName: v.optional(matching(/^[a-z0-9][a-z0-9.-]{0,252}$/i, 'a host name')),
   ca: v.optional(parsed(certificatesOf, 'certificates in PEM format, without a key')),
   http2: v.optional(v.boolean(), false),
+  buffer: v.optional(v.boolean()),
   fallbacks: v.optional(v.pipe(listOf(originName), v.maxLength(fallbacksMax)), []),
   balance: v.optional(v.boolean(), false),
   healthPath: v.optional(matching(/^\/[!"$-~]{0,500}$/, 'a path such as "/health"')),

@@ -16,6 +16,10 @@ export class SharedFairShare {
     this.#max = max
   }
 
+  free(): number {
+    return this.#max - this.#counts.get(this.#totalKey)
+  }
+
   /** If this returns true, the same thread must release the amount. */
   acquire(user: string, amount = 1): boolean {
     if (amount === 0) return true

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { buffer } from 'node:stream/consumers'
+import { type TestContext, test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
+import { buffers, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
+import type { Buffers } from './origin-buffering.ts'
+
+const half = randomBytes(300_000)
+
+function countingFiles(limits: Partial<Buffers> = {}) {
+  const files = new Set<unknown>()
+  const createFile: Buffers['createFile'] = () => {
+    const file = buffers.createFile()
+    files.add(file)
+    return { ...file, close: () => files.delete(file) && file.close() }
+  }
+  return { files, pull: { buffers: { ...buffers, createFile, ...limits } } }
+}
+
+/** Sends half of a body to an origin that returns it. */
+async function beginUpload(t: TestContext, site: TestSite, headers = {}) {
+  const { url: origin, seen } = await startOrigin(t, async (from, to) => to.end(await buffer(from)))
+  const { port, send, counts } = await startEdge(t, { origin, ...site })
+  const to = { host: '127.0.0.1', port, agent: false }
+  const upload = request({ ...to, method: 'POST', headers: { host: 'shop.example', ...headers } })
+  upload.on('error', () => {}).write(half)
+  const finish = async (): Promise<void> => {
+    const [response] = await once(upload.end(half), 'response')
+    assert.ok((await buffer(response)).equals(Buffer.concat([half, half])))
+  }
+  return { upload, finish, seen, send, counts }
+}
+
+test('an upload reaches the origin when it is complete, with its length', async t => {
+  for (const headers of [{}, { 'content-length': 600_000 }]) {
+    const { files, pull } = countingFiles()
+    const { finish, seen, send } = await beginUpload(t, { pull }, headers)
+    await eventually('the body is in a file', () => files.size === 1)
+    await send('/')
+    assert.equal(seen.length, 1)
+    await finish()
+    assert.equal(seen[1]!.headers['content-length'], '600000')
+    await eventually('the file is closed', () => files.size === 0)
+  }
+})
+
+test('an upload that breaks off never reaches the origin', async t => {
+  const { files, pull } = countingFiles()
+  const { upload, seen, send } = await beginUpload(t, { pull })
+  await eventually('the body is in a file', () => files.size === 1)
+  upload.destroy()
+  await eventually('the file is closed', () => files.size === 0)
+  await send('/')
+  assert.equal(seen.length, 1)
+})
+
+const streamed: [why: string, site: TestSite, headers?: object, shortages?: number][] = [
+  ['it announces too much', { pull: countingFiles({ bytesMax: 599_999 }).pull }, { 'content-length': 600_000 }],
+  ['it grows too large', { pull: countingFiles({ bytesMax: 100_000 }).pull }],
+  ['the edge has no room', { pull: countingFiles({ totalBytesMax: 100_000 }).pull }, {}, 1],
+  ['it is a stream of messages', {}, { 'content-type': 'application/connect+proto' }],
+  ['the owner says so', { settings: { buffer: false } }],
+]
+for (const [why, site, headers, shortages] of streamed)
+  test(`an upload is streamed if ${why}`, async t => {
+    const { finish, seen, counts } = await beginUpload(t, site, headers)
+    await eventually('the request arrives', () => seen.length === 1)
+    assert.equal(counts()['origin.unbuffered'], shortages)
+    await finish()
+  })
+
+test('an origin finishes a response that its visitor does not read', async t => {
+  const large = Buffer.alloc(40 << 20, half)
+  let finished = 0
+  const { url: origin } = await startOrigin(t, (_, to) => to.end(large, () => finished++))
+  const { files, pull } = countingFiles()
+  const { open } = await startEdge(t, { origin, pull })
+  const [late, leaving] = [await open('/'), await open('/')]
+  await eventually('the origin is free', () => finished === 2)
+  leaving.destroy()
+  assert.ok((await buffer(late)).equals(large))
+  await eventually('the files are closed', () => files.size === 0)
+})

@@ -1,0 +1,144 @@
+// Keeps slow visitors from holding the workers of an origin, like nginx's proxy_request_buffering and proxy_buffering.
+//
+// A request is sent once its body has arrived, and with its length, without which Django reads no body. A response is
+// read ahead of a slow reader. Whatever exceeds the limits is streamed.
+
+import type { Clock } from '../../base/io/clock.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
+import type { Meter } from '../../base/meter.ts'
+import { type Cancellation, cancellationOf } from '../semantics/cancellation.ts'
+import { type Field, fieldValue, hasField, withChanges } from '../semantics/message.ts'
+import { isGrpc, type Origin, type OriginAnswer, type OriginFailure, type OriginRequest } from './origin-messages.ts'
+import { Spool, type SpoolFile, type SpoolOptions } from './spool.ts'
+
+export interface Buffers {
+  /** Limit on one body. */
+  readonly bytesMax: number
+  /** Limits for all sites and threads together. */
+  readonly totalBytesMax: number
+  readonly filesMax: number
+  readonly createFile: () => SpoolFile
+}
+
+export interface BufferingOptions {
+  /** Without them, all bodies are streamed. */
+  readonly buffers?: Buffers | undefined
+  readonly counts: SharedCounts
+  readonly meter: Meter
+  readonly after: Clock['after']
+}
+
+type Outcome = OriginAnswer | OriginFailure
+
+/** A reader who takes this much in each interval is served without the disk. */
+const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
+/** A spool is dropped if nothing is read from it in such an interval. */
+const unreadMsMax = 600_000
+/** Messages of these types are meant to be read as they arrive. */
+const streamTypes = /^(text\/event-stream|application\/connect\+|multipart\/x-mixed-replace)/i
+
+export function withBuffering(origin: Origin, site: string, options: BufferingOptions): Origin {
+  const { buffers, counts, meter, after } = options
+  if (buffers === undefined || buffers.bytesMax === 0) return origin
+  const spoolsOf = (user: string): SpoolOptions => ({
+    ...buffers,
+    large: new SharedFairShare(counts, 'spools', buffers.filesMax).shareOf(user),
+    diskBytes: new SharedFairShare(counts, 'spooled bytes', buffers.totalBytesMax).shareOf(user),
+    onShortage: () => meter.count('origin.unbuffered'),
+  })
+  const [uploads, downloads] = [spoolsOf(`uploads ${site}`), spoolsOf(`downloads ${site}`)]
+  const isStreamed = (fields: readonly Field[]): boolean =>
+    Number(fieldValue(fields, 'content-length')) > buffers.bytesMax ||
+    isGrpc(fields) ||
+    streamTypes.test(fieldValue(fields, 'content-type') ?? '')
+  const send = (request: OriginRequest): Promise<Outcome> =>
+    origin.request(request).then(outcome => {
+      if ('failure' in outcome || outcome.whole !== undefined || outcome.tunnel !== undefined) return outcome
+      // Players request the whole rest of a video, and often read little of it.
+      if (outcome.status === 206 || isStreamed(outcome.fields)) return outcome
+      return { ...outcome, body: readAhead(outcome, downloads, cancellationOf(request), after) }
+    })
+  const upload = async (request: OriginRequest, source: AsyncIterable<Uint8Array>): Promise<Outcome> => {
+    const cancellation = cancellationOf(request)
+    const body = new Spool(source[Symbol.asyncIterator](), uploads, cancellation)
+    let outcome: Outcome = { failure: 'broken', what: 'the body of the request did not arrive completely' }
+    try {
+      const state = await body.filled
+      if (cancellation.reason !== undefined) throw cancellation.reason
+      const getsLength = state === 'whole' && !hasField(request.fields, 'content-length')
+      const length: Field[] = getsLength ? [['Content-Length', String(body.receivedBytes)]] : []
+      if (state !== 'failed')
+        outcome = await send(withChanges(request, { body, fields: [...request.fields, ...length] }))
+      return outcome
+    } finally {
+      if ('failure' in outcome) body.close()
+      else void outcome.ended.then(() => body.close())
+    }
+  }
+  return {
+    name: origin.name,
+    request(request) {
+      const { body, upgrade, fields } = request
+      return body === undefined || upgrade !== undefined || isStreamed(fields) ? send(request) : upload(request, body)
+    },
+  }
+}
+
+/** Passes a body on directly, and through a spool from the first interval in which its reader takes little. */
+function readAhead(
+  { body, ended }: OriginAnswer,
+  options: SpoolOptions,
+  cancellation: Cancellation,
+  after: Clock['after'],
+): AsyncIterable<Uint8Array> {
+  let source = body[Symbol.asyncIterator]()
+  let readBytes = 0
+  let isReading = false
+  let isSlow = false
+  let isOver = false
+  let isSpooled = false
+  let cancelTimer: () => void
+  const whenBelow = (bytesMin: number, intervalMs: number, action: () => void): void => {
+    const before = readBytes
+    cancelTimer = after(intervalMs, () =>
+      readBytes - before >= bytesMin || (isSpooled && isReading) ? whenBelow(bytesMin, intervalMs, action) : action(),
+    )
+  }
+  const stop = (): void => {
+    isOver = true
+    cancelTimer()
+  }
+  const spoolIfSlow = (): void => {
+    if (!isSlow || isReading || isSpooled || isOver) return
+    isSpooled = true
+    const spool = new Spool(source, options, cancellation)
+    source = spool
+    whenBelow(1, unreadMsMax, () => spool.close())
+  }
+  whenBelow(fastReader.bytes, fastReader.intervalMs, () => {
+    isSlow = true
+    spoolIfSlow()
+  })
+  void ended.then(() => isSpooled || stop())
+  const reader: AsyncIterator<Uint8Array> = {
+    async next() {
+      let result: IteratorResult<Uint8Array> | undefined
+      isReading = true
+      try {
+        return (result = await source.next())
+      } finally {
+        isReading = false
+        if (result === undefined || result.done) stop()
+        else readBytes += result.value.length
+        spoolIfSlow()
+      }
+    },
+    async return() {
+      stop()
+      await source.return?.()
+      return { done: true, value: undefined }
+    },
+  }
+  return { [Symbol.asyncIterator]: () => reader }
+}
