@@ -50,6 +50,7 @@ export const skewsMsMax = {
   'recovery of a store': 120_000,
   'order for services': 300_000,
   'request of a peer over HTTP': 300_000,
+  'change of a rule': 600_000,
   'hand-over of data': 600_000,
   'settings for a new edge': 600_000,
 } as const

@@ -50,7 +50,7 @@ export interface BaseParts {
   readonly countries: () => ReadonlyMap<string, string>
 }
 
-export interface HostParts extends Pick<Host, 'certificates' | 'origins' | 'tenures' | 'countryOfClient'> {
+export interface HostParts extends Pick<Host, 'certificates' | 'origins' | 'siteRules' | 'tenures' | 'countryOfClient'> {
   readonly events: EdgeEvents
   readonly network: Network
   readonly access: SiteAccess
@@ -101,6 +101,7 @@ export function createHost(base: BaseHost, parts: HostParts): Host {
     tenures: parts.tenures,
     publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
     origins: parts.origins,
+    siteRules: parts.siteRules,
     countryOfClient: parts.countryOfClient,
     certificates: parts.certificates,
   }

@@ -29,6 +29,7 @@ import { openDomains } from '../services/domains/domains.ts'
 import { openDomainSockets } from '../services/domains/io/domain-sockets.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openPayments } from '../services/payments/payments.ts'
+import { RuleStore } from '../services/rules/rules.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { RestoredCopy } from './backup/restored-copy.ts'
@@ -201,6 +202,7 @@ async function start(
   const sites = await openSites(context, core, early, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
   watchCopy(context, core)
+  await early.siteRules.start()
   watchDamage(context, core.health.problems)
   await openListeners(context, { core, early, naming, reports, sites, readers }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
@@ -320,11 +322,12 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
   core.events.on('chain', withdraw)
   withdraw()
   const admission = openAdmission(context, core, payments.prices)
-  return { host, payments, admission, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
+  const siteRules = await RuleStore.open(host)
+  return { host, payments, siteRules, admission, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, core: Core, { host, discovery, admission }: Early) {
+async function openNaming(context: ServiceContext, core: Core, { host, discovery, admission, siteRules }: Early) {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
   const previews = await openPreviews(context, network, () => events.emit('network'))
@@ -369,6 +372,7 @@ async function openNaming(context: ServiceContext, core: Core, { host, discovery
     content,
     otherVersions,
     zones: () => ownerZones.roots(),
+    isRestricted: label => siteRules.isRestricted(label),
   })
   return {
     privacy,
@@ -448,12 +452,13 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     ownerZones: naming.ownerZones,
     certificates: naming.certificates,
     isUnpaid: early.isUnpaid,
+    siteRules: early.siteRules,
     admittedTo: admission.admittedTo,
     origins,
     tenures,
     countryOfClient,
   })
-  const services = await openServices(host, { payments, discovery, domains: naming.domainZones })
+  const services = await openServices(host, { payments, discovery, domains: naming.domainZones }, early.siteRules)
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
   return { admission, origins, services, tenures, countryOfClient, logs: host.sites.logs }
@@ -500,6 +505,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     access: core.access,
     health: core.health,
     payments: early.payments,
+    siteRules: early.siteRules,
     privacy: naming.privacy,
     subdomains: naming.subdomains,
     otherVersions: naming.otherVersions,

@@ -16,6 +16,8 @@ import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
+import { ruleRoutes } from '../services/rules/rule-routes.ts'
+import type { RuleStore } from '../services/rules/rules.ts'
 
 /** These take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
 type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; domains: Service }>
@@ -24,6 +26,7 @@ type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; 
 export async function openServices(
   host: Host,
   { payments, discovery, domains }: EarlyServices,
+  rules: RuleStore,
 ): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
   return combineServices({
@@ -37,6 +40,7 @@ export async function openServices(
     handover: await openHandover(host),
     proxy: openProxyService(host),
     requestLog: openRequestLog(host),
+    rules: { routes: ruleRoutes(host, rules) },
     ipfs: await openIpfs(host, ensResolver(host)),
   })
 }

@@ -6,6 +6,7 @@
 import type { RouteDefinition } from '../base/api/route.ts'
 import type { BodyPart } from '../base/file-part.ts'
 import type { OriginAnswer, OriginRequest } from './proxy/origin-messages.ts'
+import type { PackedRules } from './rules/packed-rules.ts'
 import type { Field, Handler, IngressRequest, Source, Tunnel } from './semantics/message.ts'
 
 interface ServedVersion {
@@ -23,6 +24,8 @@ export interface Sites {
   find(label: string): ServedVersion | 'unknown' | 'empty' | 'unpaid' | 'denied'
   /** Whether names or their first versions may be missing, so that none may be denied. */
   isStale?(): boolean
+  /** The rules of a site that `find` knows, as the same object until they change. 'unknown' closes the site. */
+  readonly rulesOf?: (label: string) => PackedRules | 'unknown' | undefined
   /** Whether the operator refuses this path of a site. `segments` are decoded. */
   refusesPath?(label: string, root: string, segments: readonly string[]): boolean
   /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */

@@ -4,10 +4,10 @@
 //   ┌───────────────────────────────────────────────────────────────────────────────────────────────┘
 //   ├─ pageProbes ─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
-//   ├─ tunnelledService: a machine behind a router
-//   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ earlierFiles ─ rulesAndSecurityHeaders ─ accessRules ─┐
+//   ├─ tunnelledService: a machine behind a router, after siteRules
+//   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ siteRules ─ earlierFiles ─ rulesAndSecurityHeaders ───┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ functions ─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect (or proxy/origin-pull.ts) ─
+//   └─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect (or proxy/origin-pull.ts) ─
 //      protectedFiles ─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
@@ -21,7 +21,7 @@ import type { Content, Privacy, Routes, SiteFunctions, Sites } from './dependenc
 import { cidHosts, labelIn } from './gateway/cid-subdomains.ts'
 import type { GatewayOptions } from './gateway/dags.ts'
 import { gateway } from './gateway/gateway.ts'
-import { AccessGuard, accessRules, type CountryOf } from './pipeline/access-rules.ts'
+import { accessRules } from './pipeline/access-rules.ts'
 import { type AcmeChallenges, acmeChallenge } from './pipeline/acme-challenge.ts'
 import { allowedMethods } from './pipeline/allowed-methods.ts'
 import { chooseCompression } from './pipeline/choose-compression.ts'
@@ -44,6 +44,7 @@ import { belowSites, routesForSites } from './pipeline/public-routes.ts'
 import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
 import { readPart, sendFile } from './pipeline/send-file.ts'
 import { serveRange } from './pipeline/serve-range.ts'
+import { findRules, siteRules } from './pipeline/site-rules.ts'
 import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
@@ -51,6 +52,7 @@ import { withFailurePage } from './proxy/failure-page.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
+import { AccessGuard, type CountryOf } from './rules/access-guard.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
@@ -94,6 +96,8 @@ export interface IngressOptions {
   readonly hstsS?: number
   /** Sites that want HTTPS only are redirected to this port. Without it, or with 0, they are served as they are. */
   readonly httpsPort?: number
+  /** Whether domains outside the suffixes lack certificates, as with a local authority. */
+  readonly hasPlainDomains?: boolean
   /** Value of `X-Inxt-Edge`; printable ASCII. */
   readonly edgeName?: string
   /** Response for paths of the edge's own address that no route handles. */
@@ -118,10 +122,17 @@ export function createIngress(options: IngressOptions): Handler {
   const versions = options.versions ?? new SiteVersions(content)
   const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
   const pull = withFailurePage(limitPreviews(byName, sites, ruleCache), versions, content)
-  const { countryOf, httpsPort } = options
-  const accessSources = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
-  const guard = new AccessGuard(accessSources, options.accessRates)
-  const access = accessRules(accessSources, guard)
+  const { countryOf, httpsPort = 0, hasPlainDomains, privacy } = options
+  const httpsPortOf = (host: string): number =>
+    hasPlainDomains && !suffixes.some(suffix => host.endsWith(`.${suffix}`)) ? 0 : httpsPort
+  const isTeam = (): boolean => privacy?.isTeam() === true
+  const guard = new AccessGuard(
+    { secretsOf: options.functions?.secretsOf, countryOf, isByHash, isTeam, httpsPortOf, pull: byName },
+    options.accessRates,
+  )
+  const access = accessRules(guard, httpsPort, atEdge)
+  const rulesOf = findRules(sites, isByHash)
+  const ownRules = siteRules(rulesOf, guard)
   const otherHosts = options.findSite ?? cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
@@ -138,9 +149,10 @@ export function createIngress(options: IngressOptions): Handler {
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes),
-      tunnelledService(options.findTunnelled),
+      tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
       previewLinks(options.privacy, suffixes),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
+      ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
       access,
@@ -148,7 +160,7 @@ export function createIngress(options: IngressOptions): Handler {
       originForOtherMethods(pull),
       allowedMethods(),
       fileOrRedirect(versions, securityFields, pull),
-      protectedFiles(options.privacy, guard, options.functions),
+      protectedFiles(rulesOf, guard, options.functions),
       chooseCompression(content, options.variants),
       preconditions(),
       serveRange(read),

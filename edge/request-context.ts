@@ -6,6 +6,7 @@
 import { assert } from '../base/fault.ts'
 import type { Step } from '../base/pipeline.ts'
 import type { Site } from './dependencies.ts'
+import type { RuleMatcher } from './rules/rule-matcher.ts'
 import type { Authority } from './semantics/host-and-port.ts'
 import type { Answer, IngressRequest, Representation } from './semantics/message.ts'
 import type { Target } from './semantics/request-target.ts'
@@ -20,12 +21,16 @@ export interface RequestContext {
   readonly authority?: Authority
   /** Set by `findSite`. */
   readonly site?: Site | undefined
+  /** Set by `versionHosts` at the host of a preview or an earlier version. */
+  readonly isVersionHost?: boolean | undefined
   /** Set by `earlierFiles` for a version that may not run: the request reaches neither functions nor origins. */
   readonly isInert?: boolean | undefined
   /** Set by `rulesAndSecurityHeaders`. */
   readonly rules?: SiteRules | undefined
-  /** Set by `accessRules`: the value of the Authorization field, which it has checked and removed. */
+  /** Set by a password rule: the value of the Authorization field, which it has checked and removed. */
   readonly password?: string | undefined
+  /** Rules with a password or forward auth that the request has passed. */
+  readonly logins?: readonly RuleMatcher[] | undefined
   /** Set by `fileOrRedirect`. */
   readonly file?: SiteFile | undefined
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */
@@ -42,9 +47,11 @@ export function contextOf(request: IngressRequest, target: Target, authority: Au
     target,
     authority,
     site: undefined,
+    isVersionHost: undefined,
     isInert: undefined,
     rules: undefined,
     password: undefined,
+    logins: undefined,
     file: undefined,
     representation: undefined,
     variant: undefined,

@@ -103,6 +103,12 @@ export interface Host extends BaseHost {
   /** Checks the caller of a route for publishers: pass it to `serve`. */
   readonly publishers: CallerCheck<'publisher', Permit & { readonly grant: Grant }>
   readonly origins: OriginRules
+  readonly siteRules: {
+    /** Whether the content of a site may be reached only through its rules. */
+    isRestricted(label: string): boolean
+    /** Called for a new password rule, whose secret may be newer than the cached ones. */
+    onPassword: (label: string) => Promise<unknown>
+  }
   /** Returns the two letters of the country of a visitor's address, if they are known. */
   countryOfClient(address: string): string | undefined
   /** It is undefined if HTTPS is off. */

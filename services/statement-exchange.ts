@@ -38,14 +38,22 @@ export interface SharedKind<S> extends StatementKind<S> {
   readonly earlier?: EarlierEdges<S>
 }
 
+/**
+ * After 'current' and 'complete', this edge has all that the other one has. With 'complete', that one may itself lack
+ * statements of the kind. 'partial' means that the time ran out.
+ */
+export type Comparison = 'current' | 'complete' | 'partial' | 'failed'
+
 export interface SharedStatements<S> extends Statements<S> {
   /** Sends a statement of a client to other edges. It resolves when they have answered, or after two seconds. */
   spread(label: string, statement: S): Promise<void>
   /** Reads the statements of a name from the nearest edges now. */
   fetch(label: string): Promise<void>
+  compareWith(edge: Peer): Promise<Comparison>
 }
 
 const batchMax = 64
+const batchBytesMax = batchMax * statementBytesMax
 const bucketsListed = 16
 const upTo = <S extends v.GenericSchema>(item: S, countMax: number) =>
   v.pipe(v.array(item), v.maxLength(countMax))
@@ -68,6 +76,10 @@ export const statementMessages = {
     rows: v.optional(rows),
     /** Kinds of which the edge may have lost statements. */
     damaged: v.optional(upTo(word, batchMax)),
+    /** Kinds of which the edge knows that it has all statements. */
+    current: v.optional(upTo(word, batchMax)),
+    /** Requested statements that did not fit into this response. */
+    leftOut: v.optional(upTo(id, batchMax)),
     /** The edge has not opened all its kinds yet. */
     isStarting: v.optional(v.boolean()),
   }),
@@ -130,28 +142,28 @@ export class StatementExchange {
     return Object.assign(statements, {
       spread: (label: string, statement: S) => this.#wait(this.#send([[kind.name, label, statement]])),
       fetch: (label: string) => this.#wait(this.#fetch(kind.name, label)),
+      compareWith: async (edge: Peer) => (await this.#compare(edge, kind.name).catch(withoutFault)) ?? 'failed',
     })
   }
 
   async answer(request: StatementRequest, from: string): Promise<StatementResponse> {
     const { table, clock } = this.#options
-    const sent = (found: readonly (Row | undefined)[]): Sent[] =>
-      found.flatMap(row => (row ? [[row.kind, row.label, row.statement] as const] : [])).slice(0, batchMax)
     switch (request.ask) {
       case 'compare': {
-        const damaged = table.damagedKinds()
+        const [damaged, current] = [table.damagedKinds(), table.currentKinds()]
         return {
           ...(request.digest !== table.index.digest() && { digests: table.index.digests() }),
           ...(damaged.length > 0 && { damaged }),
+          ...(current.length > 0 && { current }),
           ...(this.#isStarting && { isStarting: true }),
         }
       }
       case 'list':
         return { ids: request.buckets.flatMap(one => table.index.idsIn(one)) }
       case 'give':
-        return { rows: sent(request.ids.map(one => table.index.get(one))) }
+        return batchOf(request.ids.flatMap(one => table.index.get(one) ?? []))
       case 'name':
-        return { rows: sent(table.rowsOf(request.kind, request.label)) }
+        return batchOf(table.rowsOf(request.kind, request.label).slice(0, batchMax))
       case 'take': {
         const added = await this.#addAll(request.rows.filter(() => this.#limiter.take(from, clock.now())))
         if (added.length > 0) this.#send(added, from).catch(this.#options.onBug)
@@ -179,12 +191,15 @@ export class StatementExchange {
     await Promise.all(partners.map(edge => this.#compare(edge).catch(withoutFault)))
   }
 
-  async #compare(edge: Peer): Promise<void> {
+  async #compare(edge: Peer, kind = ''): Promise<Comparison> {
     const { table, ask } = this.#options
     const answer = await orEarlier(ask(edge.peer, { ask: 'compare', digest: table.index.digest() }))
-    if (answer === undefined) return this.#readAllOfEarlier(edge)
+    if (answer === undefined) return this.#readAllOfEarlier(edge).then(() => 'complete')
     const isWhole = answer.digests === undefined || (await this.#takeMissing(edge, answer.digests))
-    if (isWhole && !answer.isStarting) await table.caughtUp(answer.damaged ?? [])
+    if (!isWhole) return 'partial'
+    if (answer.isStarting) return 'failed'
+    await table.caughtUp(answer.damaged ?? [], answer.current)
+    return answer.current?.includes(kind) ? 'current' : 'complete'
   }
 
   /** Returns false if the time ran out. */
@@ -196,10 +211,15 @@ export class StatementExchange {
       table.index.get(one) === undefined && (this.#refused.get(one)?.until ?? 0) <= clock.now()
     for (const buckets of batches(differing, bucketsListed)) {
       const listed = (await ask(edge.peer, { ask: 'list', buckets })).ids ?? []
-      for (const ids of batches(listed.filter(isWanted), batchMax)) {
-        const { rows: given = [] } = await ask(edge.peer, { ask: 'give', ids })
+      const wanted = listed.filter(isWanted)
+      while (wanted.length > 0) {
+        const ids = wanted.splice(-batchMax)
+        const { rows: given = [], leftOut = [] } = await ask(edge.peer, { ask: 'give', ids })
         await this.#addAll(given)
-        for (const one of ids) this.#remember(one)
+        for (const one of ids) {
+ if (given.length > 0 && leftOut.includes(one)) wanted.push(one)
+ else this.#remember(one)
+}
         if (clock.now() > endsAt) return false
       }
     }
@@ -294,6 +314,15 @@ function orEarlier(asking: Promise<StatementResponse>): Promise<StatementRespons
     if (error instanceof EarlierEdgeFault || error instanceof UnknownServiceFault) return undefined
     throw error
   })
+}
+
+function batchOf(found: readonly Row[]): StatementResponse {
+  let bytes = 0
+  const fitting = found.filter(({ text }) => (bytes += Buffer.byteLength(text)) <= batchBytesMax)
+  return {
+    rows: fitting.map(({ kind, label, statement }) => [kind, label, statement] as const),
+    ...(fitting.length < found.length && { leftOut: found.slice(fitting.length).map(row => row.id) }),
+  }
 }
 
 function* batches<T>(items: readonly T[], sizeMax: number): Generator<T[]> {

@@ -1,4 +1,4 @@
-// The table of signed statements about names: notes of versions, pins, offers of data and private registrations.
+// The table of signed statements about names: notes of versions, pins, rules of sites, and more.
 //
 // A name has one statement for each kind and subject. The kind checks signatures and decides which statement wins. The
 // table bounds the statements, stores them, and keeps the digests that edges compare (statement-exchange.ts).
@@ -18,6 +18,10 @@ export type Labelled<S> = readonly [label: string, statement: S]
 export interface StatementKind<S> {
   readonly name: string
   readonly schema: v.GenericSchema<unknown, S>
+  /** Size limit of one statement. Default: `statementBytesMax`. */
+  readonly bytesMax?: number
+  /** Whether this edge has all statements of the kind. Only such an edge repairs the damage of another one. */
+  isCurrent?(): boolean
   subjectOf(statement: S): string
   /** `known` has the same name and subject. Throws a Fault for an invalid statement. */
   judge(label: string, statement: S, known: S | undefined): Verdict
@@ -41,6 +45,7 @@ export interface Statements<S> {
   delete(label: string, statement: S): void
   /** Resolves when the added statements are on the disk. Faults: store/full, state/unwritten. */
   saved(): Promise<void>
+  isIntact(): boolean
   /** Throws Fault net/unreachable while the file of this kind is damaged. `add` does so too. */
   requireIntact(): void
 }
@@ -169,6 +174,15 @@ class KindRows<S> implements Statements<S> {
     return [...this.#names.keys()]
   }
 
+  isIntact(): boolean {
+    return !this.#options.damage?.has(fileOf(this.#kind.name))
+  }
+
+  /** Undefined for a kind that does not keep track. */
+  isCurrent(): boolean | undefined {
+    return this.#kind.isCurrent?.() && this.isIntact()
+  }
+
   requireIntact(): void {
     const { name } = this.#kind
     this.#options.damage?.requireIntact(fileOf(name), `the list of ${name}`)
@@ -216,8 +230,9 @@ class KindRows<S> implements Statements<S> {
 
   #requireRoom({ label, text }: Row, replaced: Row | undefined): void {
     const { bytesMax = kindBytesMax } = this.#options
-    if (Buffer.byteLength(text) > statementBytesMax)
-      throw new Fault('bytes/too-large', `a statement may have ${statementBytesMax} bytes`)
+    const { bytesMax: ownBytesMax = statementBytesMax } = this.#kind
+    if (Buffer.byteLength(text) > ownBytesMax)
+      throw new Fault('bytes/too-large', `a statement may have ${ownBytesMax} bytes`)
     const growth = text.length - (replaced?.text.length ?? 0)
     if (growth <= 0 || this.#bytes + growth <= bytesMax) return
     const bytes = this.rowsOf(label).reduce((sum, row) => sum + row.text.length, growth)
@@ -248,7 +263,7 @@ export class StatementTable {
   readonly #index = new RowIndex()
   readonly index: Omit<RowIndex, 'set'> = this.#index
   readonly #options: TableOptions
-  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune'>>()
+  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent'>>()
 
   constructor(options: TableOptions) {
     this.#options = options
@@ -273,11 +288,16 @@ export class StatementTable {
     return [...this.#kinds.keys()].filter(kind => this.#options.damage?.has(fileOf(kind)))
   }
 
+  currentKinds(): string[] {
+    return [...this.#kinds].flatMap(([kind, rows]) => (rows.isCurrent() ? kind : []))
+  }
+
   /** Call it when this table has what another edge has, whose files are intact but for `damagedThere`. */
-  async caughtUp(damagedThere: readonly string[]): Promise<void> {
+  async caughtUp(damagedThere: readonly string[], currentThere: readonly string[] = []): Promise<void> {
     const { damage } = this.#options
     for (const [kind, rows] of this.#kinds) {
       if (damagedThere.includes(kind) || !damage?.list(fileOf(kind)).some(one => one.hadPeers)) continue
+      if (rows.isCurrent() !== undefined && !currentThere.includes(kind)) continue
       await rows.saved()
       damage.resolve(fileOf(kind))
     }

@@ -11,6 +11,9 @@ import { defineRoutes } from './route.ts'
 export const ruleLimits = {
   /** Rules in force for one site. */
   rulesMax: 500,
+  /** Hosts, paths, user agents and header fields in all rules of a site. */
+  patternsMax: 2000,
+  /** Addresses and networks in one list. */
   addressesMax: 20_000,
   /** Size of one signed rule as JSON. */
   ruleBytesMax: 500 * 1024,

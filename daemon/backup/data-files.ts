@@ -46,6 +46,8 @@ const mirrored = [
   'former-homes.json',
   'srp-names.json',
   'statements/notifications.json',
+  // Its loss closes all sites
+  'statements/rules.json',
   'hosting/applications.json',
   'hosting/claims.json',
 ]

@@ -9,6 +9,7 @@ import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { Service } from '../../services/host.ts'
 import type { PaymentPart } from '../../services/payments/payments.ts'
+import type { RuleStore } from '../../services/rules/rules.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
 import type { Tenures } from '../../services/tenures.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
@@ -52,6 +53,7 @@ export interface HttpSources {
   readonly services: Service
   readonly logs: SiteLogs
   readonly tenures: Tenures
+  readonly siteRules: RuleStore
   readonly origins: OriginRules
   /** Further routes of the edge's own interface, by the name of their part. */
   readonly routes: Readonly<Record<string, Routes | undefined>>

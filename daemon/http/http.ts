@@ -114,6 +114,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     }),
     countryOf: sources.countryOfClient.awaited,
     httpsPort: settings['http.tlsPort'],
+    hasPlainDomains: settings['certificates.authority'] === 'local',
     functions: services.functions,
     findTunnelled(host, client) {
       const answer = services.tunnels?.find(host, client)
@@ -184,12 +185,13 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
 
 function sitesOf(
   network: Network,
-  { domains, payments, content, otherVersions }: HttpSources,
+  { domains, payments, content, otherVersions, siteRules }: HttpSources,
 ): Required<Sites> {
   return {
     labelOfDomain: domains.labelOf,
     isStale: () => !network.standing.isCurrent,
-    pending: label => content.versions.pending(label),
+    pending: label => siteRules.pending() ?? content.versions.pending(label),
+    rulesOf: label => siteRules.of(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
     keepsFiles: otherVersions.keepsFiles,
     mayRun: (label, root) => otherVersions.kept.mayRun(label, root),

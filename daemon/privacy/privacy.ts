@@ -17,6 +17,7 @@ interface Parts {
   readonly content: Pick<ContentPart, 'blocks' | 'rootsWith'>
   readonly otherVersions: VersionsPart
   readonly zones: () => Iterable<string>
+  readonly isRestricted: (label: string) => boolean
 }
 
 export function openPrivacy({
@@ -26,6 +27,7 @@ export function openPrivacy({
   content,
   otherVersions,
   zones,
+  isRestricted,
 }: Parts): TeamPrivacy {
   const { registry } = network.follower
   const roster = () => (isPrivate ? network.team().rosterOf('') : undefined)
@@ -36,6 +38,7 @@ export function openPrivacy({
     notesOf: label => otherVersions.kept.notesOf(label),
     wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
     zones,
+    isRestricted,
     convertedAt: () => convertedAt(roster()),
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
   })

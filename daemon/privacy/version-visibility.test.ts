@@ -20,8 +20,9 @@ const contents: Record<string, Record<string, string>> = {
 
 function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>()) {
   return new VersionVisibility({
-    sites: () => [['site', live]],
-    notesOf: () => notes as VersionNote[],
+    sites: () => [['site', live], ['staff', 'ruled']],
+    isRestricted: label => label === 'staff',
+    notesOf: label => (label === 'site' ? (notes as VersionNote[]) : []),
     wasLive: async (_, root) => root !== 'neverLive',
     zones: () => ['zone'],
     convertedAt: () => foundedAt,
@@ -57,6 +58,10 @@ test('earlier versions and previews from before the team are public only while t
       if (await visibilityOf(live, notes).isPublic(root)) found.push(root)
     assert.deepEqual(found, expected)
   }
+})
+
+test('the rules of a site withhold its version, even if an open site names the same root', async () => {
+  for (const live of ['files', 'ruled']) assert.equal(await visibilityOf(live).isPublic('ruled'), false)
 })
 
 test('a version that cannot be read is not public until it can', async () => {

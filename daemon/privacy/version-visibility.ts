@@ -1,7 +1,7 @@
 // Decides which versions of a team's sites anybody may read by hash.
 //
 // A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
-// or in the live version of its site needs protection. Zones are public too.
+// or in the live version or the rules of its site needs protection. Zones are public too.
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
@@ -22,6 +22,8 @@ export interface VersionSources {
   readonly notesOf: (label: string) => readonly VersionNote[]
   readonly wasLive: (label: string, root: string) => Promise<boolean>
   readonly zones: () => Iterable<string>
+  /** Whether the rules of a site keep visitors out, or are unknown. */
+  readonly isRestricted: (label: string) => boolean
   /** Previews with an earlier date are public. */
   readonly convertedAt: () => number
   readonly files: SiteFiles
@@ -62,8 +64,14 @@ export class VersionVisibility {
     return (this.#index ??= this.#readIndex()).uses.get(root) ?? []
   }
 
+  /** One restricted site is enough, or a key for another site could open a version by naming its root. */
+  isRestricted(root: string): boolean {
+    return this.usesOf(root).some(({ label }) => this.#sources.isRestricted(label))
+  }
+
   async isPublic(root: string): Promise<boolean> {
     if ((this.#index ??= this.#readIndex()).zones.has(root)) return true
+    if (this.isRestricted(root)) return false
     for (const { label, kind, live } of this.usesOf(root)) {
       if (kind === 'preview' || (await this.needsProtection(root))) continue
       if (live !== undefined && (await this.needsProtection(live))) continue

@@ -73,6 +73,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
       findVersion,
       mayRun,
       keepsFiles,
+      rulesOf: hosts.rulesOf,
       isStale: () => hosts.facts.isStale,
       refusesPath: stored.refusesPath,
     },
@@ -90,6 +91,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     challenges,
     meter,
     httpsPort: settings['http.tlsPort'],
+    hasPlainDomains: settings['certificates.authority'] === 'local',
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })

@@ -10,6 +10,7 @@ export interface SiteRecord {
   /** Whether requests wait for the next record, because a new version is being fetched. */
   readonly isPending: boolean
   readonly earlierRoots: readonly string[]
+  readonly rules?: ReturnType<Required<Sites>['rulesOf']>
   /** Key of the data of the present owner. */
   readonly tenure: string
   /** End of the term, by the system clock. */

@@ -90,6 +90,8 @@ export class HostTable {
   readonly tenureOf = (label: string): string =>
     this.#records.get(label)?.tenure ?? (this.mayExist(label) ? this.#required(label).tenure : label)
 
+  readonly rulesOf = (label: string): SiteRecord['rules'] => this.#required(label).rules
+
   readonly earlierRoots = (label: string, root: string): readonly string[] => {
     const record = this.recordOf(label)
     return typeof record?.found === 'object' && record.found.root === root ? record.earlierRoots : []

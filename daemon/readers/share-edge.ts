@@ -60,6 +60,7 @@ export function shareSites(
   network.onChain(({ labels }) => afterEvent(() => hosts.namesChanged(labels)))
   network.onChange(() => afterEvent(() => hosts.networkChanged()))
   sources.content.onDenyListChange(() => afterEvent(() => hosts.refresh()))
+  sources.siteRules.onChange(labels => afterEvent(() => hosts.refresh(labels)))
   sources.payments.onChange(() => afterEvent(() => hosts.refresh()))
   sources.domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
   const withCounts: readonly string[] = [edgeApi.status.path, publisherApi.logs.path]

@@ -20,7 +20,7 @@ import {
 import { NameFilter } from './name-filter.ts'
 
 export interface HostSources {
-  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierRoots'>
+  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierRoots' | 'rulesOf'>
   /** Returns the labels of the registry, including expired ones. */
   readonly labels: () => Iterable<string>
   readonly termOf: (label: string) => Pick<SiteRecord, 'tenure' | 'expiresAt'>
@@ -140,7 +140,7 @@ export class SharedHosts implements Disposable {
     const found = sites.find(label)
     const version = typeof found === 'string' ? undefined : found
     const earlierRoots = (version && sites.earlierRoots?.(label, version.root)) ?? []
-    const record = { found, isPending: pending !== undefined, earlierRoots, ...termOf(label) }
+    const record = { found, isPending: pending !== undefined, earlierRoots, rules: sites.rulesOf?.(label), ...termOf(label) }
     if (version?.unreachable === undefined) this.#stale.delete(label)
     else this.#stale.add(label)
     this.#records.set(label, record)
@@ -171,4 +171,4 @@ export class SharedHosts implements Disposable {
   }
 }
 
-const isSame = (a: SiteRecord, b: SiteRecord): boolean => JSON.stringify(a) === JSON.stringify(b)
+const isSame = ({ rules, ...a }: SiteRecord, { rules: others, ...b }: SiteRecord): boolean => rules === others && JSON.stringify(a) === JSON.stringify(b)

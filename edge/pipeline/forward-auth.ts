@@ -3,7 +3,7 @@
 // The service gets a GET with the visitor's header fields and X-Forwarded-*. A status of 2xx admits the request, and
 // any other response goes to the visitor. Nothing is cached, so a sign-out takes effect at once.
 
-import { withoutSharing } from './access-rules.ts'
+import { withoutSharing } from '../rules/rule-responses.ts'
 import { endToEnd, spelling } from '../proxy/origin-messages.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'

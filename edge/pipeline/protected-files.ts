@@ -1,39 +1,57 @@
-// In a team, a rule protects a file at every URL that leads to it: a rewrite, a clean URL, or an error page. No shared
-// cache may keep such a file.
+// A rule protects a file at every URL that leads to it: a rewrite, a clean URL, or an error page. For `_proxy.json`
+// and middleware, that holds only in a team.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import type { Privacy, SiteFunctions } from '../dependencies.ts'
-import { type IngressStep, required } from '../request-context.ts'
+import type { SiteFunctions } from '../dependencies.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import type { AccessGuard, Next } from '../rules/access-guard.ts'
+import { Visit } from '../rules/rule-matcher.ts'
+import type { RuleSet } from '../rules/rule-set.ts'
+import { discard } from '../semantics/body.ts'
 import type { Answer } from '../semantics/message.ts'
-import { restricts } from '../sites/unguarded-rewrites.ts'
-import { type AccessGuard, isFor, withoutSharing } from './access-rules.ts'
+import { accessRulesOf } from './access-rules.ts'
 import { missing } from './file-or-redirect.ts'
+import { type FindRules, rulesUnknown } from './site-rules.ts'
 
-export function protectedFiles(
-  privacy: Privacy | undefined,
-  guard: AccessGuard,
-  functions: SiteFunctions | undefined,
-): IngressStep {
-  return (context, next) => {
-    const { request, password } = context
-    const file = required(context, 'file')
-    if (request.isForFiles || request.filesOf || !privacy?.isTeam()) return next(context)
-    const target = required(context, 'target')
-    const { proxy } = required(context, 'rules')
-    const applied = proxy?.accessRulesFor(target.segments) ?? []
-    const rules = (proxy?.accessRulesForFile(file.segments) ?? [])
-      .filter(isFor(['GET', request.method]))
-      .filter(rule => restricts(rule) && !applied.includes(rule))
+export function protectedFiles(find: FindRules, guard: AccessGuard, functions: SiteFunctions | undefined): IngressStep {
+  const inTeam: IngressStep = (context, next) => {
+    const [file, target] = [required(context, 'file'), required(context, 'target')]
     const isElsewhere = cleanPath(file.segments) !== cleanPath(target.segments)
-    return andThen(isElsewhere ? functions?.find(file.site, request) : undefined, (table): Answer => {
+    return andThen(isElsewhere ? functions?.find(file.site, context.request) : undefined, (table): Answer => {
       const match = table?.match(file.segments)
       if (match === 'source' || match?.guardsFiles) return missing(404, target)
-      const send = () => andThen(next(context), withoutSharing)
-      if (rules.length === 0) return applied.some(restricts) ? send() : next(context)
-      if (file.plain.status !== 200) return missing(file.plain.status as 404 | 410 | 451, target)
-      return guard.refusal(context, rules, password).then(refusal => refusal ?? send())
+      return guardFile(guard, accessRulesOf(required(context, 'rules').proxy), context, next)
     })
   }
+  return (context, next) => {
+    if (context.request.isForFiles || context.request.filesOf || hasOneName(context)) return next(context)
+    const set = find(context)
+    if (set === 'unknown') return rulesUnknown()
+    return guardFile(guard, set, context, guard.sources.isTeam() ? admitted => inTeam(admitted, next) : next)
+  }
+}
+
+/** Whether the file was requested by its path, and has no clean URL. */
+function hasOneName(context: RequestContext): boolean {
+  const own = required(context, 'file').segments
+  const requested = required(context, 'target').segments
+  return own.length === requested.length && !own.at(-1)?.endsWith('.html') && own.every((one, i) => one === requested[i])
+}
+
+function guardFile(guard: AccessGuard, set: RuleSet | undefined, context: RequestContext, next: Next): Answer {
+  if (!set?.dependsOnPaths) return next(context)
+  const { segments, plain } = required(context, 'file')
+  const visit = new Visit(context, segments)
+  const rules = set
+    .select(visit)
+    .filter(rule => (rule.keepsOut || rule.effect.action === 'allow') && !context.logins?.includes(rule))
+  if (rules.length === 0) return next(context)
+  return andThen(guard.enforce(visit, set, rules, next), response => {
+    if (plain.status === 200 || response.status === plain.status) return response
+    // A wrong link must not ask for the password of the error page.
+    discard(response.body)
+    return missing(plain.status as 404 | 410 | 451, required(context, 'target'))
+  })
 }
 
 const cleanPath = (segments: readonly string[]): string =>

@@ -9,9 +9,13 @@ export type FindTunnelledService = (
   client: string,
 ) => ((context: RequestContext) => Promise<IngressResponse>) | undefined
 
-export function tunnelledService(find: FindTunnelledService = () => undefined): IngressStep {
+/** The host is `NAME.SITE.SUFFIX`, and `rules` are those of that site. */
+export function tunnelledService(find: FindTunnelledService | undefined, suffix: string, rules: IngressStep): IngressStep {
   return (context, next) => {
-    const answer = find(required(context, 'authority').host, context.request.client)
-    return answer === undefined ? next(context) : answer(context)
+    const { host } = required(context, 'authority')
+    const answer = find?.(host, context.request.client)
+    if (answer === undefined) return next(context)
+    const label = host.slice(0, -suffix.length - 1).split('.').at(-1)!
+    return rules({ ...context, site: { label, root: '', sequence: 0 } }, answer)
   }
 }

@@ -174,10 +174,10 @@ export interface IngressResponse {
   readonly bodyId?: number | undefined
   /** Set if the response is a whole file of a site, or its 304. A step that changes such a response removes it. */
   readonly representation?: Representation | undefined
-  /** The rule that refused, redirected or admitted the request: its id, or `_proxy.json#2`. */
-  readonly rule?: string | undefined
   /** Why the edge refused or failed the request. The server gives such a response a request id. */
   readonly failure?: string | undefined
+  /** A 503 that the owner has ordered, which is no sign of a failing site. */
+  readonly isMaintenance?: boolean | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
 }

@@ -48,6 +48,7 @@ export async function openFunctions(
   stack.defer(others.close)
   const files = siteFiles(sites.getBlock)
   const secrets = createSiteSecrets(values, createSecretCheck(sites, host.networkId), date, host.tenures)
+  host.siteRules.onPassword = secrets.reread
   // Secrets depend on the owner of a name, and are read again when an edge returns.
   for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))
   const tenureOf = (label: string): string => host.tenures.keyOf(label)

@@ -17,6 +17,7 @@ const check = createCallerCheck(
       return new Map(root in rules ? [[path, Buffer.from(rules[root]!)]] : [])
     },
   },
+  site => site === 'ruled',
 )
 const compose = (options: string) =>
   readCompose(`services: { web: { image: x, ports: [80] } }\nx-inxt: { ${options} }`, {})
@@ -37,6 +38,8 @@ const calls: [site: string, target: string, refusal?: RegExp][] = [
   ['shop-api', 'admin.shop', /does not list/],
   ['blog', 'hidden.shop', /does not list/],
   ['shop', 'other.shop', /has no entrance other/],
+  ['blog', 'ruled', /does not list/],
+  ['intranet', 'ruled'],
   ['blog', 'invalid', /does not list/],
   ['blog', 'offline', /cannot be read/],
 ]

@@ -24,12 +24,13 @@ const fileLimits = { bytesMax: 1024 * 1024, filesMax: 1 }
 export function createCallerCheck(
   sites: Pick<HostedSites, 'belongTogether' | 'rootOf'>,
   files: SiteFiles,
+  isRestricted: (label: string) => boolean,
 ): CallerCheck {
   const publicRoots = new LRUCache<string, boolean>({ max: 1000 })
   // Reads the live version, because `inxt proxy --rules` changes the rules without a deployment.
   const isPublic = async (site: string, asker: { readonly signal: AbortSignal }): Promise<boolean> => {
     const root = sites.rootOf(site)
-    if (root === undefined) return false
+    if (root === undefined || isRestricted(site)) return false
     if (!publicRoots.has(root)) {
       const bytes = (await files.read(root, proxyFileName, fileLimits, asker.signal)).get(proxyFileName)
       publicRoots.set(

@@ -1,0 +1,64 @@
+// The common form of a site's rules and of the access rules in `_proxy.json`. It can be sent to a thread.
+
+import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import { parseIpNetwork } from '../../base/ip-address.ts'
+import type { AccessRule } from '../sites/proxy-file.ts'
+import { type AddressSet, addressSetOf, unionOf } from './address-set.ts'
+
+export type Conditions = Omit<RuleConditions, 'addresses'> & { readonly addresses?: AddressSet | undefined }
+
+/** `private` refuses nobody, and keeps the response out of shared caches. */
+export type Effect = SiteRule | { readonly action: 'private' }
+
+export interface PackedRule {
+  readonly id: string
+  readonly effect: Effect
+  readonly when: Conditions
+  readonly unless: Conditions
+}
+
+export interface PackedRules {
+  /** Oldest first. */
+  readonly rules: readonly PackedRule[]
+  /** Union of all `when.addresses`. */
+  readonly addresses: AddressSet
+}
+
+export function packRules(rules: readonly PackedRule[]): PackedRules {
+  return { rules, addresses: unionOf(rules.flatMap(({ when }) => when.addresses ?? [])) }
+}
+
+export function packSiteRule(id: string, { when, unless, ...effect }: SiteRule): PackedRule {
+  const pack = ({ addresses, ...others }: RuleConditions = {}): Conditions => ({
+    ...others,
+    addresses: addresses && addressSetOf(addresses.map(text => parseIpNetwork(text)!)),
+  })
+  return { id, effect, when: pack(when), unless: pack(unless) }
+}
+
+export function* packAccessRule(id: string, rule: AccessRule): Generator<PackedRule> {
+  const { path: paths, except, methods, allow, deny, rate, passwordSecret: secret } = rule
+  const packed = (effect: Effect, when: Conditions = {}, unless: Conditions = {}): PackedRule => ({
+    id,
+    effect,
+    when: { paths, methods, ...when },
+    unless: { paths: except, ...unless },
+  })
+  if (deny !== undefined) {
+    const { addresses, countries } = visitorsIn(deny)
+    yield packed({ action: 'private' })
+    yield packed({ action: 'block' }, { addresses })
+    if (countries !== undefined) yield packed({ action: 'block' }, { countries })
+  }
+  if (allow !== undefined) yield packed({ action: 'block' }, {}, visitorsIn(allow))
+  if (rate !== undefined) yield packed({ action: 'limit', ...rate })
+  if (secret !== undefined) yield packed({ action: 'password', secret })
+}
+
+function visitorsIn(list: NonNullable<AccessRule['allow']>): Conditions {
+  const countries = list.filter(entry => typeof entry === 'string')
+  return {
+    addresses: addressSetOf(list.filter(entry => typeof entry !== 'string')),
+    countries: countries.length > 0 ? countries : undefined,
+  }
+}

@@ -1,0 +1,136 @@
+// Compares a request with the conditions of one rule. In doubt, a rule that refuses applies, and one that admits does
+// not. Countries are compared last and apart, because their database may have to be read first.
+
+import { keepsOut } from '../../base/api/rules.ts'
+import { destinationOf, isCopyOrMove } from '../proxy/webdav-destination.ts'
+import { type RequestContext, required } from '../request-context.ts'
+import { fieldLines, fieldValue, type IngressRequest } from '../semantics/message.ts'
+import { hasAddress } from './address-set.ts'
+import type { Conditions, Effect, PackedRule } from './packed-rules.ts'
+import { namesOfFile, RulePaths, readingsOf, type Segments } from './rule-paths.ts'
+
+const agentLengthMax = 512
+
+/** A request as rules see it. With `file`, the published file that answers it takes the place of its path. */
+export class Visit {
+  readonly context: RequestContext
+  readonly request: IngressRequest
+  readonly host: string
+  readonly file: Segments | undefined
+  /** COPY and MOVE read, write and delete whole folders at two URLs. */
+  readonly isTransfer: boolean
+  #readings: readonly Segments[] | undefined
+  #agent: string | undefined
+
+  constructor(context: RequestContext, file?: Segments) {
+    this.context = context
+    this.request = context.request
+    this.host = required(context, 'authority').host
+    this.file = file
+    this.isTransfer = isCopyOrMove(context.request.method)
+  }
+
+  get readings(): readonly Segments[] {
+    const { segments } = required(this.context, 'target')
+    return (this.#readings ??= this.file ? namesOfFile(this.file) : readingsOf(segments))
+  }
+
+  get agent(): string {
+    return (this.#agent ??= lowerCase((fieldValue(this.request.fields, 'user-agent') ?? '').slice(0, agentLengthMax)))
+  }
+}
+
+const lowerCase = (text: string): string => text.toLowerCase()
+
+type Test = (visit: Visit) => boolean
+
+export class RuleMatcher {
+  readonly id: string
+  /** Position in the order of evaluation. */
+  readonly rank: number
+  readonly effect: Effect
+  readonly when: Conditions
+  readonly unless: Conditions
+  readonly paths: RulePaths | undefined
+  readonly keepsOut: boolean
+  readonly #visitorTests: readonly Test[]
+  readonly #exemptions: readonly Test[]
+  /** Previews and earlier versions have the pages of all hosts. A rule that only closes a host does not concern them. */
+  readonly #coversVersions: boolean
+
+  constructor({ id, effect, when, unless }: PackedRule, rank: number) {
+    this.rank = rank
+    this.id = id
+    this.effect = effect
+    this.when = when
+    this.unless = unless
+    this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths)
+    this.keepsOut = effect.action === 'private' || keepsOut(effect)
+    this.#visitorTests = visitorTests(when)
+    this.#exemptions = visitorTests(unless)
+    const conditions = [...Object.values(when), ...Object.values(unless)].filter(Boolean)
+    this.#coversVersions = this.keepsOut && (effect.action !== 'block' || conditions.length > 1)
+  }
+
+  /** Leaves out countries, and the visitors whom `unless` names. */
+  matches(visit: Visit): boolean {
+    if (!this.isForHost(visit) || !this.#isForMethod(visit)) return false
+    for (const test of this.#visitorTests) if (!test(visit)) return false
+    return this.#isForPath(visit)
+  }
+
+  exempts(visit: Visit): boolean {
+    return this.#exemptions.some(test => test(visit))
+  }
+
+  isForHost({ host, context }: Visit): boolean {
+    const { when, unless } = this
+    if (unless.hosts !== undefined && hasHost(unless.hosts, host)) return false
+    if (when.hosts === undefined || (context.isVersionHost && this.#coversVersions)) return true
+    return hasHost(when.hosts, host)
+  }
+
+  #isForMethod({ request: { method }, isTransfer }: Visit): boolean {
+    const { when, unless } = this
+    if (unless.methods !== undefined && hasMethod(unless.methods, method)) return false
+    if (when.methods === undefined || hasMethod(when.methods, method)) return true
+    return isTransfer && this.effect.action !== 'allow' && when.methods.some(one => /^(GET|PUT|DELETE)$/.test(one))
+  }
+
+  #isForPath(visit: Visit): boolean {
+    const { paths } = this
+    if (paths === undefined) return true
+    if (visit.file !== undefined) return paths.coversFile(visit.readings)
+    if (this.effect.action === 'allow') return !visit.isTransfer && paths.coversAll(visit.readings)
+    if (!visit.isTransfer || this.effect.action === 'redirect') return paths.coversAny(visit.readings)
+    // A destination that is unknown may be any.
+    const destination = readingsOf(destinationOf(visit.context)?.segments ?? [])
+    return paths.coversWithin(visit.readings) || paths.coversWithin(destination)
+  }
+}
+
+const hasHost = (hosts: readonly string[], host: string): boolean =>
+  hosts.some(one => (one[0] === '*' ? host.endsWith(one.slice(1)) : host === one))
+
+/** Some frameworks take "post" for POST. */
+const hasMethod = (methods: readonly string[], method: string): boolean =>
+  methods.includes(method.toUpperCase()) || (method.toUpperCase() === 'HEAD' && methods.includes('GET'))
+
+function visitorTests({ addresses, agents, headers }: Conditions): Test[] {
+  const [parts, fields] = [agents?.map(lowerCase), headers?.map(fieldTest)]
+  const tests: Test[] = []
+  if (addresses) tests.push(({ request }) => hasAddress(addresses, request.client))
+  if (parts) tests.push(({ agent }) => parts.some(part => agent.includes(part)))
+  if (fields) tests.push(visit => fields.some(test => test(visit)))
+  return tests
+}
+
+function fieldTest({ name, value = '*' }: NonNullable<Conditions['headers']>[number]): Test {
+  const [, before, text = '', after] = /^(\*?)(.*?)(\*?)$/.exec(value)!
+  const key = lowerCase(name)
+  const matches = (sent: string): boolean => {
+    if (before) return after ? sent.includes(text) : sent.endsWith(text)
+    return after ? sent.startsWith(text) : sent === text
+  }
+  return ({ request }) => fieldLines(request.fields, key).some(matches)
+}

@@ -1,0 +1,93 @@
+// The paths that a rule covers.
+//
+// Servers differ in how they read a path: some ignore letter case, decode "%2F", or drop ";parameters". A rule
+// therefore applies if any such reading matches its paths, and an exception counts only if every reading matches it.
+
+import { matchPattern, type Pattern, parsePattern, samplePath } from '../sites/path-pattern.ts'
+
+export type Segments = readonly string[]
+
+export class RulePaths {
+  readonly #patterns: readonly Pattern[]
+  readonly #exceptions: readonly Pattern[]
+
+  /** The patterns are valid. */
+  constructor(paths: readonly string[] = ['/*'], exceptions: readonly string[] = []) {
+    this.#patterns = paths.map(foldedPatternOf)
+    this.#exceptions = exceptions.map(foldedPatternOf)
+  }
+
+  coversAny(readings: readonly Segments[]): boolean {
+    return readings.some(this.#isNamed) && !readings.every(this.#isExcepted)
+  }
+
+  /** For rules that admit visitors. */
+  coversAll(readings: readonly Segments[]): boolean {
+    return readings.every(this.#isNamed) && !readings.some(this.#isExcepted)
+  }
+
+  /** `names` is a result of `namesOfFile`. */
+  coversFile(names: readonly Segments[]): boolean {
+    return names.some(this.#isNamed) && !names.some(this.#isExcepted)
+  }
+
+  /** Whether the rule covers a path, or could cover anything below it. */
+  coversWithin(readings: readonly Segments[]): boolean {
+    const isBelow = (pattern: Pattern): boolean =>
+      readings.some(reading => {
+        const depth = Math.min(reading.length, pattern.before.length)
+        const sample = [...reading, ...samplePath(pattern).slice(depth)]
+        return this.#isNamed(sample) && (depth < pattern.before.length || !this.#isExcepted(sample))
+      })
+    return this.coversAny(readings) || this.#patterns.some(isBelow)
+  }
+
+  /** Returns a text for each pattern that all its paths contain. It is empty for a pattern such as `/*`. */
+  literals(): string[] {
+    return this.#patterns.map(({ before, star, after }) => {
+      const last = [...before, ...after].findLast(({ kind }) => kind === 'literal')
+      return star?.prefix || last?.text || star?.suffix || ''
+    })
+  }
+
+  readonly #isNamed = (segments: Segments): boolean => isIn(this.#patterns, segments)
+  readonly #isExcepted = (segments: Segments): boolean => isIn(this.#exceptions, segments)
+}
+
+const isIn = (patterns: readonly Pattern[], segments: Segments): boolean =>
+  patterns.some(pattern => matchPattern(pattern, segments) !== undefined)
+
+const folded = (text: string): string => text.normalize('NFC').toLowerCase()
+
+function foldedPatternOf(path: string): Pattern {
+  const { before, star, after } = parsePattern(path) as Pattern
+  const ends = ({ prefix = '', suffix = '' }) => ({ prefix: folded(prefix), suffix: folded(suffix) })
+  const parts = (all: Pattern['before']) =>
+    all.map(part => ({ kind: part.kind, text: folded(part.text), ...ends(part) }))
+  return { before: parts(before), star: star && ends(star), after: parts(after) }
+}
+
+/** A rule or its exception may name a file by its clean URL. */
+export function namesOfFile(segments: Segments): readonly Segments[] {
+  const [folder, name] = [segments.slice(0, -1), segments.at(-1) ?? '']
+  const clean = name === 'index.html' ? folder : [...folder, name.replace(/\.html$/, '')]
+  return [segments.map(folded), clean.map(folded)]
+}
+
+export function readingsOf(segments: Segments): readonly Segments[] {
+  const plain = segments.filter(segment => segment !== '').map(folded)
+  if (!plain.some(segment => /[/\\;]/.test(segment))) return [plain]
+  const path = plain.join('/')
+  const spellings = [path, path.replaceAll('\\', '/')].flatMap(text => [text, text.replace(/;[^/]*/g, '')])
+  return [plain, ...spellings.map(withoutDots)]
+}
+
+/** RFC 3986 §5.2.4 */
+function withoutDots(path: string): Segments {
+  const segments: string[] = []
+  for (const segment of path.split('/')) {
+    if (segment === '..') segments.pop()
+    else if (segment !== '' && segment !== '.') segments.push(segment)
+  }
+  return segments
+}

@@ -1,0 +1,63 @@
+// Fetches the rules that an edge has missed while it was off, before it serves any site.
+//
+// An edge that reaches no other one cannot tell whether they are dead. It serves with the rules that it has stored,
+// or else the last server of a network would be useless. A new edge has stored none, so it waits while others live.
+
+import { shuffle } from '../../base/random.ts'
+import type { BaseHost, Peer } from '../host.ts'
+import type { Comparison } from '../statement-exchange.ts'
+
+const partnersMax = 4
+/** After one current edge, the others have this long to add what it lacks. */
+const graceMs = 500
+/** A new edge first has to hear of the members. */
+const patienceMs = { restarted: 1000, new: 10_000 }
+
+export class FirstComparison {
+  readonly #host: BaseHost
+  readonly #compare: (edge: Peer) => Promise<Comparison>
+  readonly #isNew: boolean
+  #beganAt: number | undefined
+  isDone = false
+
+  constructor(host: BaseHost, compare: (edge: Peer) => Promise<Comparison>) {
+    this.#host = host
+    this.#compare = compare
+    this.#isNew = !this.isRegistered
+  }
+
+  /** Other edges answer only a registered one. */
+  get isRegistered(): boolean {
+    const { peers } = this.#host
+    return peers.registered().some(({ peer }) => peer === peers.self)
+  }
+
+  async attempt(): Promise<void> {
+    if (this.isDone) return
+    const { peers, clock, random, log } = this.#host
+    const others = (edges: readonly Peer[]) => shuffle(random, edges.filter(({ peer }) => peer !== peers.self))
+    const live = others(peers.members())
+    // A trial of a backup must not appear beside its original.
+    const registered = this.#host.mayBeTrial() ? [] : others(peers.registered())
+    const partners = [...new Map([...live, ...registered].map(edge => [edge.peer, edge])).values()]
+    if (partners.length > 0 && !this.isRegistered) return
+    this.#beganAt ??= clock.now()
+    const outcomes = await this.#compareWith(partners.slice(0, partnersMax))
+    this.isDone ||= outcomes.includes('current') || outcomes.every(outcome => outcome === 'complete')
+    if (this.isDone || outcomes.includes('partial')) return
+    const hasRules = !this.#isNew || outcomes.includes('complete')
+    const waitedMs = clock.now() - this.#beganAt
+    this.isDone = hasRules ? waitedMs >= patienceMs.restarted : live.length === 0 && waitedMs >= patienceMs.new
+    if (this.isDone) log.info('no other edge has confirmed the rules of sites: serving with the stored ones')
+  }
+
+  #compareWith(partners: readonly Peer[]): Promise<readonly Comparison[]> {
+    const enough = Promise.withResolvers<readonly Comparison[]>()
+    const all = partners.map(async edge => {
+      const outcome = await this.#compare(edge)
+      if (outcome === 'current') this.#host.clock.after(graceMs, () => enough.resolve([outcome]))
+      return outcome
+    })
+    return Promise.race([Promise.all(all), enough.promise])
+  }
+}

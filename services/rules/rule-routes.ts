@@ -1,0 +1,59 @@
+// The routes that list, add and remove the rules of a site.
+
+import { isInForce, type RuleChange, ruleApi, ruleChange } from '../../base/api/rules.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { parseJson } from '../../base/schema.ts'
+import { isJustSigned } from '../../base/signed-texts.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
+import type { Host } from '../host.ts'
+import { requireRoom, requireSigned } from './rule-statements.ts'
+import type { RuleStore } from './rules.ts'
+
+export function ruleRoutes(host: Host, store: RuleStore): Routes {
+  return {
+    ...serve(ruleApi.list, host.publishers, async ({ params: { name } }) => {
+      await store.requireKnown()
+      return { changes: store.changesOf(name) }
+    }),
+    ...serve(ruleApi.change, signers(host), async ({ params: { name }, body: change }) => {
+      await store.requireKnown()
+      requireAcceptable(name, change, store.changesOf(name), store.now())
+      await store.add(name, change)
+      return {}
+    }),
+  }
+}
+
+/** Between edges, a rule stays valid when its signer leaves. So only this check keeps that one from making more. */
+function signers(host: Host): CallerCheck<'signer', Permit> {
+  return {
+    caller: 'signer',
+    async check({ params, bytes, peer }) {
+      if (peer === undefined) throw new Fault('access/denied', 'rules are accepted only over the encrypted channel')
+      const label = params['name']!
+      const change = parseJson(ruleChange, fromUtf8(await bytes()) ?? '', 'bytes/malformed', 'the change')
+      requireSigned(host, label, change)
+      const isValid = await host.access.require(change.by, ruleApi.change.action, label)
+      await host.access.confirmRights()
+      return { isValid }
+    },
+  }
+}
+
+/** Fault input/invalid. */
+function requireAcceptable(label: string, change: RuleChange, stored: readonly RuleChange[], now: number): void {
+  const invalid = (what: string): Fault => new Fault('input/invalid', what)
+  const { id, rule, added } = change
+  const known = stored.find(one => one.id === id)
+  // Another edge may have sent the same change first, or a colleague may have removed the rule too.
+  if (known !== undefined && (known.signature === change.signature || (rule ?? known.rule) === undefined)) return
+  if (!isJustSigned('change of a rule', change.at, now))
+    throw invalid('the change was not signed just now: is one of the two clocks wrong?')
+  if (rule !== undefined && !isInForce(change, now)) throw invalid('the rule has expired already')
+  if (known === undefined) requireRoom(label, [...stored, change], now)
+  else if (rule !== undefined) throw invalid(known.rule ? `the id ${id} is taken` : `the rule ${id} has been removed`)
+  else if (change.summary !== known.summary || added?.at !== known.at || added.by !== known.by)
+    throw invalid(`the removal does not describe the rule ${id}`)
+}

@@ -1,0 +1,90 @@
+// The changes of rules as a kind in the table of signed statements. The subject is the id of the rule.
+//
+// A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
+
+import { isInForce, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+import { checkRule } from '../../edge/rules/check-rule.ts'
+import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import type { BaseHost } from '../host.ts'
+import type { StatementKind } from '../statement-table.ts'
+
+export interface RuleSources {
+  readonly changesOf: (label: string) => readonly RuleChange[]
+  readonly now: () => number
+  /** Called for a change whose signer may get the right with a block that this edge has not read yet. */
+  readonly onEarly: (label: string, change: RuleChange) => void
+}
+
+/** How long an expired rule stays in the history. Long lists would use up the room of their site. */
+const historyMs = { small: 30 * 86_400_000, large: 3_600_000 }
+const smallBytesMax = 4096
+
+const sizes = new WeakMap<RuleChange, number>()
+export const sizeOf = (change: RuleChange): number =>
+  sizes.get(change) ?? sizes.set(change, JSON.stringify(change).length).get(change)!
+
+/**
+ * In a private network, rules stay with the name. In an open one, they end with a sale, as secrets do. The scope
+ * leaves out the keys that only publish.
+ */
+export const counts = ({ isPrivateNetwork, sites }: BaseHost, label: string, { by }: RuleChange): boolean =>
+  isPrivateNetwork || sites.hasEverActed(by, label, 'secrets')
+
+/** Fault access/denied. */
+export function requireSigned({ networkId }: BaseHost, label: string, change: RuleChange): void {
+  if (signerOfText(ruleChangeText(networkId, label, change), change.signature) !== change.by)
+    throw new Fault('access/denied', 'the signature of the rule is not valid for this site and network')
+}
+
+export function ruleKind(host: BaseHost, { changesOf, now, onEarly }: RuleSources): StatementKind<RuleChange> {
+  const isNeeded = (_: string, change: RuleChange): boolean =>
+    change.rule === undefined ||
+    isInForce(change, now() - historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small'])
+  return {
+    name: 'rules',
+    schema: ruleChange,
+    bytesMax: ruleLimits.ruleBytesMax + 1024,
+    subjectOf: ({ id }) => id,
+    isNeeded,
+    judge(label, change, stored) {
+      const known = stored && counts(host, label, stored) ? stored : undefined
+      if (!isNeeded(label, change) || (known !== undefined && !replaces(change, known))) return 'old'
+      requireSigned(host, label, change)
+      if (change.rule !== undefined) checkRule(change.rule)
+      if (!counts(host, label, change)) {
+        onEarly(label, change)
+        throw new Fault('access/denied', `${change.by} may not change the rules of ${label}`)
+      }
+      // Several edges may each have accepted the last rule that fitted.
+      if (!host.isPrivateNetwork && (known === undefined || change.rule !== undefined))
+        requireRoom(label, [...changesOf(label), change], now(), 2)
+      return host.sites.may(change.by, 'manage', label) ? 'new' : 'unproven'
+    },
+  }
+}
+
+/** A removal wins. Otherwise the earlier change does, so that all edges keep the same one. */
+function replaces(change: RuleChange, known: RuleChange): boolean {
+  if ((change.rule === undefined) !== (known.rule === undefined)) return change.rule === undefined
+  return change.at === known.at ? change.signature < known.signature : change.at < known.at
+}
+
+/** Fault input/invalid if the changes exceed `factor` times a limit. */
+export function requireRoom(label: string, changes: readonly RuleChange[], now: number, factor = 1): void {
+  const rules = changes.filter(change => isInForce(change, now)).map(({ rule }) => rule!)
+  const entries = rules
+    .flatMap(({ when = {}, unless = {} }) => [when, unless])
+    .flatMap(({ hosts = [], paths = [], agents = [], headers = [] }) => [...hosts, ...paths, ...agents, ...headers])
+  const uses = [
+    [rules.length, ruleLimits.rulesMax, 'rules'],
+    [entries.length, ruleLimits.patternsMax, 'hosts, paths, user agents and header fields in its rules'],
+    [changes.reduce((sum, one) => sum + sizeOf(one), 0), ruleLimits.siteBytesMax, 'bytes of rules and their history'],
+  ] as const
+  for (const [used, max, what] of uses)
+    if (used > factor * max)
+      throw new Fault('input/invalid', `${label} may have at most ${max} ${what}`, {
+        hint: 'Remove a rule first. One rule can list many addresses.',
+      })
+}

@@ -1,0 +1,185 @@
+// The rules that are in force for each site at this edge. docs/decisions/0071 has the reasons.
+
+import { LRUCache } from 'lru-cache'
+import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
+import type { BaseHost } from '../host.ts'
+import type { SharedStatements } from '../statement-exchange.ts'
+import { FirstComparison } from './first-comparison.ts'
+import { counts, ruleKind, sizeOf } from './rule-statements.ts'
+
+interface Snapshot {
+  readonly changes: readonly RuleChange[]
+  readonly packed: PackedRules | undefined
+  /** End of the first rule that expires. */
+  readonly endsAt: number
+}
+
+const turnMs = 250
+/** How long the start, and then readers, wait for the first comparison. */
+const waitMs = 10_000
+
+export class RuleStore {
+  readonly #host: BaseHost
+  readonly #first: FirstComparison
+  readonly #snapshots = new Map<string, Snapshot>()
+  readonly #packed = new WeakMap<RuleChange, PackedRule>()
+  readonly #changed = new Set<string>()
+  readonly #early = new LRUCache<string, readonly [string, RuleChange]>({
+    maxSize: 1024 * 1024,
+    sizeCalculation: ([, change]) => sizeOf(change),
+  })
+  readonly #listeners: ((labels?: readonly string[]) => void)[] = []
+  #statements!: SharedStatements<RuleChange>
+  #waiting: PromiseWithResolvers<void> | 'ended' | undefined
+  #isKnown = false
+  #date: number
+  onPassword = async (_label: string): Promise<unknown> => undefined
+
+  static async open(host: BaseHost): Promise<RuleStore> {
+    const store = new RuleStore(host)
+    await store.#open()
+    return store
+  }
+
+  private constructor(host: BaseHost) {
+    this.#host = host
+    this.#date = host.date()
+    this.#first = new FirstComparison(host, edge => this.#statements.compareWith(edge))
+  }
+
+  async #open(): Promise<void> {
+    this.#statements = await this.#host.statements.open({
+      ...ruleKind(this.#host, {
+        changesOf: label => this.changesOf(label),
+        now: () => this.now(),
+        onEarly: (label, change) => this.#early.set(change.signature, [label, change]),
+      }),
+      isCurrent: () => this.#first.isDone,
+      onAdded: (label, { rule }) => {
+        this.#snapshots.delete(label)
+        // A comparison may bring hundreds of rules, so the next turn announces them together.
+        this.#changed.add(label)
+        if (rule?.action === 'password' && this.#isKnown) void this.onPassword(label).catch(withoutFault)
+      },
+    })
+    this.#host.sites.onChange(labels => this.#chainChanged(labels))
+  }
+
+  /** Call it when all kinds of statements are open. Resolves when the edge should open its ports. */
+  async start(): Promise<void> {
+    const host = this.#host
+    const attempt = (): Promise<void> => this.#first.attempt().then(() => this.#announce())
+    const begun = attempt()
+    host.every(turnMs, 'fetching the rules of sites', () => begun.then(attempt))
+    host.every(turnMs, 'applying the rules of sites', async () => this.#announce())
+    await (this.#first.isRegistered ? this.pending() : begun)
+  }
+
+  /** Without `labels`, the rules of every site may have changed. */
+  onChange(listener: (labels?: readonly string[]) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Returns the date. It stands still while the clock is wrong, so that no rule ends early. */
+  now(): number {
+    return this.#host.isClockRight() ? (this.#date = this.#host.date()) : this.#date
+  }
+
+  /** Returns a promise while requests should wait for the first comparison. */
+  pending(): Promise<void> | undefined {
+    if (this.#isKnown || this.#waiting === 'ended') return undefined
+    if (this.#waiting === undefined) {
+      this.#waiting = Promise.withResolvers()
+      this.#host.stack.defer(this.#host.clock.after(waitMs, () => this.#endWaiting()))
+    }
+    return this.#waiting.promise
+  }
+
+  /** Returns the same object until the rules of the site change. */
+  of(label: string): PackedRules | 'unknown' | undefined {
+    return this.#isKnown ? this.#snapshotOf(label)?.packed : 'unknown'
+  }
+
+  isRestricted(label: string): boolean {
+    return !this.#isKnown || this.#snapshotOf(label)?.changes.some(({ rule }) => keepsOut(rule!)) === true
+  }
+
+  /** Oldest first. */
+  changesOf(label: string): RuleChange[] {
+    const changes = this.#statements.of(label).filter(change => counts(this.#host, label, change))
+    return changes.sort((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1))
+  }
+
+  /** Fault net/unreachable, so that commands try another edge. */
+  async requireKnown(): Promise<void> {
+    await this.pending()
+    this.#statements.requireIntact()
+    if (!this.#first.isDone) throw new Fault('net/unreachable', 'this edge has not fetched the rules of sites yet')
+  }
+
+  /** Faults: those of `Statements.add` and `saved`. */
+  async add(label: string, change: RuleChange): Promise<void> {
+    const verdict = this.#statements.add(label, change)
+    if (verdict === 'unproven') throw new Fault('access/denied', 'the signer has lost the right during this request')
+    this.#announce()
+    await Promise.all([
+      this.#statements.saved(),
+      verdict === 'new' && this.#statements.spread(label, change),
+      change.rule?.action === 'password' && this.onPassword(label).catch(withoutFault),
+    ])
+  }
+
+  #snapshotOf(label: string): Snapshot | undefined {
+    if (this.#snapshots.has(label) || this.#statements.of(label).length === 0) return this.#snapshots.get(label)
+    const now = this.now()
+    const changes = this.changesOf(label).filter(change => isInForce(change, now))
+    for (const change of changes)
+      if (!this.#packed.has(change)) this.#packed.set(change, packSiteRule(change.id, change.rule!))
+    const snapshot = {
+      changes,
+      packed: changes.length === 0 ? undefined : packRules(changes.map(one => this.#packed.get(one)!)),
+      endsAt: Math.min(...changes.map(({ rule }) => rule!.expiresAt ?? Infinity)),
+    }
+    this.#snapshots.set(label, snapshot)
+    return snapshot
+  }
+
+  /** Runs before the edge serves what the block has published. */
+  #chainChanged(labels: Iterable<string>): void {
+    for (const label of this.#host.isPrivateNetwork ? [] : labels) this.#snapshots.delete(label)
+    for (const [label, change] of [...this.#early.values()]) {
+      if (!counts(this.#host, label, change)) continue
+      this.#early.delete(change.signature)
+      try {
+        this.#statements.add(label, change)
+      } catch (error) {
+        withoutFault(error)
+      }
+    }
+    this.#announce()
+  }
+
+  #announce(): void {
+    const now = this.now()
+    for (const [label, { endsAt }] of this.#snapshots) {
+      if (endsAt > now) continue
+      this.#snapshots.delete(label)
+      this.#changed.add(label)
+    }
+    // An unregistered edge of an open network is in no DNS answer, and has only what any stranger can get.
+    const isCurrent = this.#first.isDone || !(this.#host.isPrivateNetwork || this.#first.isRegistered)
+    const wasKnown = this.#isKnown
+    this.#isKnown = isCurrent && this.#statements.isIntact()
+    if (this.#first.isDone) this.#endWaiting()
+    const labels = wasKnown === this.#isKnown ? [...this.#changed] : undefined
+    this.#changed.clear()
+    if (labels?.length !== 0) for (const listener of this.#listeners) listener(labels)
+  }
+
+  #endWaiting(): void {
+    if (typeof this.#waiting === 'object') this.#waiting.resolve()
+    this.#waiting = 'ended'
+  }
+}
