@@ -12,6 +12,7 @@ const suites = [
   'dashboard',
   'rights',
   'test:sign-in',
+  'test:recipes',
   'test:mission',
   'test:verdicts',
   'entrances',

@@ -45,7 +45,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   printAddresses(terminal, published.urls, network)
   terminal.line(
     options.folder === undefined
-      ? '\n  For cache and access rules, save them, edit the file, and publish it:\n' +
+      ? '\n  `inxt rule add` protects it. For cache rules, save the settings, edit them, and publish them:\n' +
           `    inxt proxy ${name} > _proxy.json\n    inxt proxy ${name} --rules _proxy.json\n`
       : `\n  After a change of ${join(options.folder, '_proxy.json')}: inxt publish ${options.folder} ${name}\n`,
   )

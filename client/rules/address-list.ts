@@ -8,7 +8,8 @@ import { parseIpNetwork } from '../../base/ip-address.ts'
 export function parseAddressList(text: string, source: string): string[] {
   const found = new Set<string>()
   for (const [i, line] of text.split(/\r\n?|\n/).entries()) {
-    const entry = line.split(/[#;]/, 1)[0]!.trim()
+    // A semicolon right after an address may separate it from another one, which must not be dropped.
+    const entry = line.split(/#|(?<!\S);/, 1)[0]!.trim()
     if (entry === '') continue
     if (parseIpNetwork(entry) === undefined) {
       const what = `${source}, line ${i + 1}: ${JSON.stringify(entry.slice(0, 60))} is not an address or a network`

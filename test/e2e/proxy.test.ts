@@ -123,6 +123,26 @@ describe('a site that is nothing but its origin', () => {
     assert.match((await run('proxy', 'front', origin)).stderr, /has a site already.*_proxy\.json/)
   })
 
+  test('keeps its rules over a rollback, and loses protection only with consent', async () => {
+    const { edges } = shared.network
+    const statusAt = async (path: string): Promise<string> =>
+      [...new Set(await Promise.all(edges.map(async edge => (await send(edge, path)).status)))].join()
+    const refuses = async (line: string): Promise<void> =>
+      assert.equal(JSON.parse((await run(...line.split(' '), '--json')).stdout).error?.code, 'rule/weakens', line)
+    const added = await json('rule', 'add', 'front', 'block', '--path', '/b')
+    assert.deepEqual([added.edges.length, await statusAt('/b')], [edges.length, '403'])
+    await refuses('rollback front --yes')
+    await refuses(`proxy front ${origin} --replace --yes`)
+    await refuses('rule add front allow --path /b')
+    await refuses(`rule remove front ${added.id}`)
+    const { rules, fileRules } = await json('rule', 'list', 'front')
+    assert.deepEqual([rules.length, fileRules], [1, [{ effect: 'password (secret USERS)', when: 'path /admin/*' }]])
+    await json('rollback', 'front', '--weaken-protection')
+    assert.equal(await statusAt('/b'), '403')
+    await json('rule', 'remove', 'front', 'block', '--yes')
+    assert.equal(await statusAt('/b'), '200')
+  })
+
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {
     const { code, stderr } = await run('proxy', 'secure-front', origin.replace('http:', 'https:'))
     assert.equal(code, 0, stderr)

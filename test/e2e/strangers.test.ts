@@ -227,7 +227,8 @@ describe('a stranger at a private network', () => {
       assert.doesNotMatch(stdout + stderr, new RegExp(marker))
       assert.match(stdout + stderr, /only to (its|their) team/)
     }
-    await network.json('ada', 'publish open closed')
+    assert.match((await network.run('ada', 'publish open closed --yes')).stderr, /^password .*\/staging/m)
+    await network.json('ada', 'publish open closed --weaken-protection')
     assert.equal((await network.json<Publication>('ada', 'rollback closed')).root, roots['closed'])
     const { data } = network.edges[0]!
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }

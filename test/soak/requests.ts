@@ -27,7 +27,7 @@ export class Browser {
     this.#context = createSecureContext({ ca: issuer })
   }
 
-  load(address: string, host: string, path: string, scheme: 'http' | 'https' = 'https'): Promise<Page> {
+  load(address: string, host: string, path: string, scheme: 'http' | 'https' = 'https', auth?: string): Promise<Page> {
     return new Promise((resolve, reject) => {
       let isConnected = false
       const fail = (error: Error): void =>
@@ -36,6 +36,7 @@ export class Browser {
         host: address,
         servername: host,
         path,
+        auth,
         headers: { host },
         agent: false,
         secureContext: this.#context,

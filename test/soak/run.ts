@@ -16,6 +16,8 @@ import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
 import { requestLogActions } from './request-log-actions.ts'
 import { openOrigin } from './origin.ts'
+import { ProtectedPage } from './protected-page.ts'
+import { ruleActions } from './rule-actions.ts'
 import { useText } from './resources.ts'
 import { restoreActions } from './restore-actions.ts'
 import { serverEvents, threadEvents } from './server-events.ts'
@@ -38,6 +40,8 @@ export interface SoakOptions {
   readonly hasRestores?: boolean
   /** Whether edges also restart with other numbers of reader threads. */
   readonly variesThreads?: boolean
+  /** Whether members also add and remove rules. One page has a password in any case. */
+  readonly changesRules?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
   /** The run goes on after a failed reader or a wrong error, and fails at its end. */
@@ -80,6 +84,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...requestLogActions,
       ...databaseActions,
       ...(options.hasRestores && restoreActions),
+      ...(options.changesRules && ruleActions()),
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
@@ -92,12 +97,14 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       writeLog(`VIOLATION of ${violation.message}`)
     },
   })
+  const page = new ProtectedPage(soak)
   const over = new AbortController()
   stack.defer(() => over.abort())
   await Promise.race([
     soak.reader.run(seededRandom(seed), over.signal),
     soak.endedKeys.run(over.signal),
-    live(soak, options),
+    page.watch(over.signal),
+    live(soak, page, options),
   ])
     .then(() => {
       if (violations.length > 0) throw new Error(violations.join('\n'))
@@ -107,11 +114,12 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       throw new Error(message, { cause })
     })
   await removeFolder(logs)
-  return summary(soak)
+  return summary(soak, page)
 }
 
 async function live(
   soak: Soak,
+  page: ProtectedPage,
   { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
 ): Promise<void> {
   await found(soak)
@@ -127,12 +135,13 @@ async function live(
     await soak.act(name)
     assert.ok(soak.counts.has(name), `The action "${name}" was impossible, so its rules would go unchecked.`)
   }
-  // The founder of all sites, domains and keys leaves first.
+  await page.protect()
+  // The founder of all sites, domains, keys and rules leaves first.
   await invite(soak, { role: 'administrator', sites: 'all' })
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
   await soak.check('some')
-  for (const name of ['change a role', 'revoke a key']) await soak.act(name)
+  for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule']) await soak.act(name)
   await publishApps(soak, sites)
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await soak.check('all')
@@ -148,9 +157,10 @@ async function live(
     await requirePassing(soak)
   }
   await soak.check('all')
+  await page.requireOpening()
 }
 
-function summary({ counts, reader, endedKeys, team, resources }: Soak): string {
+function summary({ counts, reader, endedKeys, team, resources }: Soak, page: ProtectedPage): string {
   const steps = [...counts].sort().map(([name, count]) => `${name}: ${count}`)
   const publications = team.sites.reduce((sum, { versions }) => sum + versions.length, 0)
   const [firstMs, lastMs] = resources.costsMs?.map(Math.round) ?? []
@@ -158,6 +168,7 @@ function summary({ counts, reader, endedKeys, team, resources }: Soak): string {
     `No violation. ${steps.join(', ')}.`,
     `${team.sites.length} sites, ${publications} publications, ${team.facts.size} facts.`,
     `The reader loaded ${reader.counts.pages} pages; ${reader.counts.excused} failed while no edge could serve them.`,
+    `Edges kept the protected page from a stranger ${page.refusals} times.`,
     `Edges refused ended keys ${endedKeys.counts.refused} times.`,
     `${endedKeys.counts.excused} reads of such keys passed at edges that could not know of the end.`,
     `An edge had at most ${useText(resources.peak)}.`,

@@ -46,6 +46,8 @@ const objectProgram = `export default {
 }
 `
 
+export const staffPage = { file: 'staff/pay.txt', text: 'salaries of the staff' }
+
 /** The data of a version is two blocks, which no other version has. */
 const dataBytes = 300_000
 /** Edges keep ten earlier versions of a site and twenty previews. Others wait for their removal. */
@@ -58,6 +60,7 @@ export function writeVersion(folder: string, kind: SiteKind, version: string): v
   const files = {
     'index.html': version,
     'data.bin': dataOf(version),
+    ...(kind === 'files' && { [staffPage.file]: staffPage.text }),
     ...(kind === 'app' && {
       '_functions.json': JSON.stringify({ buckets: { FILES: 'files' }, databases: { DB: { name: 'main' } } }),
       'functions/state.js': program,
