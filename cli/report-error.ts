@@ -14,6 +14,7 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
   'publish/timeout': 2,
   'publish/too-few-copies': 2,
   'dns/too-few-copies': 2,
+  'rule/unconfirmed': 2,
   'publish/conflict': 3,
   'dns/conflict': 3,
 }

@@ -189,6 +189,8 @@ describe('the recipes', () => {
     await type()
     await gets(/ 503.*Back soon/s, '/', `--interface ${servers[1]}`)
     await gets(200, '/')
+    assert.match(await lab.type('inxt publish mysite mysite'), /a rule shows the maintenance page/)
+    assert.match((await lab.try(`inxt doctor mysite --roots ${privateRoot}`)).stdout, /is in maintenance/)
     await type()
     await gets(200, '/', `--interface ${servers[1]}`)
   })

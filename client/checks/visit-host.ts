@@ -180,6 +180,8 @@ function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
         startHint(address, edge.pid !== 0),
       ),
     ]
+  if (page.isMaintenance)
+    return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
   return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address))]

@@ -10,6 +10,8 @@ export interface StartPage {
   readonly status: number | null
   /** This is the title of a page, the target of a redirect, the cause of an error, or the media type. */
   readonly about: string
+  /** The status 503 comes from a maintenance rule, and is no failure. */
+  readonly isMaintenance?: true
 }
 
 /** The rest of a larger page is not read. */
@@ -37,6 +39,8 @@ export async function requestStartPage(
     const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
     const request = { headers: sent, bytesMax, totalMs: startPageMs, ...options }
     const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
+    if (status === 503 && headers['x-inxt-maintenance'])
+      return { status, about: 'a rule shows the maintenance page', isMaintenance: true }
     const text = body?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
     const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined

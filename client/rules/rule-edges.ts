@@ -116,7 +116,9 @@ export class RuleEdges implements AsyncDisposable {
     const what = `${change.rule ? 'rule' : 'the removal of rule'} ${change.id}`
     const lines = [...faults].map(([address, { message }]) => `\n${address}: ${message}`)
     const count = `only ${confirmed.length} of ${this.#reports.length} edges`
-    throw new Fault('rule/unconfirmed', `${count} confirmed ${what}. These did not:${lines.join('')}`)
+    // The action no longer finds a rule that some edges have removed.
+    const hint = `Repair or remove these edges. Then run: inxt rule remove ${call.params.name} ${change.id}`
+    throw new Fault('rule/unconfirmed', `${count} confirmed ${what}. These did not:${lines.join('')}`, change.rule ? {} : { hint })
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -104,9 +104,12 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
-    if (rule.action === 'password') await preparePassword(request, rule.secret)
-    if (request.password !== undefined && same !== undefined)
-      onWarning?.(`Rule ${same.id} exists already. The new password replaces its old one within ten seconds.`)
+    if (rule.action === 'password') {
+      await preparePassword(request, rule.secret)
+      for (const one of present)
+        if (request.password !== undefined && secretOf(one) === rule.secret)
+          onWarning?.(`The new password replaces that of rule ${one.id}.`)
+    }
     const others = present.filter(one => one !== same)
     const site = { host: `${name}.${request.network.suffix}`, isTeam: await keepsPrivate(chain), others }
     for (const text of ruleWarnings(rule, site)) onWarning?.(text)

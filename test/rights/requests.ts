@@ -22,6 +22,8 @@ import { NameTransactions } from '../../registry-contract/io/wallet/name-transac
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { ruleApi } from '../../base/api/rules.ts'
+import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { secretsPurpose, secretText } from '../../registry-contract/signed/site-secret.ts'
 import * as grants from '../../registry-contract/signed/upload-grant.ts'
 import { recoveryText } from '../../services/key-value/api.ts'
@@ -78,6 +80,11 @@ async function credentialsFor(
     return { body, authorization: `Bearer ${caller.token}` }
   const wallet = await walletOf(place, caller)
   const at = Date.now()
+  if (route.action === 'manage' && route.path === ruleApi.change.path) {
+    const removal = { id: '00000000', at, summary: 'block', by: wallet.address.toLowerCase() }
+    const signature = await wallet.sign(ruleChangeText(channel.holder.network, name, removal))
+    return { body: JSON.stringify({ ...removal, signature }) }
+  }
   if (route.action === 'manage') {
     const signature = await wallet.sign(recoveryText(channel.holder.network, name, address, at))
     return { body: JSON.stringify({ at, signature }) }

@@ -72,12 +72,12 @@ export const rights: readonly Right[] = [
     commands: ['preview-link shop'],
   },
   {
-    what: 'read logs',
+    what: 'read logs and rules',
     actions: ['logs'],
     roles: everybody,
     scopes: ['logs'],
     deployKey: 'scope',
-    commands: ['logs shop', 'app logs shop'],
+    commands: ['logs shop', 'app logs shop', 'rule list shop'],
   },
   {
     what: 'read statistics',
@@ -204,11 +204,13 @@ export const rights: readonly Right[] = [
     protocols: ['claim', 'tsig'],
   },
   {
-    what: 'make and revoke keys, passwords and links of a site',
+    what: 'change the rules, keys, passwords and links of a site',
     actions: ['manage'],
     roles: publishers,
     scopes: [],
     commands: [
+      'rule add spare redirect / --path /old',
+      'rule remove spare redirect',
       'key new FRESH --site shop --yes',
       'key revoke FRESH --yes',
       'key deploy new spare --out FRESH.json --yes',

@@ -18,7 +18,7 @@ export interface Trouble {
 export const absence = new RegExp(
   [
     '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
-    'ECONNREFUSED|the leader of the store has changed',
+    'ECONNREFUSED|the leader of the store has changed|has not fetched the rules',
     'only \\d+ of \\d+ edges|changes wait|has restarted|reaches no majority|is cut off from|has not caught up',
   ].join('|'),
 )
