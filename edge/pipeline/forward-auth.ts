@@ -3,7 +3,7 @@
 // The service gets a GET with the visitor's header fields and X-Forwarded-*. A status of 2xx admits the request, and
 // any other response goes to the visitor. Nothing is cached, so a sign-out takes effect at once.
 
-import { withoutSharing } from '../rules/rule-responses.ts'
+import { errorPage } from '../error-page.ts'
 import { endToEnd, spelling } from '../proxy/origin-messages.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
@@ -34,6 +34,7 @@ export function forwardAuth(pull: OriginPull, service: AuthService): IngressStep
     const check = { method: 'GET', body: noBody, fields: endToEnd(request.fields, isOfPage), interim() {} }
     const target = { kind: 'origin', alias: '', keepsUrls: true, ...addressOf(service.url) } as const
     const verdict = await pull(forService(context, check), target)
+    if (verdict.failure !== undefined) return serviceFailed(verdict.status, verdict.failure)
     const cookies = verdict.fields.filter(([name]) => isNamed(name, 'set-cookie'))
     if (verdict.status === 401 && service.signIn !== undefined && /^(GET|HEAD)$/.test(request.method)) {
       discard(verdict.body)
@@ -41,6 +42,7 @@ export function forwardAuth(pull: OriginPull, service: AuthService): IngressStep
       return emptyResponse(302, [['Location', location], ['Cache-Control', 'no-store'], ...cookies])
     }
     if (verdict.status < 200 || verdict.status > 299) {
+      if (request.method === 'HEAD') discard(verdict.body)
       // The lifetime of a login form must not become that of the page.
       const fields = verdict.fields.filter(([name]) => !/^((cdn-)?cache-control|etag)$/i.test(name))
       return { ...verdict, fields: [...fields, ['Cache-Control', 'no-store']] }
@@ -52,9 +54,11 @@ export function forwardAuth(pull: OriginPull, service: AuthService): IngressStep
       fields: request.fields.filter(isKept),
       addedFields: [...(request.addedFields ?? []).filter(isKept), ...identity],
     })
-    const response = withoutSharing(await next({ ...context, request: admitted }))
+    // The request log names the origin of the page.
+    if (request.trace) request.trace.origin = request.trace.originMs = undefined
+    const response = await next({ ...context, request: admitted })
     // A service renews its session in an approval.
-    return { ...response, fields: [...cookies, ...response.fields] }
+    return { ...response, fields: [...cookies, ...response.fields], representation: undefined }
   }
 }
 
@@ -92,6 +96,16 @@ function forService(context: RequestContext, changes: Partial<IngressRequest> = 
     ['X-Real-IP', request.client],
   ]
   return { ...context, rules: noRules, request: withChanges(request, { ...changes, addedFields }) }
+}
+
+function serviceFailed(status: number, what: string): Answer {
+  return errorPage({
+    status,
+    title: 'The sign-in service is unavailable',
+    what,
+    meaning: 'This server decides who may see the page, so nobody is admitted without it.',
+    hint: 'Try again in a moment. If that fails too, the owner of the site must check the service and its rule.',
+  })
 }
 
 function signInUrl(context: RequestContext, start: string): string {

@@ -29,11 +29,8 @@ export function withFailurePage(pull: OriginPull, versions: SiteVersions, conten
     })
 }
 
-/**
- * Our commands read the cause from the edge's page. A request to a sign-in service has no origins in its rules, and its
- * visitor may not see the site's files yet.
- */
-function isForVisitor({ request, rules }: RequestContext): boolean {
+/** Our commands read the cause from the edge's page. */
+function isForVisitor({ request }: RequestContext): boolean {
   const isCommand = /^inxt(-probe)?$/.test(fieldValue(request.fields, 'user-agent') ?? '')
-  return !request.isFromEdge && !isCommand && rules?.redirects.origins.length !== 0
+  return !request.isFromEdge && !isCommand
 }

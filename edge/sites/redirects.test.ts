@@ -30,6 +30,7 @@ const site = `
 /api/* https://api.example:443/v1/:splat 200
 /find/:what http://find.example:8080?q=:what 200
 /exact https://api.example/one 200
+/nas/* tunnel:nas.lab
 /run/* app:myapp
 /part/:id app:myapp/:id 200
 /six http://[2606:4700::aBcd]:81/ 200
@@ -66,6 +67,7 @@ const rows: [address: string, expected: string][] = [
   ['/exact/?y', 'https://api.example/one?y'],
   ['/run/a/b?c', 'http://myapp.app.internal/run/a/b?c'],
   ['/part/7', 'http://myapp.app.internal/7'],
+  ['/nas/a?b', 'http://nas.lab.tunnel.internal/nas/a?b'],
   ['/old/x..', '200 index.html'],
   ['/anything/else', '200 index.html'],
   ['/one.html?a', '200 index.html'],
