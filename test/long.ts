@@ -15,6 +15,7 @@ const suites = [
   'test:recipes',
   'test:mission',
   'test:verdicts',
+  'test:small-origin',
   'entrances',
   'redis-libraries',
   'file-stores',

@@ -134,7 +134,7 @@ describe('a site with an origin', { skip: toolsMissing('dig', 'curl') }, () => {
     socket.destroy()
   })
 
-  test('an upload of 300 MB passes without being stored', async () => {
+  test('an upload of 300 MB passes without being held in memory', async () => {
     const edge = edges[2]!
     const rss = async (): Promise<number> => {
       const status = await readFile(`/proc/${edge.pid}/status`, 'utf8')

@@ -1,0 +1,143 @@
+// `npm run test:small-origin`: an edge answers every visitor that nginx with a cache answers, in front of Django under
+// gunicorn's default workers. It needs root, and Debian's gunicorn, python3-django and nginx.
+
+import assert from 'node:assert/strict'
+import { hash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtemp } from 'node:fs/promises'
+import { type ClientRequest, type IncomingMessage, request } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer, text } from 'node:stream/consumers'
+import { after, before, describe, test } from 'node:test'
+import { delay } from '../../base/io/clock.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { sloppyResponses } from '../../edge/http1/testing-responses.ts'
+import { must } from '../applications/origins.ts'
+import { startDevnet } from '../e2e/devnet.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { inxtPath, nginxAddress, oneWayMs, origins, startServers, ttlS } from './servers.ts'
+
+enterPrivateNetwork()
+assert.ok(process.env['INXT_NETWORK_OWNER'] && isNetworkPrivate(), 'This needs root and network namespaces.')
+
+const folder = await mkdtemp(join(tmpdir(), 'inxt-small-origin-'))
+process.env['HOME'] = folder
+const data = ['--data', join(folder, '.inxt')]
+const inxt = (...words: string[]) => must(process.execPath, [inxtPath, ...words, ...data])
+const addresses = { nginx: nginxAddress, edge: '' }
+let visitors = 0
+
+type Begin = (path: string, headers?: object, method?: string) => ClientRequest
+
+/** Each request has its own address. Its deadline is shorter than the 30 s after which gunicorn kills a worker. */
+const through =
+  (proxy: keyof typeof addresses, site: keyof typeof origins): Begin =>
+  (path, headers, method = 'GET') =>
+    request({
+      host: addresses[proxy],
+      localAddress: `127.200.${++visitors >> 7}.${1 + (visitors & 127)}`,
+      method,
+      path,
+      headers: { host: `${site}.inxt`, ...headers },
+      agent: false,
+      signal: AbortSignal.timeout(25_000),
+    })
+
+async function responseTo(sent: ClientRequest, body?: Buffer): Promise<IncomingMessage> {
+  const [response] = await once(sent.end(body), 'response')
+  if (response.statusCode !== 200) assert.fail(`${sent.path}: ${response.statusCode} ${await text(response)}`)
+  return response
+}
+
+const read = async (sent: ClientRequest, body?: Buffer) => text(await responseTo(sent, body))
+const differentPages = async (count: number, begin: (i: number) => ClientRequest) =>
+  new Set(await Promise.all(Array.from({ length: count }, (_, i) => read(begin(i)))))
+
+describe('a small origin', () => {
+  const stack = new AsyncDisposableStack()
+  let servers: Awaited<ReturnType<typeof startServers>>
+  before(async () => {
+    stack.defer(() => removeFolder(folder))
+    servers = await startServers(folder, stack)
+    const flags = [...data, '--edges', '1', '--http-port', '80', '--set', 'http.workers=2']
+    const devnet = await startDevnet({ folder, flags, remove: async () => {} })
+    stack.defer(async () => void (await devnet.stop()))
+    addresses.edge = (await devnet.edge(1)).address
+    for (const [label, url] of Object.entries(origins)) await inxt('proxy', label, url)
+  })
+  after(() => stack.disposeAsync())
+
+  for (const proxy of ['nginx', 'edge'] as const) {
+    const django = through(proxy, 'django')
+
+    test(`${proxy}: a crowd on a slow page takes one worker`, async () => {
+      const crowd = differentPages(100, () => django('/news?seconds=6'))
+      assert.equal(await read(django('/')), 'page')
+      assert.equal((await crowd).size, 1)
+    })
+
+    test(`${proxy}: a burst on different paths is served`, async () => {
+      assert.deepEqual([...(await differentPages(800, i => django(`/${i}`)))], ['page'])
+    })
+
+    test(`${proxy}: slow uploads hold no worker, and arrive whole also in chunks`, async () => {
+      const body = randomBytes(400_000)
+      const sized = { 'content-length': body.length }
+      const uploads = [sized, sized, {}, {}].map(headers => django('/upload', headers, 'POST'))
+      for (let at = 0; at < 300_000; at += 30_000) {
+        for (const upload of uploads) upload.write(body.subarray(at, at + 30_000))
+        assert.equal(await read(django('/')), 'page')
+      }
+      for (const upload of uploads) assert.equal(await read(upload, body.subarray(300_000)), hash('sha256', body))
+    })
+
+    test(`${proxy}: slow readers hold no worker`, async () => {
+      const unread = await Promise.all([1, 2, 3].map(i => responseTo(django(`/export/${i}`))))
+      assert.equal(await read(django('/')), 'page')
+      for (const response of unread) assert.equal((await buffer(response)).length, 40_000_000)
+    })
+
+    test(`${proxy}: no POST is lost when gunicorn with threads closes its connections`, async () => {
+      const distant = through(proxy, 'distant')
+      await differentPages(40, i => distant(`/${i}`))
+      const post = async (afterMs: number): Promise<void> => {
+        await delay(afterMs)
+        const body = randomBytes(100)
+        assert.equal(await read(distant('/upload', {}, 'POST'), body), hash('sha256', body))
+      }
+      await Promise.all(Array.from({ length: 40 }, (_, i) => post(2000 - 2 * oneWayMs + 2 * i)))
+    })
+
+    test(`${proxy}: sloppy responses pass`, async () => {
+      for (const [i, what] of Object.keys(sloppyResponses).entries()) {
+        // nginx passes on header lines that node:http refuses.
+        const url = `http://${addresses[proxy]}/${i}`
+        assert.equal(await must('curl', ['-sS', '--noproxy', '*', '-H', 'Host: sloppy.inxt', url]), 'a\r\n\r\nb', what)
+      }
+    })
+
+    test(`${proxy}: steady traffic follows the name of the origin`, async () => {
+      const moving = through(proxy, 'moving')
+      for (const address of ['127.0.0.20', '127.0.0.21']) {
+        await servers.moveTo(address)
+        await eventually(`requests reach ${address}`, async () => (await read(moving('/'))) === address)
+      }
+    })
+  }
+
+  test('edge: a crowd with cookies takes one worker after a purge', async () => {
+    await inxt('purge', 'django', '--all')
+    const django = through('edge', 'django')
+    assert.equal((await differentPages(100, i => django('/news?seconds=6', { cookie: `_ga=${i}` }))).size, 1)
+  })
+
+  test('edge: an expired address is used while the resolver pauses', async t => {
+    servers.resolver.kill('SIGSTOP')
+    t.after(() => servers.resolver.kill('SIGCONT'))
+    await delay(1000 * ttlS)
+    const moving = through('edge', 'moving')
+    assert.deepEqual([...(await differentPages(20, i => moving(`/${i}`)))], ['127.0.0.21'])
+  })
+})
