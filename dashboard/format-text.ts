@@ -27,6 +27,9 @@ export function timeText(at: number): string {
   return `${dayText(at)} ${twoDigits(time.getHours())}:${twoDigits(time.getMinutes())}`
 }
 
+/** `15:04:05`. */
+export const clockText = (at: number): string => new Date(at).toTimeString().slice(0, 8)
+
 function twoDigits(part: number): string {
   return `${part}`.padStart(2, '0')
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -109,6 +109,20 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true })
   }
 
+  async function inspectWithPhone(page: Page, name: string): Promise<void> {
+    const size = page.viewportSize()!
+    await inspect(page, name)
+    await page.setViewportSize({ width: 375, height: 720 })
+    await inspect(page, `${name}-phone`)
+    const parts = "[...document.querySelectorAll('html, section, dialog')]"
+    assert.ok(await page.evaluate(`${parts}.every(one => one.scrollWidth <= one.clientWidth)`), name)
+    await page.setViewportSize(size)
+  }
+
+  const click = (name: string) => owner.getByRole('button', { name, exact: true }).click()
+  const statusAt = async (path: string, headers = {}): Promise<number> =>
+    (await fetchSite(edge, 'shop.cdn.test', path, headers)).status
+
   const rowOf = (page: Page, text: string) => page.getByRole('row').filter({ hasText: text })
 
   test('the operator invites a guest, who joins and publishes without a wallet', async () => {
@@ -138,7 +152,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   })
 
   test('shows requests and traffic, and rolls a version back', async () => {
-    await visit(owner, 'sites/shop/logs')
+    await visit(owner, 'sites/shop/logs/requests')
     await owner.getByText('Waiting for requests').waitFor()
     for (let i = 0; i < 2; i++) await textAt('shop', '/<b>gone')
     await owner.getByRole('cell', { name: 'GET /<b>gone' }).nth(1).waitFor()
@@ -224,8 +238,124 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.notEqual(await textAt('blog'), cached)
   })
 
+  test('finds a request by the id on its error page, and blocks a top user agent', async () => {
+    const crawler = { 'user-agent': `ExampleBot/2.1 (${markup}; +https://crawler.example/about)` }
+    for (let i = 0; i < 5; i++) assert.equal(await statusAt('/', crawler), 200)
+    await visit(owner, 'sites/shop/logs')
+    await click('User agents')
+    await confirm(owner, 'Block', {}, 'Add the rule')
+    await owner.getByText('The rule is in force on 1 edge.').waitFor()
+    await owner.keyboard.press('Escape')
+    const refused = await fetchSite(edge, 'shop.cdn.test', '/prices', crawler)
+    assert.deepEqual([refused.status, await statusAt('/')], [403, 200])
+    await click('Search')
+    await rowOf(owner, '/prices').waitFor()
+    await inspectWithPhone(owner, 'requests')
+    await owner.getByLabel('Status').fill('403')
+    await click('Search')
+    await owner.getByRole('heading', { name: '1 request', exact: true }).waitFor()
+    await rowOf(owner, '/prices').getByRole('button').click()
+    await owner.getByRole('dialog').getByText(crawler['user-agent']).waitFor()
+    await click('Close')
+    await owner.getByLabel('Status').fill('teapot')
+    await click('Search')
+    await owner.getByRole('alert').getByText('404 or 5xx').waitFor()
+    await owner.getByLabel('Request id').fill(/\b[0-9a-f]{16}\b/.exec(refused.body.toString())![0])
+    await click('Search')
+    await owner.getByRole('definition').getByText('/prices').waitFor()
+    await inspectWithPhone(owner, 'request')
+  })
+
+  test('adds a password and a maintenance page, and asks before it removes the password', async () => {
+    await visit(owner, 'sites/shop/rules')
+    await rowOf(owner, 'ExampleBot').getByText('Until').waitFor()
+    const dialog = owner.getByRole('dialog')
+    for (const [action, fields] of Object.entries({
+      password: { Password: 'open sesame', Paths: '/staff/*, /drafts/*', Note: markup },
+      maintenance: { Page: 'Back soon', Paths: '/cart' },
+      redirect: { Target: '/', Paths: '/old' },
+      limit: { Rate: '1/h', Paths: '/login' },
+    })) {
+      await click('Add a rule')
+      await dialog.getByLabel('Action').selectOption(action)
+      for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value)
+      if (action === 'password') await inspectWithPhone(owner, 'add-rule')
+      await click('Add the rule')
+      await dialog.getByLabel('Action').waitFor({ state: 'detached' })
+      await owner.keyboard.press('Escape')
+      await rowOf(owner, action).getByRole('button').waitFor()
+    }
+    const login = { authorization: `Basic ${btoa(':open sesame')}` }
+    assert.deepEqual([await statusAt('/drafts/a'), await statusAt('/drafts/a', login)], [401, 404])
+    assert.deepEqual([await textAt('shop', '/cart'), await statusAt('/old')], ['Back soon', 302])
+    assert.deepEqual([await statusAt('/login'), await statusAt('/login')], [404, 429])
+    await inspectWithPhone(owner, 'rules')
+    const remove = rowOf(owner, 'password').getByTitle('Remove the rule')
+    for (const answer of ['Cancel', 'Yes, continue']) {
+      assert.equal(await statusAt('/staff/a'), 401)
+      await remove.click()
+      await dialog.getByRole('button', { name: 'Remove' }).click()
+      await dialog.getByText('less protection').waitFor()
+      await click(answer)
+    }
+    await remove.waitFor({ state: 'detached' })
+    assert.equal(await statusAt('/staff/a'), 404)
+  })
+
+  test('asks before a rollback or an upload drops a rule of _proxy.json', async () => {
+    const site = join(folder, 'site')
+    const access = [{ path: '/office/*', allow: ['192.0.2.0/24'] }]
+    await writeFile(join(site, '_proxy.json'), JSON.stringify({ access }))
+    await publishFrom(owner, site, 'shop')
+    await rm(join(site, '_proxy.json'))
+    await visit(owner, 'sites/shop/rules')
+    await rowOf(owner, '/office/*').waitFor()
+    await inspect(owner, 'file-rules')
+    const question = owner.locator('.question').getByText('/office/*')
+    await visit(owner, 'sites/shop/versions')
+    await owner.getByRole('button', { name: 'Roll back' }).first().click()
+    await owner.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click()
+    await question.waitFor()
+    await inspectWithPhone(owner, 'weaker-rollback')
+    await click('Cancel')
+    await visit(owner, 'sites/shop/publish')
+    await owner.locator('input[type=file]').setInputFiles(site)
+    await click('Show changes')
+    for (const answer of ['Cancel', 'Yes, continue']) {
+      await click('Publish')
+      await question.waitFor()
+      assert.equal(await statusAt('/office/a'), 403)
+      await inspect(owner, 'weaker-upload')
+      await click(answer)
+    }
+    await owner.getByText('The site is live').waitFor()
+    assert.equal(await statusAt('/office/a'), 404)
+  })
+
+  test('the output of a function has most of the width, and a sampled log says so', async () => {
+    const site = join(folder, 'api')
+    const text = 'The order was not stored, because the basket is empty'
+    await mkdir(join(site, 'functions'), { recursive: true })
+    await writeFile(join(site, 'index.html'), 'api')
+    const code = `export function onRequest() { console.warn('${text}'); return new Response('done') }`
+    await writeFile(join(site, 'functions', 'order.js'), code)
+    await publishFrom(owner, site, 'orders')
+    assert.equal(await textAt('orders', '/order'), 'done')
+    await visit(owner, 'sites/orders/logs/output')
+    assert.ok((await owner.getByRole('cell', { name: text }).boundingBox())!.width > 600)
+    await inspectWithPhone(owner, 'output')
+    await click('Requests')
+    await until('the log is sampled', 120_000, async () => {
+      for (let i = 0; i < 20; i++) await Promise.all(Array.from({ length: 20 }, () => textAt('orders')))
+      await click('Search')
+      return (await owner.getByText('The log was sampled').isVisible()) || undefined
+    })
+    await owner.getByRole('heading', { name: /^About [\d,]+ requests/ }).waitFor()
+    await inspect(owner, 'sampled')
+  })
+
   test('every page is accessible, and fits on a phone', async () => {
-    const parts = 'overview versions traffic logs domains dns secrets values services settings publish'
+    const parts = 'overview versions traffic logs rules domains dns secrets values services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
     const size = owner.viewportSize()!
     // The README shows the overview of this version.
@@ -300,6 +430,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       /^(Changes|Check again|Export|Move the DNS|Keep my provider|Copy|DNS records|Show as a table)$/
     const parts = {
       versions: 'Previews',
+      rules: 'user agent ExampleBot',
       domains: 'Enter these name',
       dns: '192.0.2.2',
       origin: 'has no origin',

@@ -19,6 +19,9 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
     ['site.followOutput', { site, wallet: 'other.json' }],
     ['origin.connect', { site, origin: 'https://example.com', ca: '/etc/hosts' }],
     ['origin.purge', { site, urls: Array.from({ length: 501 }, () => '/') }],
+    ['rule.add', { site, action: 'maintenance', options: { page: 'page.html' } }],
+    ['rule.add', { site, action: 'block', options: { addressFile: ['list.txt'] } }],
+    ['rule.add', { site, action: 'block', options: { exceptAddressFile: ['list.txt'] } }],
     ['site.statistics', { sites: [site], days: 401 }],
   ]
   for (const [name, input] of refused)

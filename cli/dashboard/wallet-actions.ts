@@ -28,7 +28,7 @@ import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
-import { confirmShownCost } from './page-dialog.ts'
+import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
@@ -181,5 +181,7 @@ function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions 
     onProgress: context.page.onProgress,
     openWallet: walletOf(context),
     confirm: confirmShownCost(context.page, shownCost),
+    // Callers of earlier releases send no cost, and would never answer.
+    ...(shownCost !== undefined && { ask: dialogWith(context.page).ask }),
   }
 }

@@ -5,6 +5,7 @@ const paths = {
   versions: 'M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5',
   traffic: 'M4 20h16M7 16v-5M12 16V5M17 16V9',
   logs: 'M4 7l5 5-5 5M12 18h8',
+  rules: 'M12 3l8 3v6c0 4-3 7.5-8 9-5-1.5-8-5-8-9V6z',
   domains: 'M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0h18M12 3c-5 5-5 13 0 18M12 3c5 5 5 13 0 18',
   dns: 'M9 3h6v5H9zM3 16h6v5H3zM15 16h6v5h-6zM12 8v4M6 16v-4h12v4',
   origin: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.1M8 17h.1',

@@ -1,5 +1,6 @@
 // Lists that several pages show: shares of a sum, differences, and the checks of `inxt doctor`.
 
+import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { CheckResult } from '../../client/check-result.ts'
 import { readableLine } from '../record-text.ts'
@@ -10,6 +11,7 @@ interface Share {
   readonly note?: string | undefined
   readonly amount: number
   readonly text: string
+  readonly action?: VNode
 }
 
 const sharesShown = 8
@@ -22,13 +24,14 @@ export function Shares({ rows, none }: { readonly rows: readonly Share[]; readon
   return (
     <>
       <ul class="shares">
-        {(isWhole ? rows : rows.slice(0, sharesShown)).map(({ title, note, amount, text }) => (
+        {(isWhole ? rows : rows.slice(0, sharesShown)).map(({ title, note, amount, text, action }) => (
           <li key={`${title} ${note}`}>
             <i style={{ width: `${(100 * amount) / (most || 1)}%` }} />
             <span title={title}>
               <bdi>{title}</bdi> <span class="soft">{note}</span>
             </span>
             <span class="number">{text}</span>
+            {action}
           </li>
         ))}
       </ul>

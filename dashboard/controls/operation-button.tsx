@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { InputOf, OperationName, ResultOf } from '../../cli/dashboard/operations/all-operations.ts'
 import { ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
+import { YesButton } from '../wallet/question.tsx'
 import { type CommandRequest, lineOf } from './command-line.ts'
 import { Dialog } from './dialog.tsx'
 import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
@@ -144,16 +145,7 @@ function OperationDialog<Name extends OperationName>(
             <button type="button" onClick={close}>
               {outcome || (hasStarted.current && !question) ? 'Close' : 'Cancel'}
             </button>
-            {question && (
-              <button
-                type="button"
-                class={isDangerous ? 'main danger' : 'main'}
-                // The second click of a double click on the earlier button is no consent.
-                onClick={({ detail }) => detail < 2 && question.answer(true)}
-              >
-                {question.asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}
-              </button>
-            )}
+            {question && <YesButton question={question} isDangerous={isDangerous} />}
             {!outcome && !question && (
               <button
                 type="submit"

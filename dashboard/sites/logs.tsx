@@ -1,5 +1,6 @@
-// The requests of a site and the output of its functions, as they happen.
+// The logs of a site. Its requests and the output of its functions are followed as they happen.
 
+import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { InputOf, OperationName } from '../../cli/dashboard/operations/all-operations.ts'
 import type { FunctionLogLine } from '../../client/function-log.ts'
@@ -7,45 +8,39 @@ import type { RequestLogLine } from '../../client/site-logs.ts'
 import { Search } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
-import { bytesText, msText, timeText } from '../format-text.ts'
+import { clockText, timeText } from '../format-text.ts'
 import { Locked } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet, useVisitor } from '../wallet/visitor.tsx'
+import { PastRequests } from './past-requests.tsx'
+import { RequestTable } from './request-table.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 type Kind = 'requests' | 'output'
 type LogLine = RequestLogLine | FunctionLogLine
-type Line = LogLine & { readonly id: number }
+type Line = LogLine & { readonly key: number }
 
 const kinds = [
-  ['requests', 'Requests'],
+  ['past', 'Requests'],
+  ['requests', 'Live'],
   ['output', 'Functions and apps'],
 ] as const
 const views = {
   requests: {
-    note: 'Edges record requests only while you watch, with shortened addresses.',
+    note: 'Requests as they arrive, with shortened addresses.',
     empty: 'Waiting for requests',
-    heads: [
-      'Time',
-      'Status',
-      'Request',
-      'Cache:optional',
-      'Duration:number optional',
-      'Size:number optional',
-      'Visitor:optional',
-    ],
   },
   output: {
     note: 'This is what your code has printed.',
     empty: 'Nothing was printed yet',
-    heads: ['Time', 'Level', 'Request:optional', 'Text'],
   },
 }
 const linesMax = 300
 const drawMs = 250
 
 export function Logs({ site: { name }, below }: SiteProps) {
-  const kind = below[0] === 'output' ? 'output' : 'requests'
-  return <Log key={kind} name={name} kind={kind} />
+  const [kind] = kinds.find(([one]) => one === below[0]) ?? kinds[0]
+  const tools = <Choice label="Log" choices={kinds} value={kind} choose={next => location.assign(`#sites/${name}/logs/${next}`)} />
+  return kind === 'past' ? <PastRequests name={name} tools={tools} /> : <Log key={kind} name={name} kind={kind} tools={tools} />
 }
 
 /** The newest line is first. */
@@ -74,7 +69,7 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
       {
         signal: left.signal,
         onLines(lines) {
-          for (const line of lines as readonly LogLine[]) received.push({ ...line, id: count++ })
+          for (const line of lines as readonly LogLine[]) received.push({ ...line, key: count++ })
           setState(before => (before.isReady ? before : { ...before, isReady: true }))
         },
         onWarning: warning => setState(before => ({ ...before, warning })),
@@ -90,30 +85,23 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
   return { lines, ...state }
 }
 
-function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
+function Log({ name, kind, tools }: { readonly name: string; readonly kind: Kind; readonly tools: VNode }) {
   const [wanted, setWanted] = useState<boolean | undefined>(hasBrowserWallet() ? undefined : true)
   const [search, setSearch] = useState('')
   const { lines, isReady, warning, problem } = useLog(name, kind, wanted === true)
   const textOf = (line: Line): string =>
     'url' in line
-      ? [line.method, line.url, line.status, line.cache, line.client].join(' ')
+      ? [line.method, line.url, line.status, line.cache, line.client, line.agent, line.rule, line.reason, line.id].join(' ')
       : [line.level, line.request, line.requestId, line.text].join(' ')
   const shown = lines.filter(line => textOf(line).toLowerCase().includes(search))
   const isLive = wanted && isReady
-  const { note, empty, heads } = views[kind]
+  const { note, empty } = views[kind]
   return (
     <Card
       class="wide"
       title="Logs"
       note={note}
-      tools={
-        <Choice
-          label="Log"
-          choices={kinds}
-          value={kind}
-          choose={next => location.assign(`#sites/${name}/logs/${next}`)}
-        />
-      }
+      tools={tools}
     >
       {wanted === undefined ? (
         <Locked what="logs" unlock={() => setWanted(true)} />
@@ -132,46 +120,27 @@ function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
       <Warnings texts={warning ? [warning] : []} />
       {wanted && !isReady && !problem && <Loading text="Connecting to the edges…" />}
       {isLive && shown.length === 0 && <Empty title={lines.length > 0 ? 'No line matches' : empty} />}
-      {shown.length > 0 && (
-        <Table class="log" heads={heads}>
-          {shown.map(line => (
-            <Row key={line.id} line={line} />
-          ))}
-        </Table>
-      )}
+      {shown.length > 0 &&
+        (kind === 'requests' ? (
+          <RequestTable lines={shown.filter(line => 'url' in line)} />
+        ) : (
+          <Table class="log" heads={['Time', 'Level', 'Text']}>
+            {shown.map(line => 'level' in line && <OutputRow key={line.key} line={line} />)}
+          </Table>
+        ))}
     </Card>
   )
 }
 
-function Row({ line }: { readonly line: Line }) {
-  const time = (
-    <td title={`${timeText(line.at)} at ${line.edge}`}>{new Date(line.at).toTimeString().slice(0, 8)}</td>
-  )
-  if (!('url' in line))
-    return (
-      <tr>
-        {time}
-        <td class={line.level === 'error' ? 'bad' : line.level === 'warn' ? 'warning' : 'soft'}>
-          {line.level}
-        </td>
-        <td class="optional text">
-          {line.request} <span class="soft">{line.requestId}</span>
-        </td>
-        <td class="text">{line.text}</td>
-      </tr>
-    )
-  const { status, method, url, cache, ms, bytes, client } = line
+function OutputRow({ line: { at, edge, level, text, request, requestId } }: { readonly line: FunctionLogLine }) {
   return (
     <tr>
-      {time}
-      <td class={status >= 500 ? 'bad' : status >= 400 ? 'warning' : 'good'}>{status}</td>
-      <td class="text" title={url}>
-        <span class="soft">{method}</span> {url.replace(/^https?:\/\/[^/]*/, '')}
+      <td title={`${timeText(at)} at ${edge}`}>{clockText(at)}</td>
+      <td class={level === 'error' ? 'bad' : level === 'warn' ? 'warning' : 'soft'}>{level}</td>
+      <td class="text">
+        {text}
+        <small>{[request, requestId].filter(Boolean).join(' · ')}</small>
       </td>
-      <td class="optional">{cache}</td>
-      <td class="number optional">{msText(ms)}</td>
-      <td class="number optional">{bytes !== null && bytesText(bytes)}</td>
-      <td class="optional soft">{client}</td>
     </tr>
   )
 }

@@ -299,7 +299,7 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
     >
       <p>
         The edges forward every request of the site to this server.
-        {isReplaced && ' Its present files, functions and rules go offline. You can roll that back.'}
+        {isReplaced && ' Its present files, functions and rule files go offline. You can roll that back.'}
       </p>
       {!site && <Field label="Name of the site" name="name" required />}
       <Field label="Server" name="url" placeholder="https://origin.example.com" required />

@@ -15,6 +15,7 @@ import { inxtText } from '../format-amounts.ts'
 import { bytesText, countText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { YesButton } from '../wallet/question.tsx'
 import { changeLines } from './change-lines.ts'
 import { edgeRules, noSettings, SettingsForm } from './publication-settings.tsx'
 import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from './site-files.tsx'
@@ -177,6 +178,7 @@ interface Published {
 function Plan({ plan, fields }: PlanProps) {
   const onChange = useOnChange()
   const action = useAction()
+  const { question } = action
   const [published, setPublished] = useState<Published>()
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
@@ -245,6 +247,14 @@ function Plan({ plan, fields }: PlanProps) {
         </p>
       )}
       {steps}
+      {question && (
+        <p class="buttons">
+          <button type="button" onClick={() => question.answer(false)}>
+            Cancel
+          </button>
+          <YesButton question={question} />
+        </p>
+      )}
       {outcome}
     </>
   )

@@ -15,6 +15,7 @@ import { Origin } from './origin.tsx'
 import { Overview } from './overview.tsx'
 import { NewVersion } from './publish.tsx'
 import { Records } from './records.tsx'
+import { Rules } from './rules.tsx'
 import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
@@ -33,6 +34,7 @@ const parts = {
   versions: ['Versions', Versions],
   traffic: ['Traffic', Traffic],
   logs: ['Logs', Logs],
+  rules: ['Rules', Rules],
   domains: ['Domains', Domains],
   dns: ['DNS records', Records],
   origin: ['Origin and cache', Origin],
@@ -48,6 +50,7 @@ type PartName = keyof typeof parts
 const partNeeds: Partial<Record<PartName, SiteAction>> = {
   traffic: 'statistics',
   logs: 'logs',
+  rules: 'logs',
   secrets: 'secretNames',
   values: 'values',
   settings: 'publish',

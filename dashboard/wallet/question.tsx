@@ -1,4 +1,4 @@
-// Draws the question of a running operation. The buttons of the dialog answer it.
+// Draws the question of a running operation, and the button that agrees.
 
 import type { CostQuestion, Question } from '../../client/question.ts'
 import { accountText } from '../format-text.ts'
@@ -10,15 +10,35 @@ export interface OpenQuestion {
   readonly answer: (isYes: boolean) => void
 }
 
+const weakens = (asked: Question): boolean => asked.kind === 'consent' && asked.weakens === true
+
 export function QuestionView({ question: { asked, warnings } }: { readonly question: OpenQuestion }) {
   const paragraphs = [...warnings, ...(asked.kind === 'consent' ? (asked.details ?? []) : [])]
   return (
-    <div class="stack question">
+    <div class={weakens(asked) ? 'stack question notice problem' : 'stack question'}>
       {paragraphs.map(text => (
         <p key={text}>{text}</p>
       ))}
       {asked.kind === 'cost' ? <Cost {...asked} /> : <b>{asked.text}</b>}
     </div>
+  )
+}
+
+interface YesProps {
+  readonly question: OpenQuestion
+  readonly isDangerous?: boolean | undefined
+}
+
+export function YesButton({ question: { asked, answer }, isDangerous }: YesProps) {
+  return (
+    <button
+      type="button"
+      class={isDangerous || weakens(asked) ? 'main danger' : 'main'}
+      // The second click of a double click on the earlier button is no consent.
+      onClick={({ detail }) => detail < 2 && answer(true)}
+    >
+      {asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}
+    </button>
   )
 }
 

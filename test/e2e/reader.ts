@@ -30,9 +30,10 @@ export function fetchSite(
   edge: { address: string; httpPort: number },
   host: string,
   path: string,
+  fields: Readonly<Record<string, string>> = {},
 ): Promise<Got> {
   return new Promise((resolve, reject) => {
-    const headers = { host: `${host}:${edge.httpPort}` }
+    const headers = { ...fields, host: `${host}:${edge.httpPort}` }
     const request = get({
       host: edge.address,
       port: edge.httpPort,

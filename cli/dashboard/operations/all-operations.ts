@@ -6,6 +6,7 @@ import { edgeOperations } from './edges.ts'
 import { keyOperations } from './keys.ts'
 import { memberOperations } from './members.ts'
 import type { Operation } from './operation.ts'
+import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
 
@@ -14,6 +15,7 @@ export const operations = {
   ...memberOperations,
   ...siteDataOperations,
   ...siteOperations,
+  ...ruleOperations,
   ...domainOperations,
   ...edgeOperations,
 } satisfies Record<string, Operation>

@@ -40,7 +40,7 @@ async function transfer(
         request.onWarning(text)
       },
       // The name that the visitor has typed is consent to what the dialog says, and not to a later warning.
-      ask: async question => !hasWarned || request.ask(question),
+      ask: async question => !(hasWarned || question.weakens) || request.ask(question),
     })
     return { offer, ...changed }
   } catch (error) {
