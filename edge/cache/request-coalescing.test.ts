@@ -30,11 +30,11 @@ function slowCache(answer: Answer) {
   return { ...cache, crowd, purge: () => cache.state.storeOf('shop').purge('all') }
 }
 
-test('a crowd on two threads sends one request for a slow page, also with cookies after a purge', async () => {
+test('a crowd on two threads sends one request for a slow page, also with cookies and after a purge', async () => {
   const { crowd, purge } = slowCache(() => cacheable('page'))
-  assert.deepEqual(await crowd(), [1, 1])
-  purge()
   assert.deepEqual(await crowd('/', withCookie), [1, 1])
+  purge()
+  assert.deepEqual(await crowd(), [1, 1])
 })
 
 test('a page is shared if it has no length, or takes longer than its lifetime', async () => {

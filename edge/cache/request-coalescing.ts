@@ -13,7 +13,7 @@ import type { Meter } from '../../base/meter.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { fieldValue, isNamed } from '../semantics/message.ts'
+import { fieldValue, hasField, isNamed } from '../semantics/message.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
@@ -22,7 +22,7 @@ import { freshnessOf, type Heuristic } from './response-age.ts'
 import type { Store } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
-import { forbidsStoring, hasCredentials, hasStatedLifetime, isCookie, storable } from './storable.ts'
+import { forbidsStoring, hasStatedLifetime, isCookie, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -101,12 +101,11 @@ export class RequestCoalescer {
     seen?: Stored,
   ): Promise<Outcome> {
     const { store } = this.#options
-    const isPersonal = hasCredentials(request.fields)
     let flightKey = store.flightKey(key, request.fields)
     let previous: number | undefined
     // After a miss the first waiting request is forwarded, and the others wait for that one.
     for (let waits = 0; waits < waitsMax && !this.isUnshared(key, request); waits++) {
-      const flight = store.join(key, flightKey, isPersonal)
+      const flight = store.join(key, flightKey)
       if (!(flight instanceof JoinedFlight))
         return this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, true)
       try {
@@ -114,11 +113,8 @@ export class RequestCoalescer {
         if (flight.id === previous || expected === 'private' || asksForEvents(request)) break
         previous = flight.id
         const result = await this.#waitFor(flight, key, request, expected === 'shared')
-        if (result === 'late') {
-          // Anonymous visitors share a second fetch, which nobody's cookie can slow down.
-          if (flight.hasCredentials && !isPersonal) flightKey++
-          else this.#hints.note(key, request, 'private')
-        } else if (result !== 'failed') {
+        if (result === 'late') this.#hints.note(key, request, 'private')
+        else if (result !== 'failed') {
           if ('kind' in result) return result
           flightKey = store.flightKey(key, request.fields, result)
         }
@@ -148,7 +144,7 @@ export class RequestCoalescer {
     seen?: Stored,
   ): Promise<void> {
     const { store } = this.#options
-    const flight = store.join(key, store.flightKey(key, request.fields), hasCredentials(request.fields))
+    const flight = store.join(key, store.flightKey(key, request.fields))
     if (flight instanceof JoinedFlight) return flight.leave()
     if (this.#newerThan(seen, key, request) !== undefined) return flight.end()
     const isShared = !this.isUnshared(key, request)
@@ -261,6 +257,8 @@ export class RequestCoalescer {
     wasShared: boolean,
   ): Promise<StoredOutcome | Missed> {
     const { store, now } = this.#options
+    // RFC 9111 §3.5: the response is private unless the origin says otherwise.
+    const isAuthorized = hasField(request.fields, 'authorization')
     const deadlines: { head?: number; body?: number } = {}
     const cancelled = orCancelled(new Promise<never>(() => {}), cancellationOf(request))
     cancelled.catch(() => {})
@@ -279,7 +277,7 @@ export class RequestCoalescer {
       if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
       const head = result === 'pending' ? undefined : result.announced
       if (head !== undefined && !this.#suitsWaiter(head, request)) return head.names
-      const isDoubtful = !wasShared && (head === undefined ? flight.hasCredentials : mayBeEndless(head))
+      const isDoubtful = !wasShared && (head === undefined ? isAuthorized : mayBeEndless(head))
       const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + doubtfulWaitMs) - now()
       if (isDoubtful && leftMs <= 0) return 'late'
       const next = Promise.race([changed, cancelled])

@@ -60,16 +60,15 @@ export class Store {
   }
 
   /** Joins the fetch with this flight key, or else makes the caller the one who fetches. */
-  join(key: string, flightKey: number, hasCredentials: boolean): OwnFlight | JoinedFlight {
+  join(key: string, flightKey: number): OwnFlight | JoinedFlight {
     const { entries } = this.#parts
     const { table } = entries
     const address = this.#addressOf(key)
     return table.transact(() => {
       for (let row = table.first(address.url); row !== noRow; row = table.next(row))
-        if (Math.abs(table.get(row + entry.flight)) === flightKey && table.get(row + entry.site) === this.#site)
+        if (table.get(row + entry.flight) === flightKey && table.get(row + entry.site) === this.#site)
           return new JoinedFlight(this.#parts, row)
-      const row = entries.request(address, hasCredentials ? -flightKey : flightKey)
-      return new OwnFlight(this.#parts, key, address, row)
+      return new OwnFlight(this.#parts, key, address, entries.request(address, flightKey))
     })
   }
 

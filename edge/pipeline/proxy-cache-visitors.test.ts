@@ -67,22 +67,19 @@ describe('what belongs to one visitor', () => {
 })
 
 describe('a visitor does not wait for another one', () => {
-  test('with a cookie for more than five seconds, and then later ones do not wait at all', async () => {
+  test('longer than five seconds if it sends Authorization, and then later ones do not wait at all', async () => {
     const slow = Promise.withResolvers<void>()
     const { get, forwarded, pass } = createTestCache(async request => {
       if (cookieOf(request) === 'heavy') await slow.promise
       return respond('page')
     })
     const heavy = get('/', cookie('heavy'))
-    const light = get('/', cookie('light'))
-    const anonymous = get('/')
+    const light = get('/', ['Authorization', 'light'])
     assert.equal(forwarded.length, 1)
     pass(5000)
-    assert.equal((await anonymous).text, 'page')
     assert.equal((await light).text, 'page')
-    assert.equal((await get('/')).text, 'page')
-    assert.equal((await get('/', cookie('late'))).text, 'page')
-    assert.equal(forwarded.length, 5)
+    assert.equal((await get('/', ['Authorization', 'late'])).text, 'page')
+    assert.equal(forwarded.length, 3)
     slow.resolve()
     assert.equal((await heavy).text, 'page')
   })

@@ -147,15 +147,12 @@ export type FlightResult = Stored | number | { readonly announced: Head } | 'pen
 
 export class JoinedFlight {
   readonly id: number
-  /** Whether the forwarded request has a cookie or an Authorization field. */
-  readonly hasCredentials: boolean
   readonly #parts: StoreParts
   readonly #row: number
 
   /** Needs a transaction. `leave` must follow. */
   constructor(parts: StoreParts, row: number) {
     this.id = parts.entries.table.get(row + entry.id)
-    this.hasCredentials = parts.entries.table.get(row + entry.flight) < 0
     this.#parts = parts
     this.#row = row
     parts.entries.options.counts.add(this.id, 1)

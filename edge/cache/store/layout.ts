@@ -35,7 +35,7 @@ export const entry = numbered(firstColumn, [
   'isSeen', // the mark of SIEVE
   'bodyBytes',
   'writtenBytes',
-  'flight', // the key under which requests can join the fetch; negated if its request has credentials
+  'flight', // the key under which requests can join the fetch
   'isOutdated',
   'confirmedWith', // the origin's status, if the fetch ended with a response that was stored already
   'variant',
