@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as v from 'valibot'
 import { Fault } from '../base/fault.ts'
 import { eventually } from '../base/io/eventually.ts'
-import type { SharedKind } from './statement-exchange.ts'
+import { type SharedKind, statementMessages } from './statement-exchange.ts'
 import { TestNetwork } from './testing-host.ts'
 
 /** A statement is a number, and the highest one wins. */
@@ -120,4 +120,18 @@ test('only an edge without the table is reached in the ways of its release', asy
   await first.fetch('shop')
   assert.equal(first.get('shop', ''), 8)
   await passUntil(network, () => second.get('blog', '') === 3)
+})
+
+test('one comparison brings large statements that do not fit into one message', async () => {
+  const network = new TestNetwork()
+  const kind = { name: 'texts', schema: v.string(), bytesMax: 2 ** 21, subjectOf: () => '', isNeeded: () => true }
+  const host = network.start(1)
+  const first = await host.statements.open({ ...kind, judge: () => 'new' })
+  // One request asks for the statements of up to 16 differing buckets.
+  for (const label of ['shop', 'blog']) first.add(label, 'a'.repeat(1_700_000))
+  await network.pass(1000)
+  const second = await network.start(2).statements.open({ ...kind, judge: () => 'new' })
+  assert.equal(await second.compareWith(host.peers.members()[0]!), 'complete')
+  assert.equal(second.labels().length, 2)
+  assert.ok(network.messages.every(({ length }) => length <= statementMessages.bytesMax))
 })

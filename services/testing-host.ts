@@ -109,16 +109,17 @@ export class TestNetwork {
       const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
       return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
     }
-    return only<Host>({
-      settings: { ...settingsFrom([]), ...options.settings },
-      ...(folder !== undefined && { folder }),
-      ...(usage && { usage }),
-      damage:
+      const damage =
         folder === undefined
           ? DamagedFiles.ofCaches(silentLog)
           : Object.assign(new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(), {
               hasPeers: () => this.#registered.size > 1,
-            }),
+            })
+    return only<Host>({
+      settings: { ...settingsFrom([]), ...options.settings },
+      ...(folder !== undefined && { folder }),
+      ...(usage && { usage }),
+      damage,
       onReload() {},
       beforeLeaving() {},
       networkId: 'test',
@@ -142,7 +143,7 @@ export class TestNetwork {
       stack,
       every: (intervalMs, _, task) => stack.defer(startInterval(intervalMs, task, onBug, clock)),
       openStateFile,
-      statements: { open: kind => this.#exchangeOf(self, stack, openStateFile).open(kind) },
+      statements: { open: kind => this.#exchangeOf(self, stack, openStateFile, damage).open(kind) },
       tenures: new Tenures({
         lastOwnerOf: label => owners.get(label),
         date: clock.now,
@@ -182,7 +183,7 @@ export class TestNetwork {
   }
 
   /** An edge that has opened no kind of statements is like one of a release without the table. */
-  #exchangeOf(self: string, stack: AsyncDisposableStack, open: Host['openStateFile']): StatementExchange {
+  #exchangeOf(self: string, stack: AsyncDisposableStack, open: Host['openStateFile'], damage: DamagedFiles): StatementExchange {
     const known = this.#exchanges.get(self)
     if (known !== undefined) return known
     const { clock, messages } = this
@@ -196,7 +197,7 @@ export class TestNetwork {
     }
     const files = { open, async read() {}, async remove() {} }
     const exchange = new StatementExchange({
-      table: new StatementTable({ files, isRegistered: label => this.owners.has(label) }),
+      table: new StatementTable({ files, damage, isRegistered: label => this.owners.has(label) }),
       peers: { self, members: () => this.#members, nearest: (edges, countMax) => edges.slice(0, countMax) },
       ask: async (peer, request) => {
         if (!this.isAlive(peer)) throw new Fault('net/unreachable', 'the edge is off')

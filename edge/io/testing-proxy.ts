@@ -7,6 +7,7 @@ import type { AddressInfo, Server, Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
 import type { Purge } from '../../base/api/proxy.ts'
+import type { SiteRule } from '../../base/api/rules.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -17,6 +18,8 @@ import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.t
 import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
 import type { OtherEdges } from '../proxy/other-edges.ts'
 import { createSpoolFile } from './body-files.ts'
+import { checkRule } from '../rules/check-rule.ts'
+import { packRules, packSiteRule } from '../rules/packed-rules.ts'
 import { createOrigin } from './origin/origin-client.ts'
 import { serveHttp } from './server.ts'
 
@@ -52,6 +55,7 @@ export interface TestSite {
   readonly settings?: object
   readonly cache?: readonly object[]
   readonly access?: readonly object[]
+  readonly rules?: readonly SiteRule[] | 'unknown'
   readonly files?: Readonly<Record<string, string>>
   readonly secrets?: Readonly<Record<string, string>>
   readonly pull?: Partial<OriginPullOptions>
@@ -132,6 +136,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     request: () => assert.fail(),
     secretsOf,
   }
+  const rules = typeof site.rules === 'object' ? packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, checkRule(rule)))) : site.rules
   const ingress = createIngress({
     suffixes: ['cdn.example.org'],
     ownHosts: [],
@@ -142,6 +147,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     functions,
     sites: {
       find: () => ({ root: 'root', sequence: 1 }),
+      rulesOf: label => (label === 'shop' ? rules : undefined),
       findVersion: () => ({ label: 'shop', root: 'earlier', sequence: 0 }),
       labelOfDomain: host => (host.endsWith('shop.example') ? 'shop' : 'other'),
     },

@@ -14,6 +14,7 @@ import type { BrowserLoad } from './browser-client.ts'
 import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
+import { measuredRules } from './site-rules.ts'
 
 /** The names of the row `sites` share this many versions, because a publication takes a second. */
 const versionCount = 10
@@ -47,6 +48,14 @@ export class HttpRows {
       this.#row('http1', 'the same over HTTP/1.1', async at =>
         this.#h2load(at, 'images', await images(), ['--h1', '-c4']),
       ),
+      this.#row('rules', '`files` with 100 rules and 10,000 blocked addresses; nginx has none', async at => {
+        const paths = await images()
+        await this.#once('rules', async () => {
+          await this.#network.publish(this.#folder('images'), 'guarded')
+          await this.#network.addRules('guarded', measuredRules)
+        })
+        return this.#h2load(at, at.address === this.#network.address ? 'guarded' : 'images', paths)
+      }),
       this.#row('disk', '16,000 such files, which the memory cannot hold', async at => {
         const paths = await this.#site('archive', folder => writeImages(folder, 16_000, this.#random))
         return this.#h2load(at, 'archive', paths)

@@ -1,0 +1,152 @@
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import { type Sent, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
+import { emptyResponse } from '../semantics/message.ts'
+
+const password = { action: 'password', secret: 'USERS' } as const
+const secrets = { USERS: 'shared' }
+const login = { headers: { authorization: `Basic ${btoa('ann:shared')}` } }
+const at = (host: string): Sent => ({ headers: { host } })
+const from = (localAddress: string): Sent => ({ localAddress })
+const earlierVersion = at('abcdefgh--shop.ipfs.cdn.example.org')
+const countryOf = (address: string) => (address === '127.0.2.1' ? 'DE' : undefined)
+const token = 'k'.repeat(22)
+
+async function start(t: TestContext, rules: TestSite['rules'] & {}, more: TestSite = {}) {
+  const { url: origin, seen } = await startOrigin(t, ({ url }, to) =>
+    to.setHeader('Cache-Control', 'max-age=60').end(url!.endsWith(token) ? `${token}.${'a'.repeat(43)}` : 'page'),
+  )
+  const { send } = await startEdge(t, { origin, rules, secrets, ingress: { countryOf }, ...more })
+  const expect = async (...rows: readonly (readonly [path: string, status: number, sent?: Sent])[]) => {
+    for (const [path, status, sent] of rows)
+      assert.equal((await send(path, sent)).status, status, `${path} ${JSON.stringify([sent, rules])}`)
+  }
+  return { send, seen, expect }
+}
+
+test('each condition selects requests, and exempts them', async t => {
+  const cases: [RuleConditions, string, Sent][] = [
+    [{ hosts: ['*.shop.example'] }, '/', at('A.b.shop.example.:80')],
+    [{ paths: ['/*.php'] }, '/a/B.PHP?x', {}],
+    [{ paths: ['/büro/:id'] }, '/bu%CC%88ro/1', {}],
+    [{ methods: ['POST'] }, '/', { method: 'POST' }],
+    [{ addresses: ['2001:db8::/32', '127.0.1.0/24'] }, '/', from('127.0.1.9')],
+    [{ countries: ['DE'] }, '/', from('127.0.2.1')],
+    [{ agents: ['(GPTBot+'] }, '/', { headers: { 'user-agent': 'Mozilla (gptbot+1)' } }],
+    [{ headers: [{ name: 'Referer', value: '*spam*' }] }, '/', { headers: { referer: 'http://spam.test' } }],
+    [{ headers: [{ name: 'X-Key' }] }, '/', { headers: { 'x-key': '' } }],
+  ]
+  for (const [when, path, sent] of cases) {
+    await (await start(t, [{ action: 'block', when }])).expect(['/', 200], [path, 403, sent])
+    await (await start(t, [{ action: 'block', unless: when }])).expect([path, 200, sent], ['/', 403])
+    await (await start(t, [password, { action: 'allow', when }])).expect([path, 200, sent], ['/', 401])
+  }
+})
+
+test('actions have an order, and an allow rule skips only what it names', async t => {
+  const { expect } = await start(t, [
+    password,
+    { action: 'limit', count: 2, periodS: 3600 },
+    { action: 'block', when: { paths: ['/x'], methods: ['GET'] } },
+    { action: 'allow', skips: ['limit'], when: { addresses: ['127.0.1.1'] } },
+  ])
+  await expect(['/x', 403, { method: 'HEAD' }], ['/x', 401, { method: 'PUT' }], ['/', 200, login], ['/', 429, login])
+  for (let i = 0; i < 3; i++) await expect(['/', 401, from('127.0.1.1')])
+})
+
+test('no spelling of a path evades a password or abuses an allow rule', async t => {
+  const { expect } = await start(t, [
+    { ...password, when: { paths: ['/admin/*'] } },
+    { action: 'allow', when: { paths: ['/admin/open/*'] } },
+  ])
+  await expect(['/admin/a', 200, login], ['/admin/open/a', 200], ['/administrator', 200])
+  for (const path of ['/admin/a', '//ADMIN//a', '/%61dmin', '/x/..;/admin', '/admin\\a', '/admin/open/..;/a'])
+    await expect([path, 401])
+  for (const path of ['/a', '/admin/open/a'])
+    await expect([path, 401, { method: 'MOVE', headers: { destination: '/admin/a' } }])
+})
+
+test('a rule covers earlier versions and tunnels, and unknown rules close both', async t => {
+  const tunnel = at('home.shop.cdn.example.org')
+  const ingress = {
+    findTunnelled: (host: string) => (host.startsWith('home.') ? async () => emptyResponse(204, []) : undefined),
+  }
+  const cases: [SiteRule[] | 'unknown', number, number, number][] = [
+    [[password], 401, 401, 401],
+    [[{ ...password, when: { hosts: ['finance.shop.example'] } }], 200, 401, 204],
+    [[{ action: 'block', when: { hosts: ['shop.example'] } }], 403, 200, 204],
+    ['unknown', 503, 503, 503],
+  ]
+  for (const [rules, live, earlier, tunnelled] of cases)
+    await (await start(t, rules, { ingress })).expect(['/', live], ['/', earlier, earlierVersion], ['/', tunnelled, tunnel])
+})
+
+test('a file is protected at its clean URL, behind a rewrite and as an error page', async t => {
+  const files = { 'plan.html': 'secret', '404.html': 'secret', _redirects: '/open /plan.html 200' }
+  const { expect, send } = await start(t, [{ ...password, when: { paths: ['/*.html'] } }], { files })
+  await expect(['/plan', 401], ['/open', 401], ['/open', 200, login], ['/open', 401], ['/none', 404])
+  assert.doesNotMatch((await send('/none')).text, /secret/)
+  assert.match(`${(await send('/open', login)).headers['cache-control']}`, /^private/)
+})
+
+test('_proxy.json gets the same password, and no allow rule opens it', async t => {
+  const access = [{ path: '/*', passwordSecret: 'USERS' }]
+  const { expect, seen } = await start(t, [password, { action: 'allow', when: { paths: ['/a'] } }], { access })
+  await expect(['/', 200, login], ['/a', 401])
+  assert.equal(seen[0]!.headers.authorization, undefined)
+})
+
+test('a password is asked for only over HTTPS, where the host has it', async t => {
+  const [ingress, access] = [{ httpsPort: 443 }, [{ path: '/*', passwordSecret: 'USERS' }]]
+  await (await start(t, [password], { ingress })).expect(['/', 308], ['/', 308, login])
+  await (await start(t, [], { ingress, access })).expect(['/', 308], ['/', 200, login])
+  const local = await start(t, [password], { ingress: { ...ingress, hasPlainDomains: true } })
+  await local.expect(['/', 401], ['/', 308, earlierVersion])
+})
+
+test('a list of blocked addresses keeps responses shareable, and a list of admitted ones does not', async t => {
+  for (const [rule, expected] of [
+    [{ when: { addresses: ['192.0.2.1'] } }, 'max-age=60'],
+    [{ unless: { addresses: ['127.0.0.1'] } }, 'private, max-age=60'],
+  ] as const) {
+    const { send } = await start(t, [{ action: 'block', ...rule }])
+    assert.equal((await send('/')).headers['cache-control'], expected)
+  }
+})
+
+test('a redirect neither loops nor leads to a host that the visitor chooses', async t => {
+  for (const [rule, path, location] of [
+    [{ to: 'https://new.example/', keepsPath: true }, '/a?b', 'https://new.example/a?b'],
+    [{ to: 'https://shop.example', keepsPath: true }, '//evil.test', 'https://shop.example/evil.test'],
+    [{ to: '/', keepsPath: true }, '//evil.test', undefined],
+    [{ to: '/new', keepsPath: true }, '/new/a', undefined],
+    [{ to: '/new' }, '/new/a', '/new'],
+    [{ to: '/new' }, '/new?a', undefined],
+  ] as const) {
+    const { send } = await start(t, [{ action: 'redirect', ...rule }])
+    assert.equal((await send(path)).headers.location, location)
+  }
+})
+
+test('maintenance lets challenges pass, and no page at their path', async t => {
+  const ingress = { challenges: async (_: string, asked: string) => (asked === 'own' ? 'proof' : undefined) }
+  const { send, expect } = await start(t, [{ action: 'maintenance', page: '<p>Später' }], { ingress })
+  const { status, text, headers } = await send('/')
+  assert.deepEqual([status, text, headers['retry-after'], headers['cache-control']], [503, '<p>Später', '300', 'no-store'])
+  const folder = '/.well-known/acme-challenge/'
+  await expect([`${folder}own`, 200], [folder + token, 200], [folder + 'x'.repeat(22), 404])
+})
+
+test('forward auth decides after the other rules, and its fields cannot be forged', async t => {
+  const service = await startOrigin(t, ({ headers, url }, to) =>
+    to.writeHead(headers.cookie || url === '/sso/start' ? 200 : 401, { 'Remote-User': 'ann' }).end(),
+  )
+  const { expect, seen } = await start(t, [
+    { action: 'auth', url: `${service.url}/check`, copyHeaders: ['Remote-User'], servicePath: '/sso/', unless: { paths: ['/open'] } },
+    { action: 'block', when: { addresses: ['127.0.1.1'] } },
+  ])
+  await expect(['/', 200, { headers: { cookie: 'a=b' } }], ['/', 401], ['/open', 200, { headers: { 'remote-user': 'eve' } }])
+  await expect(['/sso/start', 200], ['/sso/start', 403, from('127.0.1.1')])
+  assert.deepEqual(seen.map(({ headers }) => headers['remote-user']), ['ann', undefined])
+})

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
+import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
+import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
+import { bob, type TestEdgeOptions, TestNetwork } from '../testing-host.ts'
+import { ruleRoutes } from './rule-routes.ts'
+import { requireRoom } from './rule-statements.ts'
+import { RuleStore } from './rules.ts'
+
+const [ownerKey, strangerKey] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`]
+const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
+const owner = accountOf(ownerKey)
+const password: SiteRule = { action: 'password', secret: 'USERS' }
+
+function setUp(trustsEdges = true) {
+  const network = Object.assign(new TestNetwork(), { trustsEdges })
+  network.owners.set('shop', owner)
+  const sign = (id: string, more: Partial<RuleChange>, key = ownerKey): RuleChange => {
+    const change = { id: id.repeat(8), at: network.clock.now() + 1, summary: 'a rule', ...more }
+    return { ...change, by: accountOf(key), signature: signText(key, ruleChangeText('test', 'shop', change)) }
+  }
+  const until = (isDone: () => boolean) =>
+    eventually('the edges agree', async () => {
+      await network.pass(2000, 250)
+      return isDone()
+    })
+  async function start(number: number, options?: TestEdgeOptions) {
+    const host = Object.assign(network.start(number, options), { publishers: { caller: 'publisher' } })
+    const listeners: ((labels: string[]) => void)[] = []
+    host.sites.onChange = listener => void listeners.push(listener)
+    host.access.require = async (key, action, label) => {
+      if (!host.sites.may(key, action, label)) throw new Fault('access/denied', 'no right')
+      return () => true
+    }
+    const store = await RuleStore.open(host)
+    const routes = ruleRoutes(host, store)
+    /** Returns the first digits of the ids in force. */
+    const ids = (): string => {
+      const found = store.of('shop')
+      return found === 'unknown' ? found : (found?.rules.map(({ id }) => id[0]).join('') ?? '')
+    }
+    const announced: string[] = []
+    store.onChange(() => announced.push(ids()))
+    assert.equal(ids(), 'unknown')
+    void store.start()
+    await until(() => store.pending() === undefined)
+    const send = (change: RuleChange, way: { peer?: string } = { peer: 'command' }) =>
+      callRoute(routes, ruleApi.change, { params: { name: 'shop' }, body: JSON.stringify(change), ...way })
+    return { host, store, ids, announced, send, readBlock: () => listeners[0]!(['shop']) }
+  }
+  return { network, sign, start, until }
+}
+
+test('concurrent changes lose nothing, and a restarted edge serves only with what it has missed', async () => {
+  const { network, sign, start } = setUp()
+  const [first, second] = [await start(1), await start(2)]
+  const removed = sign('a', { rule: password })
+  await Promise.all([first.send(removed), second.send(sign('b', { rule: password }))])
+  assert.deepEqual([first.ids(), second.ids()], ['ab', 'ab'])
+  await network.stop(2)
+  await first.send(sign('a', { added: { at: removed.at, by: owner } }))
+  await first.send(sign('c', { rule: password }))
+  const returned = await start(2)
+  assert.equal(returned.announced.find(ids => ids !== 'unknown'), 'bc')
+  await assert.rejects(returned.send(removed), /has been removed/)
+  for (const number of [1, 2]) await network.stop(number)
+  assert.equal((await start(1)).ids(), 'bc')
+})
+
+test('a change needs the right, its own signature, a valid rule and the encrypted channel', async () => {
+  const { sign, start } = setUp()
+  const { send, ids } = await start(1)
+  const valid = sign('a', { rule: password })
+  await assert.rejects(send(valid, {}), /encrypted channel/)
+  await send(valid)
+  await send(valid)
+  for (const [change, message] of [
+    [sign('b', { rule: password }, strangerKey), /no right/],
+    [{ ...valid, rule: undefined }, /signature/],
+    [{ ...valid, rule: { ...password, unless: { paths: ['/*'] } } }, /signature/],
+    [sign('a', { rule: { action: 'block' } }), /is taken/],
+    [sign('a', { added: { at: valid.at, by: bob } }), /does not describe/],
+    [sign('b', { rule: { ...password, when: { paths: ['admin'] } } }), /does not begin/],
+    [sign('b', { rule: password, at: valid.at + 3_600_000 }), /clocks/],
+  ] as const)
+    await assert.rejects(send(change), message)
+  assert.equal(ids(), 'a')
+  assert.throws(() => requireRoom('shop', Array(ruleLimits.rulesMax + 1).fill(valid), 0), /at most 500 rules/)
+})
+
+test('a rule expires, but not by a wrong clock', async () => {
+  const { network, sign, start } = setUp()
+  const { host, send, announced } = await start(1)
+  await send(sign('a', { rule: { ...password, expiresAt: host.date() + 1000 } }))
+  for (const isRight of [false, true]) {
+    host.isClockRight = () => isRight
+    await network.pass(2000)
+    assert.equal(announced.at(-1), isRight ? '' : 'a')
+  }
+})
+
+test('rules outlast their signer in a private network, and end with a sale in an open one', async () => {
+  for (const isPrivate of [true, false]) {
+    const { network, sign, start } = setUp(isPrivate)
+    const first = await start(1)
+    await first.send(sign('a', { rule: password }))
+    network.owners.set('shop', bob)
+    first.readBlock()
+    assert.deepEqual([first.ids(), (await start(2)).ids()], isPrivate ? ['a', 'a'] : ['', ''])
+  }
+})
+
+test('an edge with a lagging chain has the rule as soon as it learns of the name', async () => {
+  for (const isPrivate of [true, false]) {
+    const { sign, start } = setUp(isPrivate)
+    const owners = new Map<string, string>()
+    const [first, late] = [await start(1), await start(2, { owners })]
+    await first.send(sign('a', { rule: password }))
+    owners.set('shop', owner)
+    late.readBlock()
+    assert.equal(late.ids(), 'a')
+  }
+})
+
+test('a new edge serves nothing before it is registered and has the rules', async () => {
+  const { sign, start, until } = setUp()
+  const first = await start(1)
+  await first.send(sign('a', { rule: password }))
+  let registered = first.host.peers.registered()
+  const added = await start(2, { peers: { registered: () => registered } })
+  assert.deepEqual([added.ids(), added.store.isRestricted('blog')], ['unknown', true])
+  registered = first.host.peers.registered()
+  await until(() => added.ids() === 'a')
+  assert.ok(!added.announced.includes(''))
+})
+
+test('damaged rules close all sites, and an edge of a release without rules does not repair them', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-rules-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const { network, sign, start, until } = setUp()
+  await (await start(1)).send(sign('a', { rule: password }))
+  const damaged = await start(2, { folder })
+  await network.stop(1)
+  const kind = { name: 'other', schema: ruleApi.change.response, subjectOf: () => '', isNeeded: () => true }
+  await network.start(3).statements.open({ ...kind, judge: () => 'old' })
+  damaged.host.damage.mark('statements/rules.json', 'a wrong checksum')
+  await network.pass(12_000, 500)
+  assert.equal(damaged.announced.at(-1), 'unknown')
+  await start(1)
+  await until(() => damaged.ids() === 'a')
+})
