@@ -61,7 +61,7 @@ export function maintenance({ page, expiresAt = Infinity }: Rule<'maintenance'>,
     page === undefined
       ? errorPage(text, [retryAfter])
       : bytesResponse(503, [['Content-Type', 'text/html; charset=utf-8'], noStore, retryAfter], utf8(page))
-  return { ...response, fields: [...response.fields, ['X-Inxt-Maintenance', '1']], failure: text.title, isMaintenance: true }
+  return { ...response, fields: [...response.fields, ['X-Inxt-Maintenance', '1']], failure: text.title }
 }
 
 export function forbidden(): IngressResponse {

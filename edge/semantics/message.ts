@@ -176,8 +176,6 @@ export interface IngressResponse {
   readonly representation?: Representation | undefined
   /** Why the edge refused or failed the request. The server gives such a response a request id. */
   readonly failure?: string | undefined
-  /** A 503 that the owner has ordered, which is no sign of a failing site. */
-  readonly isMaintenance?: boolean | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
 }

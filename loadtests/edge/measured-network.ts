@@ -4,8 +4,10 @@
 import { type ChildProcess, execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import type { SiteRule } from '../../base/api/rules.ts'
 import { delay } from '../../base/io/clock.ts'
 import { poll } from '../../base/io/poll.ts'
+import { addRule, openNetwork } from '../../client/inxt.ts'
 import { type Devnet, endEdge, startInternetEdge } from '../devnet.ts'
 import { type NewName, registerNames } from '../register-names.ts'
 import { cpuTimeUs, stop } from '../server-process.ts'
@@ -91,6 +93,11 @@ export class MeasuredNetwork implements AsyncDisposable {
   /** Returns the root of the site. */
   async publish(folder: string, name: string): Promise<string> {
     return (JSON.parse(await this.command('publish', folder, name, '--json')) as { root: string }).root
+  }
+
+  async addRules(site: string, rules: readonly SiteRule[]): Promise<void> {
+    const network = await openNetwork(this.folder)
+    for (const rule of rules) await addRule({ network, site, rule })
   }
 
   /** Registers names for published roots, and resolves when the edge has done its work for them. */

@@ -10,8 +10,8 @@ import type { Comparison } from '../statement-exchange.ts'
 const partnersMax = 4
 /** After one current edge, the others have this long to add what it lacks. */
 const graceMs = 500
-/** A new edge first has to hear of the members. */
-const patienceMs = { restarted: 1000, new: 10_000 }
+/** A live edge that fails may still be starting, and a new edge first has to hear of the members. */
+const patienceMs = { short: 1000, long: 8000 }
 
 export class FirstComparison {
   readonly #host: BaseHost
@@ -46,8 +46,9 @@ export class FirstComparison {
     this.isDone ||= outcomes.includes('current') || outcomes.every(outcome => outcome === 'complete')
     if (this.isDone || outcomes.includes('partial')) return
     const hasRules = !this.#isNew || outcomes.includes('complete')
-    const waitedMs = clock.now() - this.#beganAt
-    this.isDone = hasRules ? waitedMs >= patienceMs.restarted : live.length === 0 && waitedMs >= patienceMs.new
+    const hasLiveFailed = outcomes.slice(0, live.length).includes('failed')
+    if (!hasRules && hasLiveFailed) return
+    this.isDone = clock.now() - this.#beganAt >= patienceMs[hasRules && !hasLiveFailed ? 'short' : 'long']
     if (this.isDone) log.info('no other edge has confirmed the rules of sites: serving with the stored ones')
   }
 

@@ -2,6 +2,7 @@
 //
 // A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
 
+import * as v from 'valibot'
 import { isInForce, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
@@ -10,11 +11,13 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { StatementKind } from '../statement-table.ts'
 
-export interface RuleSources {
+export type StoredChange = RuleChange & { readonly owner: string }
+
+interface RuleSources {
   readonly changesOf: (label: string) => readonly RuleChange[]
   readonly now: () => number
   /** Called for a change whose signer may get the right with a block that this edge has not read yet. */
-  readonly onEarly: (label: string, change: RuleChange) => void
+  readonly onEarly: (label: string, change: StoredChange) => void
 }
 
 /** How long an expired rule stays in the history. Long lists would use up the room of their site. */
@@ -25,12 +28,13 @@ const sizes = new WeakMap<RuleChange, number>()
 export const sizeOf = (change: RuleChange): number =>
   sizes.get(change) ?? sizes.set(change, JSON.stringify(change).length).get(change)!
 
-/**
- * In a private network, rules stay with the name. In an open one, they end with a sale, as secrets do. The scope
- * leaves out the keys that only publish.
- */
-export const counts = ({ isPrivateNetwork, sites }: BaseHost, label: string, { by }: RuleChange): boolean =>
-  isPrivateNetwork || sites.hasEverActed(by, label, 'secrets')
+/** In a private network, rules stay with the name. In an open one, they end with a sale, as secrets do. */
+export const ownerOfRules = ({ isPrivateNetwork, sites }: BaseHost, label: string): string =>
+  isPrivateNetwork ? '' : (sites.ownerOf(label) ?? '')
+
+/** Whether the signer can have had the right. The scope leaves out the keys that only publish. */
+export const isPossible = (host: BaseHost, label: string, { owner, by }: StoredChange): boolean =>
+  owner === ownerOfRules(host, label) && (host.isPrivateNetwork || host.sites.hasEverActed(by, label, 'secrets'))
 
 /** Fault access/denied. */
 export function requireSigned({ networkId }: BaseHost, label: string, change: RuleChange): void {
@@ -38,22 +42,22 @@ export function requireSigned({ networkId }: BaseHost, label: string, change: Ru
     throw new Fault('access/denied', 'the signature of the rule is not valid for this site and network')
 }
 
-export function ruleKind(host: BaseHost, { changesOf, now, onEarly }: RuleSources): StatementKind<RuleChange> {
+export function ruleKind(host: BaseHost, { changesOf, now, onEarly }: RuleSources): StatementKind<StoredChange> {
   const isNeeded = (_: string, change: RuleChange): boolean =>
     change.rule === undefined ||
     isInForce(change, now() - historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small'])
   return {
     name: 'rules',
-    schema: ruleChange,
+    schema: v.object({ ...ruleChange.entries, owner: v.string() }),
     bytesMax: ruleLimits.ruleBytesMax + 1024,
     subjectOf: ({ id }) => id,
     isNeeded,
     judge(label, change, stored) {
-      const known = stored && counts(host, label, stored) ? stored : undefined
+      const known = stored?.owner === change.owner ? stored : undefined
       if (!isNeeded(label, change) || (known !== undefined && !replaces(change, known))) return 'old'
       requireSigned(host, label, change)
       if (change.rule !== undefined) checkRule(change.rule)
-      if (!counts(host, label, change)) {
+      if (!isPossible(host, label, change)) {
         onEarly(label, change)
         throw new Fault('access/denied', `${change.by} may not change the rules of ${label}`)
       }

@@ -7,7 +7,7 @@ import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../.
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { FirstComparison } from './first-comparison.ts'
-import { counts, ruleKind, sizeOf } from './rule-statements.ts'
+import { isPossible, ownerOfRules, ruleKind, type StoredChange, sizeOf } from './rule-statements.ts'
 
 interface Snapshot {
   readonly changes: readonly RuleChange[]
@@ -26,12 +26,12 @@ export class RuleStore {
   readonly #snapshots = new Map<string, Snapshot>()
   readonly #packed = new WeakMap<RuleChange, PackedRule>()
   readonly #changed = new Set<string>()
-  readonly #early = new LRUCache<string, readonly [string, RuleChange]>({
+  readonly #early = new LRUCache<string, readonly [string, StoredChange]>({
     maxSize: 1024 * 1024,
     sizeCalculation: ([, change]) => sizeOf(change),
   })
   readonly #listeners: ((labels?: readonly string[]) => void)[] = []
-  #statements!: SharedStatements<RuleChange>
+  #statements!: SharedStatements<StoredChange>
   #waiting: PromiseWithResolvers<void> | 'ended' | undefined
   #isKnown = false
   #date: number
@@ -92,7 +92,7 @@ export class RuleStore {
     if (this.#isKnown || this.#waiting === 'ended') return undefined
     if (this.#waiting === undefined) {
       this.#waiting = Promise.withResolvers()
-      this.#host.stack.defer(this.#host.clock.after(waitMs, () => this.#endWaiting()))
+      this.#host.clock.after(waitMs, () => this.#endWaiting())
     }
     return this.#waiting.promise
   }
@@ -108,7 +108,8 @@ export class RuleStore {
 
   /** Oldest first. */
   changesOf(label: string): RuleChange[] {
-    const changes = this.#statements.of(label).filter(change => counts(this.#host, label, change))
+    const owner = ownerOfRules(this.#host, label)
+    const changes = this.#statements.of(label).filter(change => change.owner === owner)
     return changes.sort((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1))
   }
 
@@ -120,7 +121,8 @@ export class RuleStore {
   }
 
   /** Faults: those of `Statements.add` and `saved`. */
-  async add(label: string, change: RuleChange): Promise<void> {
+  async add(label: string, signed: RuleChange): Promise<void> {
+    const change = { ...signed, owner: ownerOfRules(this.#host, label) }
     const verdict = this.#statements.add(label, change)
     if (verdict === 'unproven') throw new Fault('access/denied', 'the signer has lost the right during this request')
     this.#announce()
@@ -150,7 +152,7 @@ export class RuleStore {
   #chainChanged(labels: Iterable<string>): void {
     for (const label of this.#host.isPrivateNetwork ? [] : labels) this.#snapshots.delete(label)
     for (const [label, change] of [...this.#early.values()]) {
-      if (!counts(this.#host, label, change)) continue
+      if (!isPossible(this.#host, label, change)) continue
       this.#early.delete(change.signature)
       try {
         this.#statements.add(label, change)

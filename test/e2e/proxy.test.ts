@@ -108,7 +108,8 @@ describe('a site that is nothing but its origin', () => {
     await writeFile(join(folder, '_proxy.json'), JSON.stringify(file))
     await json('publish', folder, 'front')
     const authorization = `Basic ${btoa('ann:right')}`
-    assert.equal((await send(edges[1]!, '/admin/')).status, 401)
+    // The password is asked for over HTTPS.
+    assert.equal((await send(edges[1]!, '/admin/')).status, 308)
     assert.equal((await send(edges[1]!, '/admin/', { authorization })).text, '3 front.inxt proof')
     // Edges that have just missed each other, or the shield, contact the origin themselves.
     let round = 0

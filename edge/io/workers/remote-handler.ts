@@ -87,7 +87,6 @@ export class RemoteHandler {
       fields,
       sizeBytes,
       isRelayed,
-      isMaintenance: sent.isMaintenance,
       failure: sent.failure,
       source: () => sent.source,
       body: body?.stream ?? bytes,
