@@ -4,6 +4,9 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { withSettings } from '../../config/edit-settings.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { bootServer, type Server } from '../bed/servers.ts'
 import type { Testbed } from '../bed/testbed.ts'
 import { type Ran, until } from '../e2e/devnet.ts'
@@ -144,13 +147,12 @@ export class Host {
 
   /** The setting `http.workers`, or 0 for its default. */
   get readerThreads(): number {
-    return this.#settings.http?.workers ?? 0
+    return settingsFrom([{ source: settingsFile, values: parseJsonText(this.#settings) }])['http.workers']
   }
 
   /** Takes effect at the next start of the edge. */
   setReaderThreads(workers: number): void {
-    const settings = this.#settings
-    const text = JSON.stringify({ ...settings, http: { ...settings.http, workers } })
+    const text = withSettings(this.#settings, { 'http.workers': workers })
     writeFileSync(this.#on.root + settingsFile, text, { flush: true })
   }
 
@@ -168,8 +170,8 @@ export class Host {
     renameSync(`${file}.new`, file)
   }
 
-  get #settings(): { readonly http?: { readonly workers?: number } } {
-    return JSON.parse(readFileSync(this.#on.root + settingsFile, 'utf8'))
+  get #settings(): string {
+    return readFileSync(this.#on.root + settingsFile, 'utf8')
   }
 
   get #logs(): string {
