@@ -69,8 +69,8 @@ export class RequestSampler {
     const line = describe(ended)
     stratum.lines.push({ count: 1, json: JSON.stringify(line) })
     stratum.lastAt = Math.max(stratum.lastAt, line.at)
-    // A crowd that has left must not hide the visitors after it, so skips never exceed the requests so far.
-    const meanSkips = Math.min(stratum.seen, Math.max(stratum.seen, stratum.seenBefore) / this.#quota - 1)
+    // A crowd that has left must not hide the visitors after it, so skips grow with the requests of this window.
+    const meanSkips = Math.min(8 * stratum.seen, Math.max(stratum.seen, stratum.seenBefore) / this.#quota - 1)
     stratum.skipsLeft = Math.floor(2 * meanSkips * random() + random())
   }
 
