@@ -60,8 +60,8 @@ describe('the records of a domain, with real tools', () => {
   let edge: string
   let delegation: string
   const read = (file: string): Promise<string> => readFile(join(lab.namespace.folder, file), 'utf8')
-  const secretOf = async (key: string): Promise<string> =>
-    /secret "(.*)"/.exec(await read(`${key}.example.com.key`))![1]!
+  const secretOf = async (key: string, domain = 'example.com'): Promise<string> =>
+    /secret "(.*)"/.exec(await read(`${key}.${domain}.key`))![1]!
   const timed = async (line: string): Promise<number> => {
     const startedAt = performance.now()
     await lab.type(line)
@@ -182,33 +182,6 @@ describe('the records of a domain, with real tools', () => {
     assert(ms < certificateMsMax, `${ms} ms`)
   })
 
-  test('ddclient keeps a host at its address over HTTPS, until its key is revoked', async () => {
-    await lab.type('inxt key dns add example.com router --name home --type A,AAAA')
-    const password = await secretOf('router')
-    await page('inxt')
-    const update = async (host: string, address: string, ssl = 'yes'): Promise<string> => {
-      const lines = ['protocol=dyndns2', 'server=inxt', `ssl=${ssl}`, 'ssl_ca_file=root.pem', 'login=router']
-      const config = [...lines, `password='${password}'`, 'use=ip', `ip=${address}`, `${host}.example.com`]
-      await lab.namespace.file('ddclient.conf', `${config.join('\n')}\n`)
-      const ddclient = 'ddclient -daemon 0 -file ddclient.conf -cache ddclient.cache -force'
-      return (await lab.try(`chmod 600 ddclient.conf && ${ddclient} 2>&1`)).stdout
-    }
-    for (const [type, address] of [
-      ['A', '198.51.100.7'],
-      ['A', '198.51.100.8'],
-      ['AAAA', '2001:db8::8'],
-    ] as const) {
-      assert.match(await update('home', address), /SUCCESS.*good/)
-      await lab.atEdges(`+short home.example.com ${type}`, new RegExp(`^${address}\n$`))
-    }
-    assert.match(await update('home', '198.51.100.8'), /nochg/)
-    assert.match(await update('www', '198.51.100.9'), /FAILED.*nohost/)
-    assert.match(await update('home', '198.51.100.9', 'no'), /FAILED/)
-    await lab.type('inxt key dns revoke example.com router')
-    assert.match(await update('home', '198.51.100.9'), /FAILED.*auth/)
-    await lab.answered(resolverAddress, 'home.example.com A', / ad;.*198\.51\.100\.8/s)
-  })
-
   test('an ALIAS follows its target, and a backup replaces a failing server', async () => {
     await lab.type('inxt dns set example.com copy ALIAS ns.provider.com')
     await lab.answered(
@@ -309,23 +282,52 @@ describe('the records of a domain, with real tools', () => {
     await lab.answered(resolverAddress, 'example.com MX', / ad;/, 10_000)
   })
 
+  const inPrivate = (line: string) => lab.type(`inxt ${line} --data own`, 'own-settings')
+
   test('a private network signs by default', async () => {
     const create =
-      'network create --domain cdn.test --address 127.0.2.2 --data own --foreground --authority none'
+      'network create --domain cdn.provider.com --address 127.0.2.2 --data own --foreground --authority local'
     const words = [join(projectRoot, 'cli', 'inxt.mjs'), ...create.split(' '), '--set', 'admin.port=0']
     await lab.namespace.start('own', 'env', [
       `XDG_CONFIG_HOME=${lab.namespace.folder}/own-settings`,
       process.execPath,
       ...words,
     ])
-    await lab.answered('127.0.2.2', 'cdn.test SOA', /flags: qr aa/)
-    const type = (line: string) => lab.type(`inxt ${line} --data own`, 'own-settings')
-    await until('the network', 60_000, () => type('publish blog blog --yes').catch(() => undefined))
-    await type('domain claim other.com blog --yes')
+    await lab.answered('127.0.2.2', 'cdn.provider.com SOA', /flags: qr aa/)
+    await until('the network', 60_000, () => inPrivate('publish blog blog --yes').catch(() => undefined))
+    await inPrivate('domain claim other.com blog --yes')
     await lab.namespace.file('few', '@ 60 TXT private\n')
-    const imported = await type('domain import other.com few')
-    await lab.setParent(`${delegation}_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`)
+    const imported = await inPrivate('domain import other.com few')
+    await lab.setParent(`${delegation}cdn.provider A 127.0.2.2\n_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`)
     await lab.answered('127.0.2.2', '+dnssec other.com TXT', /"private".*RRSIG/s)
+  })
+
+  test('ddclient keeps a host at its address over HTTPS, until its key is revoked', async () => {
+    await inPrivate('key dns add other.com router --name home --type A,AAAA')
+    const password = await secretOf('router', 'other.com')
+    await lab.answered(resolverAddress, '+short cdn.provider.com A', /^127/)
+    const server = ['server=cdn.provider.com', 'ssl_ca_file=own/authority/local-authority.pem']
+    const update = async (host: string, address: string, ssl = 'yes'): Promise<string> => {
+      const lines = ['protocol=dyndns2', ...server, `ssl=${ssl}`, 'login=router']
+      const config = [...lines, `password='${password}'`, 'use=ip', `ip=${address}`, `${host}.other.com`]
+      await lab.namespace.file('ddclient.conf', `${config.join('\n')}\n`)
+      const ddclient = 'ddclient -daemon 0 -file ddclient.conf -cache ddclient.cache -force'
+      return (await lab.try(`chmod 600 ddclient.conf && ${ddclient} 2>&1`)).stdout
+    }
+    for (const [type, address] of [
+      ['A', '198.51.100.7'],
+      ['A', '198.51.100.8'],
+      ['AAAA', '2001:db8::8'],
+    ] as const) {
+      assert.match(await update('home', address), /SUCCESS.*good/)
+      await lab.answered('127.0.2.2', `+short home.other.com ${type}`, new RegExp(`^${address}\n$`))
+    }
+    assert.match(await update('home', '198.51.100.8'), /nochg/)
+    assert.match(await update('www', '198.51.100.9'), /FAILED.*nohost/)
+    assert.match(await update('home', '198.51.100.9', 'no'), /FAILED/)
+    await inPrivate('key dns revoke other.com router')
+    assert.match(await update('home', '198.51.100.9'), /FAILED.*auth/)
+    await lab.answered('127.0.2.2', '+dnssec home.other.com A', /198\.51\.100\.8.*RRSIG/s)
   })
 
   test('Knot transfers the signed zone, and follows a change after NOTIFY', async () => {
