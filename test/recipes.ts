@@ -19,7 +19,10 @@ const recipes = new Map(
   read('docs/publishing/recipes.md')
     .split(/^### /m)
     .slice(1)
-    .map(text => [text.split('\n')[0]!, [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, lines]) => lines!)]),
+    .map(text => [
+      text.split('\n')[0]!,
+      [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, lines]) => lines!),
+    ]),
 )
 
 /** Recipes that need further programs, with the suite that has them and words from the title of its test. */
@@ -58,10 +61,18 @@ describe('the recipes', () => {
   /** Returns the edge's log, as soon as it matches `ready`. */
   async function startEdge(index: number, command: string, ready: RegExp): Promise<string> {
     const address = edges[index]!
-    const settings = [`admin.port=948${index}`, `domains.roots=${privateRoot}`, 'domains.retryMs=1000', 'origin.privateNetworks=192.0.2.0/24']
+    const settings = [
+      `admin.port=948${index}`,
+      `domains.roots=${privateRoot}`,
+      'domains.retryMs=1000',
+      'origin.privateNetworks=192.0.2.0/24',
+    ]
     const place = `--data e${index} --address ${address} --listen ${address} --as e${index}`
     const words = `${command} --foreground ${place} --set ${settings.join(' --set ')}`.split(' ')
-    running.set(address, await lab.namespace.start(address, process.execPath, [join(projectRoot, 'cli/inxt.mjs'), ...words]))
+    running.set(
+      address,
+      await lab.namespace.start(address, process.execPath, [join(projectRoot, 'cli/inxt.mjs'), ...words]),
+    )
     return until(`${address} serves`, 180_000, async () => {
       const log = await lab.namespace.logOf(address)
       assert.match(log, ready)
@@ -90,7 +101,10 @@ describe('the recipes', () => {
   }
 
   /** Each call of `type` runs the next block of the recipe. */
-  function recipe(title: string, check: (type: (input?: string) => Promise<string>) => Promise<unknown>): void {
+  function recipe(
+    title: string,
+    check: (type: (input?: string) => Promise<string>) => Promise<unknown>,
+  ): void {
     covered.add(title)
     test(title, async () => {
       const blocks = [...recipes.get(title)!]
@@ -106,7 +120,11 @@ describe('the recipes', () => {
     await lab.setParent('')
     await lab.startResolver(resolverAddress)
     for (const address of servers) await startOrigin(address)
-    const log = await startEdge(0, 'network create --domain cdn.example.org --authority local', /(inxt1_\S+\s.*){3}/s)
+    const log = await startEdge(
+      0,
+      'network create --domain cdn.example.org --authority local',
+      /(inxt1_\S+\s.*){3}/s,
+    )
     const [ofEdges, , ofAdministrator] = log.match(/inxt1_\S+/g)!
     await startEdge(1, `edge join ${ofEdges}`, /the edge serves/)
     await lab.type(`inxt network join ${ofAdministrator} --as admin`)
@@ -225,7 +243,10 @@ describe('the recipes', () => {
     await lab.type('inxt rule add mysite block --path /brief --expires 15s')
     await gets(403, '/brief')
     await soonGets(200, '/brief')
-    assert.match(await lab.type('inxt network history mysite'), /admin +added rule \w+ of mysite \(block: path \/brief, until/)
+    assert.match(
+      await lab.type('inxt network history mysite'),
+      /admin +added rule \w+ of mysite \(block: path \/brief, until/,
+    )
   })
 
   test('a repeated import stops before a host loses its rules', async () => {

@@ -5,11 +5,12 @@ import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
 import {
   example,
   granting,
-  makePublicOption, weakenOption,
+  makePublicOption,
   onNetwork,
   repeatable,
   spending,
   storing,
+  weakenOption,
   wholeNumber,
   withJson,
 } from './options.ts'

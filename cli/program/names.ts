@@ -1,7 +1,15 @@
 // `inxt name`: names in the registry.
 
 import type { Command } from 'commander'
-import { example, makePublicOption, weakenOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
+import {
+  example,
+  makePublicOption,
+  onChain,
+  spending,
+  weakenOption,
+  wholeNumber,
+  withWallet,
+} from './options.ts'
 
 const names = () => import('../commands/name/name.ts')
 

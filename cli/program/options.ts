@@ -97,7 +97,10 @@ export const makePublicOption = [
   'let a version that everybody can read replace an encrypted site',
 ] as const
 
-export const weakenOption = ['--weaken-protection', 'continue although access rules are dropped or relaxed'] as const
+export const weakenOption = [
+  '--weaken-protection',
+  'continue although access rules are dropped or relaxed',
+] as const
 
 const accountOption = (): Option =>
   new Option(

@@ -11,7 +11,9 @@ const nameWords = ['<name>', 'name of the site, without suffix'] as const
 const yesOption = ['--yes', 'accept less protection without a prompt', false] as const
 
 export function addRules(program: Command): void {
-  const rule = program.command('rule').description('block visitors, ask for a password, or show a maintenance page')
+  const rule = program
+    .command('rule')
+    .description('block visitors, ask for a password, or show a maintenance page')
   const add = rule
     .command('add')
     .optionsGroup('Conditions (repeatable; each kind must match):')
@@ -35,7 +37,11 @@ export function addRules(program: Command): void {
     .option('--status <status>', 'redirect: 301, 302, 303, 307 or 308 (default: 302)', wholeNumber)
     .option('--keep-path', 'redirect: append the path and query of the request')
     .option('--secret <name>', 'password: existing secret to use (default: a prompt, or standard input)')
-    .option('--copies <count>', 'password: edges that must store it (default: 2, or 1 with one edge)', wholeNumber)
+    .option(
+      '--copies <count>',
+      'password: edges that must store it (default: 2, or 1 with one edge)',
+      wholeNumber,
+    )
     .option('--copy-header <name>', 'auth: field of the service’s response to pass on (repeatable)', collect)
     .option('--service-path <prefix>', 'auth: paths that go to the service itself, such as /oauth2/')
     .option('--sign-in <url>', 'auth: where a 401 redirects to; the URL of the page is appended')

@@ -3,7 +3,9 @@ import { test } from 'node:test'
 import { movedHosts } from './moved-hosts.ts'
 
 const sets = (lines: string[]) =>
-  lines.map(line => line.split(' ')).map(([name, type, data]) => ({ name: name!, type: type!, entries: [{ ttlS: 1, data: data! }] }))
+  lines
+    .map(line => line.split(' '))
+    .map(([name, type, data]) => ({ name: name!, type: type!, entries: [{ ttlS: 1, data: data! }] }))
 
 test('a host moves if it still answers, but no longer with its site', () => {
   const rows: [before: string[], after: string[], moved: string[]][] = [
@@ -18,6 +20,9 @@ test('a host moves if it still answers, but no longer with its site', () => {
   ]
   for (const [before, after, expected] of rows) {
     const moved = movedHosts('example.com', sets(before), sets(after), 'claimed')
-    assert.deepEqual(moved.map(({ host, to = 'server' }) => `${host} ${to}`), expected)
+    assert.deepEqual(
+      moved.map(({ host, to = 'server' }) => `${host} ${to}`),
+      expected,
+    )
   }
 })

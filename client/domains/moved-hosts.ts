@@ -36,8 +36,16 @@ export function movedHosts(
 }
 
 /** Returns no lines if every host keeps its rules. Faults: access/denied, content/*, net/unreachable, chain/*. */
-export async function describeLostRules(session: DomainSession, after: readonly RecordSet[]): Promise<string[]> {
-  const moved = movedHosts(session.domain, session.zone.log.recordSets(), after, (await session.claim()).label)
+export async function describeLostRules(
+  session: DomainSession,
+  after: readonly RecordSet[],
+): Promise<string[]> {
+  const moved = movedHosts(
+    session.domain,
+    session.zone.log.recordSets(),
+    after,
+    (await session.claim()).label,
+  )
   const lines: string[] = []
   for (const group of Map.groupBy(moved, ({ from, to }) => `${from} ${to}`).values()) {
     const { from, to } = group[0]!

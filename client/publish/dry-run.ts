@@ -12,8 +12,8 @@ import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
-import { describeWeakening } from '../rules/keep-protection.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../rights.ts'
+import { describeWeakening } from '../rules/keep-protection.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
@@ -65,7 +65,8 @@ export async function planPublication(
   )
   if (isLive && !isFree) {
     const change = { chain, edges, name: { label: name, contenthash: record.contenthash }, next: imported }
-    for (const line of await describeWeakening(request, change)) await createSteps(request.onProgress).note(line)
+    for (const line of await describeWeakening(request, change))
+      await createSteps(request.onProgress).note(line)
   }
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const expenses = await expensesOf(chain, name, isFree, isPointed)

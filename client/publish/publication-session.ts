@@ -143,7 +143,12 @@ export class Session implements Delivery, AsyncDisposable {
 
   /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */
   keepProtection(name: OwnedName, next: NextVersion['version']): Promise<void> {
-    return keepProtection(this.#options, { chain: this.account.chain, edges: this.monitor.live(), name, next })
+    return keepProtection(this.#options, {
+      chain: this.account.chain,
+      edges: this.monitor.live(),
+      name,
+      next,
+    })
   }
 
   /**

@@ -34,7 +34,11 @@ interface VersionChange {
 const versionsRead = 8
 
 /** `details` says what would be lost. Fault rule/weakens. */
-export async function confirmWeakening({ ask }: Caller, details: readonly string[], hint?: string): Promise<void> {
+export async function confirmWeakening(
+  { ask }: Caller,
+  details: readonly string[],
+  hint?: string,
+): Promise<void> {
   if (details.length === 0) return
   if (await ask?.({ kind: 'consent', weakens: true, details, text: 'Continue with less protection?' })) return
   throw new Fault('rule/weakens', details.join('\n'), hint === undefined ? {} : { hint })
@@ -67,7 +71,9 @@ export async function describeWeakening(
     const before = await readProtection(getLast, parseCid(last))
     if (before.rules.length === 0 && !before.httpsOnly) return []
     const lost = lostProtection(before, await readProtection(get, root))
-    return lost.length > 0 ? [`This version of ${label} drops or relaxes rules of ${proxyFileName}:`, ...lost] : []
+    return lost.length > 0
+      ? [`This version of ${label} drops or relaxes rules of ${proxyFileName}:`, ...lost]
+      : []
   } catch (error) {
     if (!isFault(error)) throw error
     const what = `the access rules of ${label} cannot be compared: ${error.message}`

@@ -13,7 +13,10 @@ test('a relaxed rule is lost, and a tightened one is not', () => {
     [password, { ...password, path: '/A' }],
     [{ ...password, path: '/a*' }, password],
     [password, { ...password, except: '/a/b' }],
-    [{ ...password, except: '/a/b/c' }, { ...password, except: '/a/b/*' }],
+    [
+      { ...password, except: '/a/b/c' },
+      { ...password, except: '/a/b/*' },
+    ],
     [password, { ...password, methods: 'POST' }],
     [{ ...password, rate: '1/s' }, password],
     [{ deny: '192.0.2.0/24' }, { deny: '192.0.2.0' }],
@@ -26,12 +29,20 @@ test('a relaxed rule is lost, and a tightened one is not', () => {
   ]
   for (const [strong, weak] of rows) {
     const counts = [lostProtection(rules(strong), rules(weak)), lostProtection(rules(weak), rules(strong))]
-    assert.deepEqual(counts.map(lost => lost.length), [1, 0], JSON.stringify([strong, weak]))
+    assert.deepEqual(
+      counts.map(lost => lost.length),
+      [1, 0],
+      JSON.stringify([strong, weak]),
+    )
   }
 })
 
 test('a missing file, another secret and a neighbouring path lose a password, and a split rule keeps it', () => {
-  for (const next of [protectionOfFile(), rules({ passwordSecret: 'B' }), rules({ ...password, path: '/ab*' })])
+  for (const next of [
+    protectionOfFile(),
+    rules({ passwordSecret: 'B' }),
+    rules({ ...password, path: '/ab*' }),
+  ])
     assert.deepEqual(lostProtection(rules(password), next), ['password (secret A): path /a/*'])
   const split = rules({ ...password, path: '/b' }, password)
   assert.deepEqual(lostProtection(rules({ ...password, path: ['/a/*', '/b'] }), split), [])

@@ -20,7 +20,15 @@ export function protectionOfFile(text = '{}'): Protection {
   return { rules: settings.access.flatMap(rule => [...siteRulesOf(rule)]), httpsOnly: settings.httpsOnly }
 }
 
-function* siteRulesOf({ path, except, methods, allow, deny, rate, passwordSecret }: AccessRule): Generator<SiteRule> {
+function* siteRulesOf({
+  path,
+  except,
+  methods,
+  allow,
+  deny,
+  rate,
+  passwordSecret,
+}: AccessRule): Generator<SiteRule> {
   const [when, unless] = [{ paths: path, methods }, { paths: except }]
   const { addresses, countries } = visitorsOf(deny)
   if (addresses.length > 0) yield { action: 'block', when: { ...when, addresses }, unless }
@@ -44,7 +52,9 @@ export function lostProtection(before: Protection, after: Protection): string[] 
   const newExemptions = after.rules.flatMap(one => (one.action === 'allow' && !isIn(before, one) ? one : []))
   const isKept = (rule: SiteRule): boolean =>
     !newExemptions.some(({ skips }) => skips?.some(one => one === rule.action) ?? true) &&
-    (rule.when?.paths ?? ['/*']).every(path => isIn(after, { ...rule, when: { ...rule.when, paths: [path] } }))
+    (rule.when?.paths ?? ['/*']).every(path =>
+      isIn(after, { ...rule, when: { ...rule.when, paths: [path] } }),
+    )
   const lost = before.rules.filter(rule => isProtective(rule) && !isKept(rule)).map(ruleSummary)
   return before.httpsOnly && !after.httpsOnly ? [...lost, 'redirect to HTTPS (httpsOnly)'] : lost
 }
@@ -94,6 +104,9 @@ function includes(field: Field, wide: RuleConditions = {}, narrow: RuleCondition
   const networks = wider.map(text => parseIpNetwork(text)!)
   return rest.every(text => {
     const { octets, bits } = parseIpNetwork(text)!
-    return isInNetworks(addressText(octets), networks.filter(network => network.bits <= bits))
+    return isInNetworks(
+      addressText(octets),
+      networks.filter(network => network.bits <= bits),
+    )
   })
 }

@@ -16,5 +16,8 @@ test('a removal wins, and the history keeps both changes', () => {
 })
 
 test('one edge cannot hide a rule by repeating an unverified removal', () => {
-  assert.deepEqual(mergeChanges([[removal, removal], [addition], [addition]], () => false), [addition])
+  assert.deepEqual(
+    mergeChanges([[removal, removal], [addition], [addition]], () => false),
+    [addition],
+  )
 })

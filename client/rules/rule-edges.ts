@@ -69,7 +69,9 @@ export class RuleEdges implements AsyncDisposable {
       const answer = await whenRegistered(() => callEdge(this.#channel.encrypted(edge), ruleApi.list, call))
       this.#stored.set(edge, answer.changes)
     }
-    const [fault] = await Promise.all(this.#reports.flatMap(one => (one.status ? ask(one).catch(asFault) : [])))
+    const [fault] = await Promise.all(
+      this.#reports.flatMap(one => (one.status ? ask(one).catch(asFault) : [])),
+    )
     if (this.#stored.size === 0 && fault) throw fault
     const isAuthentic = (change: RuleChange): boolean =>
       this.#isPrivate ||
@@ -118,7 +120,11 @@ export class RuleEdges implements AsyncDisposable {
     const count = `only ${confirmed.length} of ${this.#reports.length} edges`
     // The action no longer finds a rule that some edges have removed.
     const hint = `Repair or remove these edges. Then run: inxt rule remove ${call.params.name} ${change.id}`
-    throw new Fault('rule/unconfirmed', `${count} confirmed ${what}. These did not:${lines.join('')}`, change.rule ? {} : { hint })
+    throw new Fault(
+      'rule/unconfirmed',
+      `${count} confirmed ${what}. These did not:${lines.join('')}`,
+      change.rule ? {} : { hint },
+    )
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -75,7 +75,13 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
     })
     if (edges.outdated.length > 0) request.onWarning?.(outdatedText(edges))
     return {
-      rules: inForce(changes).map(({ id, at, by, rule }) => ({ id, rule, ...describeRule(rule), at, by: nameOf(by) })),
+      rules: inForce(changes).map(({ id, at, by, rule }) => ({
+        id,
+        rule,
+        ...describeRule(rule),
+        at,
+        by: nameOf(by),
+      })),
       fileRules: inFile?.rules.map(rule => describeRule(rule)) ?? [],
       history: ruleHistory(name, changes, nameOf),
       unanswered,
@@ -100,7 +106,9 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => JSON.stringify(one.rule) === JSON.stringify(rule))
     if (rule.action === 'allow' && same === undefined) {
-      const skipped = rule.skips ? `the ${rule.skips.join(', ')} rules` : 'every block, limit, password and login'
+      const skipped = rule.skips
+        ? `the ${rule.skips.join(', ')} rules`
+        : 'every block, limit, password and login'
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
@@ -133,7 +141,10 @@ export function removeRule(request: SiteRequest & { readonly id: string }): Prom
     const change = rule ? await edges.sign({ id, at: Date.now(), summary, added: { at, by } }) : found
     const confirmed = await edges.send(change, request.onWarning)
     const key = secretOf(found)
-    if (key?.startsWith(secretPrefix) && !inForce(changes).some(one => one.id !== id && secretOf(one) === key))
+    if (
+      key?.startsWith(secretPrefix) &&
+      !inForce(changes).some(one => one.id !== id && secretOf(one) === key)
+    )
       await deleteSecret({ ...request, key }).catch(error => {
         if (!isFault(error)) throw error
         request.onWarning?.(`The secret ${key} of the rule was not deleted: ${error.message}`)
@@ -171,7 +182,10 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
   if (password !== undefined && rule.action !== 'password')
     throw new Fault('input/invalid', `the action ${rule.action} takes no password`)
   if (!isInForce({ rule }, Date.now())) throw new Fault('input/invalid', 'the rule would expire in the past')
-  if (rule.action === 'block' && ![rule.when, rule.unless].some(all => Object.values(all ?? {}).some(Boolean)))
+  if (
+    rule.action === 'block' &&
+    ![rule.when, rule.unless].some(all => Object.values(all ?? {}).some(Boolean))
+  )
     throw new Fault('input/invalid', 'a block rule without a condition would block every visitor', {
       hint: 'Name addresses, countries or user agents. To block everybody, name the path /*.',
     })
@@ -191,12 +205,16 @@ async function preparePassword(request: AddRuleRequest, key: string): Promise<vo
 }
 
 function findRule(changes: RuleChange[], typed: string, name: string, unanswered: string[]): RuleChange {
-  const found = changes.filter(one => one.id === typed || (one.rule?.action === typed && isInForce(one, Date.now())))
+  const found = changes.filter(
+    one => one.id === typed || (one.rule?.action === typed && isInForce(one, Date.now())),
+  )
   if (found.length === 1) return found[0]!
   const silent = unanswered.length > 0 ? `, but these edges did not answer: ${listed(unanswered)}` : ''
   const what =
     found.length > 1
       ? `${name} has ${found.length} ${typed} rules`
       : `${name} has no rule ${JSON.stringify(typed.slice(0, 40))}${silent}`
-  throw new Fault('input/invalid', what, { hint: `Name one by its id, which \`inxt rule list ${name}\` shows.` })
+  throw new Fault('input/invalid', what, {
+    hint: `Name one by its id, which \`inxt rule list ${name}\` shows.`,
+  })
 }

@@ -67,7 +67,9 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
   const [onChain, ...parts] = await Promise.all([
     chainChanges(chain, history, subjects, limit),
     recordChanges(chain, history, subjects, limit),
-    ...(label === undefined ? [] : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
+    ...(label === undefined
+      ? []
+      : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
   ])
   const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
   return { changes: merge(onChain, others).slice(0, limit), gaps: parts.flatMap(({ gaps }) => gaps) }

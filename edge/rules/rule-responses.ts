@@ -6,7 +6,13 @@ import type { Rate } from '../../base/limits/keyed-rates.ts'
 import { errorPage } from '../error-page.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
-import { bytesResponse, emptyResponse, type Field, fieldValue, type IngressResponse } from '../semantics/message.ts'
+import {
+  bytesResponse,
+  emptyResponse,
+  type Field,
+  fieldValue,
+  type IngressResponse,
+} from '../semantics/message.ts'
 
 type Rule<Action> = Extract<SiteRule, { action: Action }>
 
@@ -47,7 +53,10 @@ export function redirect(
   return emptyResponse(status, [['Location', location], noStore])
 }
 
-export function maintenance({ page, expiresAt = Infinity }: Rule<'maintenance'>, now: number): IngressResponse {
+export function maintenance(
+  { page, expiresAt = Infinity }: Rule<'maintenance'>,
+  now: number,
+): IngressResponse {
   const waitS = Math.max(1, Math.min(retryAfterSMax, Math.ceil((expiresAt - now) / 1000)))
   const retryAfter: Field = ['Retry-After', `${waitS}`]
   const text = {

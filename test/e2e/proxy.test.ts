@@ -129,7 +129,11 @@ describe('a site that is nothing but its origin', () => {
     const statusAt = async (path: string): Promise<string> =>
       [...new Set(await Promise.all(edges.map(async edge => (await send(edge, path)).status)))].join()
     const refuses = async (line: string): Promise<void> =>
-      assert.equal(JSON.parse((await run(...line.split(' '), '--json')).stdout).error?.code, 'rule/weakens', line)
+      assert.equal(
+        JSON.parse((await run(...line.split(' '), '--json')).stdout).error?.code,
+        'rule/weakens',
+        line,
+      )
     const added = await json('rule', 'add', 'front', 'block', '--path', '/b')
     assert.deepEqual([added.edges.length, await statusAt('/b')], [edges.length, '403'])
     await refuses('rollback front --yes')
@@ -137,7 +141,10 @@ describe('a site that is nothing but its origin', () => {
     await refuses('rule add front allow --path /b')
     await refuses(`rule remove front ${added.id}`)
     const { rules, fileRules } = await json('rule', 'list', 'front')
-    assert.deepEqual([rules.length, fileRules], [1, [{ effect: 'password (secret USERS)', when: 'path /admin/*' }]])
+    assert.deepEqual(
+      [rules.length, fileRules],
+      [1, [{ effect: 'password (secret USERS)', when: 'path /admin/*' }]],
+    )
     await json('rollback', 'front', '--weaken-protection')
     assert.equal(await statusAt('/b'), '403')
     await json('rule', 'remove', 'front', 'block', '--yes')
@@ -155,7 +162,9 @@ describe('a site that is nothing but its origin', () => {
     const page = await send(first, '/closed?token=secret', { 'cache-control': 'only-if-cached' })
     const id = /Request id: (\w+)/.exec(page.text)![1]!
     const { requests } = await json('logs', 'front', '--requests', '--id', id)
-    assert.partialDeepStrictEqual(requests, [{ edge: first.address, url: 'http://front.inxt/closed', status: 504 }])
+    assert.partialDeepStrictEqual(requests, [
+      { edge: first.address, url: 'http://front.inxt/closed', status: 504 },
+    ])
     const { stdout } = await run('logs', 'front', '--requests', '--since', '1h', '--limit', '1000')
     for (const { address } of shared.network.edges) assert.match(stdout, new RegExp(`Z +${address} `))
     assert.match(stdout, new RegExp(`miss .* origin=${origin} +originMs=`))

@@ -66,14 +66,19 @@ export class ProtectedPage {
       ...team.domains.flatMap(domain => (domain.site === site ? `http://${domain.name}` : [])),
       ...site.versions
         .slice(-3)
-        .flatMap(({ root }) => [versionHost(root, site.name, suffix), `${root}.ipfs.${suffix}`, `${edge.address}/ipfs/${root}`])
+        .flatMap(({ root }) => [
+          versionHost(root, site.name, suffix),
+          `${root}.ipfs.${suffix}`,
+          `${edge.address}/ipfs/${root}`,
+        ])
         .map(start => `http://${start}`),
     ]
     const url = new URL(urls[round % urls.length] + path)
     const target = url.host === edge.address ? `${url.pathname}?format=car` : url.pathname
     const scheme = url.protocol === 'https:' ? 'https' : 'http'
     const page = await browser.load(edge.address, url.host, target, scheme).catch(() => undefined)
-    if (page?.body.includes(staffPage.text)) report(new Violation(11, `${edge} serves ${url} without its password`))
+    if (page?.body.includes(staffPage.text))
+      report(new Violation(11, `${edge} serves ${url} without its password`))
     else if (page !== undefined) this.refusals++
   }
 }

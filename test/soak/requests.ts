@@ -27,7 +27,13 @@ export class Browser {
     this.#context = createSecureContext({ ca: issuer })
   }
 
-  load(address: string, host: string, path: string, scheme: 'http' | 'https' = 'https', auth?: string): Promise<Page> {
+  load(
+    address: string,
+    host: string,
+    path: string,
+    scheme: 'http' | 'https' = 'https',
+    auth?: string,
+  ): Promise<Page> {
     return new Promise((resolve, reject) => {
       let isConnected = false
       const fail = (error: Error): void =>

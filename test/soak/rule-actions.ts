@@ -37,7 +37,9 @@ export function ruleActions(): Steps {
         if (rule === undefined) return impossible
         const { site, id, fact } = rule
         confirmed.delete(rule)
-        return fact.change(absent, () => soak.as(soak.memberFor(site), `rule remove ${site.name} ${id} --yes`))
+        return fact.change(absent, () =>
+          soak.as(soak.memberFor(site), `rule remove ${site.name} ${id} --yes`),
+        )
       },
     },
   }

@@ -14,12 +14,12 @@ import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
-import { requestLogActions } from './request-log-actions.ts'
 import { openOrigin } from './origin.ts'
 import { ProtectedPage } from './protected-page.ts'
-import { ruleActions } from './rule-actions.ts'
+import { requestLogActions } from './request-log-actions.ts'
 import { useText } from './resources.ts'
 import { restoreActions } from './restore-actions.ts'
+import { ruleActions } from './rule-actions.ts'
 import { serverEvents, threadEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
@@ -88,7 +88,9 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
-      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents) }).filter(([name]) => only.test(name)),
+      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents) }).filter(
+        ([name]) => only.test(name),
+      ),
     ),
     writeLog,
     report(violation) {
@@ -141,7 +143,8 @@ async function live(
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
   await soak.check('some')
-  for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule']) await soak.act(name)
+  for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule'])
+    await soak.act(name)
   await publishApps(soak, sites)
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await soak.check('all')

@@ -22,7 +22,9 @@ async function ruleRequest(typed: string | undefined, options: Options): Promise
 }
 
 async function readPassword(): Promise<string> {
-  return process.stdin.isTTY ? promptSecret('Password, or user:password: ') : (await readInput()).replace(/\r?\n$/, '')
+  return process.stdin.isTTY
+    ? promptSecret('Password, or user:password: ')
+    : (await readInput()).replace(/\r?\n$/, '')
 }
 
 export async function ruleAdd(
@@ -48,10 +50,15 @@ export async function ruleRemove(typed: string, id: string, options: Options): P
   const request = await ruleRequest(typed, options)
   const removed = await removeRule({ ...request, id })
   if (options.json) return printJson({ name: request.site, ...removed })
-  createTerminal().line(`Rule ${removed.id} has ended on ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`)
+  createTerminal().line(
+    `Rule ${removed.id} has ended on ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`,
+  )
 }
 
-export async function ruleList(typed: string | undefined, options: Options & { readonly history: boolean }): Promise<void> {
+export async function ruleList(
+  typed: string | undefined,
+  options: Options & { readonly history: boolean },
+): Promise<void> {
   const request = await ruleRequest(typed, options)
   const found = await listRules(request)
   const { rules, fileRules, history, unanswered } = found
@@ -62,9 +69,19 @@ export async function ruleList(typed: string | undefined, options: Options & { r
   if (options.history)
     return history.length === 0
       ? line(`${request.site} has had no rules.`)
-      : table(['time', 'by', 'change'], history.map(({ at, by, what }) => [timeText(at), by, what]))
+      : table(
+          ['time', 'by', 'change'],
+          history.map(({ at, by, what }) => [timeText(at), by, what]),
+        )
   const rows = [
-    ...rules.map(({ id, effect, when, by, rule: { expiresAt, note = '' } }) => [id, effect, when, expiresAt === undefined ? '' : timeText(expiresAt), by, note]),
+    ...rules.map(({ id, effect, when, by, rule: { expiresAt, note = '' } }) => [
+      id,
+      effect,
+      when,
+      expiresAt === undefined ? '' : timeText(expiresAt),
+      by,
+      note,
+    ]),
     ...fileRules.map(({ effect, when }) => ['_proxy.json', effect, when, '', '', '']),
   ]
   if (rows.length === 0) line(`${request.site} has no rules.`)

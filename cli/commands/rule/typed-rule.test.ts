@@ -4,10 +4,16 @@ import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
 import { typedRule } from './typed-rule.ts'
 
-const summaryOf = async (...words: Parameters<typeof typedRule>) => ruleSummary(checkRule(await typedRule(...words)))
+const summaryOf = async (...words: Parameters<typeof typedRule>) =>
+  ruleSummary(checkRule(await typedRule(...words)))
 
 test('options are normalised, and the summary has no value of a header field', async () => {
-  const options = { host: ['*.Bücher.example.'], method: ['post'], header: ['X-Key: a:b'], exceptCountry: ['de, at'] }
+  const options = {
+    host: ['*.Bücher.example.'],
+    method: ['post'],
+    header: ['X-Key: a:b'],
+    exceptCountry: ['de, at'],
+  }
   assert.equal(
     await summaryOf('limit', '10/min', options),
     'limit to 10 requests in 60 s: host *.xn--bcher-kva.example and method POST and header X-Key, except country DE, AT',
@@ -25,5 +31,6 @@ test('a word that would be ignored, or would widen the rule, is refused', async 
     ['allow', undefined, { header: ['X-Key: '] }],
     ['limit', undefined, {}],
   ]
-  for (const words of rows) await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
+  for (const words of rows)
+    await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
 })

@@ -31,7 +31,11 @@ const actionOfOption = {
 } satisfies Partial<Record<keyof RuleOptions, RuleAction>>
 
 /** `addRule` checks the values. Faults: input/invalid, config/unreadable. */
-export async function typedRule(action: string, value: string | undefined, options: RuleOptions): Promise<NewRule> {
+export async function typedRule(
+  action: string,
+  value: string | undefined,
+  options: RuleOptions,
+): Promise<NewRule> {
   if (!ruleActions.includes(action as RuleAction))
     throw new Fault('input/invalid', `the action must be one of ${ruleActions.join(', ')}`)
   for (const [name, own] of Object.entries(actionOfOption)) {
@@ -68,7 +72,8 @@ export async function typedRule(action: string, value: string | undefined, optio
 }
 
 function valueFields(action: string, value: string | undefined): object {
-  if (action === 'limit') return rateOf(value ?? '') ?? refuse('limit needs a rate, such as 10/s, 30/min or 100/h')
+  if (action === 'limit')
+    return rateOf(value ?? '') ?? refuse('limit needs a rate, such as 10/s, 30/min or 100/h')
   if (action === 'redirect' || action === 'auth')
     return { [action === 'auth' ? 'url' : 'to']: value ?? refuse(`${action} needs a URL`) }
   if (value === undefined) return {}
