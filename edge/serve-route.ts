@@ -46,7 +46,11 @@ export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
 /** A Uint8Array is JSON that was encoded before. */
 type Result<R> =
   | (R extends { response: Schema } ? ResponseOf<R> | Uint8Array : never)
-  | (R extends { response: 'text/plain' } ? TextAnswer : R extends { response: string } ? AsyncIterable<Uint8Array> : never)
+  | (R extends { response: 'text/plain' }
+      ? TextAnswer
+      : R extends { response: string }
+        ? AsyncIterable<Uint8Array>
+        : never)
   | (R extends { upgrade: string } ? Tunnel : never)
 
 export type RouteHandler<R extends RouteDefinition, Identity = undefined> = (

@@ -298,7 +298,9 @@ describe('the records of a domain, with real tools', () => {
     await inPrivate('domain claim other.com blog --yes')
     await lab.namespace.file('few', '@ 60 TXT private\n')
     const imported = await inPrivate('domain import other.com few')
-    await lab.setParent(`${delegation}cdn.provider A 127.0.2.2\n_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`)
+    await lab.setParent(
+      `${delegation}cdn.provider A 127.0.2.2\n_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`,
+    )
     await lab.answered('127.0.2.2', '+dnssec other.com TXT', /"private".*RRSIG/s)
   })
 

@@ -58,7 +58,10 @@ function lineOf(one: Infer<typeof record>, file: string): string {
     `${file}: the content of ${one.name}`,
   )
   const settings = Object.entries(one.settings ?? {}).filter(([, isOn]) => isOn)
-  const tags = [`cf-proxied:${one.proxied === true}`, ...settings.map(([name]) => `cf-${name.replace('_', '-')}`)]
+  const tags = [
+    `cf-proxied:${one.proxied === true}`,
+    ...settings.map(([name]) => `cf-${name.replace('_', '-')}`),
+  ]
   return `${absolute(one.name)} ${one.ttl} ${one.type} ${data} ; cf_tags=${tags}`
 }
 

@@ -17,7 +17,14 @@ const actions: Record<RuleAction, string> = {
   auth: 'Ask another service (forward auth)',
   allow: 'Allow, despite other rules',
 }
-const durations = { '': 'Never', '1h': 'In an hour', '6h': 'In 6 hours', '1d': 'In a day', '7d': 'In a week', '30d': 'In 30 days' }
+const durations = {
+  '': 'Never',
+  '1h': 'In an hour',
+  '6h': 'In 6 hours',
+  '1d': 'In a day',
+  '7d': 'In a week',
+  '30d': 'In 30 days',
+}
 const skipped = {
   'block,limit': 'Blocks and rate limits',
   maintenance: 'Maintenance pages',
@@ -67,7 +74,8 @@ function RuleFields({ given }: { readonly given: FormValues }) {
       </div>
       <ActionFields key={action} action={action} rate={given['rate']} />
       <p class="soft">
-        A request must match each field that you fill in. Write one value in each line. With all fields empty, the rule is for the whole site.
+        A request must match each field that you fill in. Write one value in each line. With all fields empty,
+        the rule is for the whole site.
       </p>
       <div class="fields">
         {list('Paths', 'path', '/admin/*')}
@@ -107,13 +115,34 @@ function ActionFields({ action, rate }: { readonly action: RuleAction; readonly 
     case 'allow':
       return <Field label="Rules to skip" name="skip" choices={Object.entries(skipped)} />
     case 'limit':
-      return <Field label="Rate" name="value" value={rate} hint="Such as 10/s or 30/min, for each visitor at each edge" required />
+      return (
+        <Field
+          label="Rate"
+          name="value"
+          value={rate}
+          hint="Such as 10/s or 30/min, for each visitor at each edge"
+          required
+        />
+      )
     case 'maintenance':
-      return <Field label="Page" name="html" rows={3} hint="HTML, sent with status 503. Leave it empty for a standard page." />
+      return (
+        <Field
+          label="Page"
+          name="html"
+          rows={3}
+          hint="HTML, sent with status 503. Leave it empty for a standard page."
+        />
+      )
     case 'password':
       return (
         <>
-          <Field label="Password" name="password" type="password" hint="Write user:password to require a user name too." required />
+          <Field
+            label="Password"
+            name="password"
+            type="password"
+            hint="Write user:password to require a user name too."
+            required
+          />
           <Check name="copies" label="Go on even if only one edge stores the password" />
         </>
       )

@@ -39,8 +39,19 @@ const drawMs = 250
 
 export function Logs({ site: { name }, below }: SiteProps) {
   const [kind] = kinds.find(([one]) => one === below[0]) ?? kinds[0]
-  const tools = <Choice label="Log" choices={kinds} value={kind} choose={next => location.assign(`#sites/${name}/logs/${next}`)} />
-  return kind === 'past' ? <PastRequests name={name} tools={tools} /> : <Log key={kind} name={name} kind={kind} tools={tools} />
+  const tools = (
+    <Choice
+      label="Log"
+      choices={kinds}
+      value={kind}
+      choose={next => location.assign(`#sites/${name}/logs/${next}`)}
+    />
+  )
+  return kind === 'past' ? (
+    <PastRequests name={name} tools={tools} />
+  ) : (
+    <Log key={kind} name={name} kind={kind} tools={tools} />
+  )
 }
 
 /** The newest line is first. */
@@ -91,18 +102,23 @@ function Log({ name, kind, tools }: { readonly name: string; readonly kind: Kind
   const { lines, isReady, warning, problem } = useLog(name, kind, wanted === true)
   const textOf = (line: Line): string =>
     'url' in line
-      ? [line.method, line.url, line.status, line.cache, line.client, line.agent, line.rule, line.reason, line.id].join(' ')
+      ? [
+          line.method,
+          line.url,
+          line.status,
+          line.cache,
+          line.client,
+          line.agent,
+          line.rule,
+          line.reason,
+          line.id,
+        ].join(' ')
       : [line.level, line.request, line.requestId, line.text].join(' ')
   const shown = lines.filter(line => textOf(line).toLowerCase().includes(search))
   const isLive = wanted && isReady
   const { note, empty } = views[kind]
   return (
-    <Card
-      class="wide"
-      title="Logs"
-      note={note}
-      tools={tools}
-    >
+    <Card class="wide" title="Logs" note={note} tools={tools}>
       {wanted === undefined ? (
         <Locked what="logs" unlock={() => setWanted(true)} />
       ) : (
@@ -132,7 +148,11 @@ function Log({ name, kind, tools }: { readonly name: string; readonly kind: Kind
   )
 }
 
-function OutputRow({ line: { at, edge, level, text, request, requestId } }: { readonly line: FunctionLogLine }) {
+function OutputRow({
+  line: { at, edge, level, text, request, requestId },
+}: {
+  readonly line: FunctionLogLine
+}) {
   return (
     <tr>
       <td title={`${timeText(at)} at ${edge}`}>{clockText(at)}</td>

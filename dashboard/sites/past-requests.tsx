@@ -27,7 +27,9 @@ const linesStep = 50
 
 export function PastRequests({ name, tools }: { readonly name: string; readonly tools: ComponentChildren }) {
   const [values, setValues] = useState<FormValues>({ minutes: '60' })
-  const [id, client, status, path] = ['request', 'client', 'status', 'path'].map(field => values[field]?.trim() || undefined)
+  const [id, client, status, path] = ['request', 'client', 'status', 'path'].map(
+    field => values[field]?.trim() || undefined,
+  )
   // An id names one request, which a forgotten filter would hide.
   const terms = id ? { id } : { client, status, path, sinceMs: Number(values['minutes']) * 60_000 }
   const input = { site: name, ...terms, limit: linesMax, fullAddresses: 'full' in values }
@@ -39,7 +41,12 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
   })
   return (
     <>
-      <Card class="wide" title="Logs" note="Requests at all edges. An error page shows its request id." tools={tools}>
+      <Card
+        class="wide"
+        title="Logs"
+        note="Requests at all edges. An error page shows its request id."
+        tools={tools}
+      >
         <form class="filters" onSubmit={search}>
           <div class="fields">
             <Field label="Period" name="minutes" choices={Object.entries(periods)} value={60} />
@@ -86,7 +93,11 @@ function Top({ site, top }: Found) {
     action: <div class="action">{suggestion && <AddRule name={site} suggestion={suggestion} />}</div>,
   }))
   return (
-    <Card class="wide" title="Most requests" tools={<Choice label="Ranking" choices={topKinds} value={kind} choose={choose} />}>
+    <Card
+      class="wide"
+      title="Most requests"
+      tools={<Choice label="Ranking" choices={topKinds} value={kind} choose={choose} />}
+    >
       <Shares rows={rows} none="None" />
     </Card>
   )
@@ -98,7 +109,10 @@ function Lines({ requests, total, isSampled }: Found) {
     <Card
       class="wide"
       title={`${isSampled ? 'About ' : ''}${countText(total, 'request')}`}
-      note={requests.length === linesMax && `Only the newest ${numberText(linesMax)} lines are listed. Narrow the search to see others.`}
+      note={
+        requests.length === linesMax &&
+        `Only the newest ${numberText(linesMax)} lines are listed. Narrow the search to see others.`
+      }
     >
       <RequestTable lines={requests.slice(-count).reverse()} />
       {count < requests.length && (

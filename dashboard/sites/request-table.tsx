@@ -8,7 +8,11 @@ import { bytesText, clockText, countText, dayText, msText } from '../format-text
 
 const heads = ['Time', 'Status', 'Request', 'Cache:optional', 'Duration:number optional', 'Client:optional']
 
-export function RequestTable({ lines }: { readonly lines: readonly (RequestLogLine & { readonly key?: number })[] }) {
+export function RequestTable({
+  lines,
+}: {
+  readonly lines: readonly (RequestLogLine & { readonly key?: number })[]
+}) {
   const [opened, open] = useState<RequestLogLine>()
   const today = dayText(Date.now())
   return (
@@ -28,7 +32,9 @@ export function RequestTable({ lines }: { readonly lines: readonly (RequestLogLi
               <td class="text" title={url}>
                 <span class="soft">{method}</span> {url.replace(/^https?:\/\/[^/]*/, '')}
                 <small>
-                  {[rule && `rule ${rule}`, reason, count > 1 && `sample of ${countText(count, 'request')}`].filter(Boolean).join(' · ')}
+                  {[rule && `rule ${rule}`, reason, count > 1 && `sample of ${countText(count, 'request')}`]
+                    .filter(Boolean)
+                    .join(' · ')}
                 </small>
               </td>
               <td class="optional">{cache}</td>

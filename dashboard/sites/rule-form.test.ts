@@ -21,7 +21,10 @@ test('empty fields are left out, and each line or path is an entry', () => {
     status: 301,
     expires: 7 * 86_400_000,
   })
-  assert.match(lineOf(ruleCommand('shop', values)), /redirect \/new .* --keep-path --status=301 --expires=7d$/)
+  assert.match(
+    lineOf(ruleCommand('shop', values)),
+    /redirect \/new .* --keep-path --status=301 --expires=7d$/,
+  )
 })
 
 test('a password is sent as typed, and is not in the command', () => {

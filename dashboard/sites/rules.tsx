@@ -48,7 +48,11 @@ export function Rules({ site: { name } }: SiteProps) {
         )}
       </ReadCard>
       {fileRules.length > 0 && (
-        <Card class="wide" title="Rules of _proxy.json" note="They belong to the live version. To change them, publish that file again.">
+        <Card
+          class="wide"
+          title="Rules of _proxy.json"
+          note="They belong to the live version. To change them, publish that file again."
+        >
           <Table heads={['Rule']}>
             {fileRules.map((texts, i) => (
               <tr key={i}>
@@ -86,7 +90,13 @@ function Row({ name, listed }: { readonly name: string; readonly listed: ListedR
       <td title={timeText(at)}>
         {agoText(at)} <small class="source">{by}</small>
       </td>
-      <td>{rule.expiresAt === undefined ? <span class="soft optional">Never</span> : <Expiry at={rule.expiresAt} />}</td>
+      <td>
+        {rule.expiresAt === undefined ? (
+          <span class="soft optional">Never</span>
+        ) : (
+          <Expiry at={rule.expiresAt} />
+        )}
+      </td>
       <td class="actions">
         <OperationButton
           needs="manage"

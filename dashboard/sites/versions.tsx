@@ -199,7 +199,10 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
       command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
       done={`Version ${versionText(cid)} is live.`}
     >
-      <p>All visitors of {name} get this version. The site's own rules, secrets, stored values and DNS records stay as they are.</p>
+      <p>
+        All visitors of {name} get this version. The site's own rules, secrets, stored values and DNS records
+        stay as they are.
+      </p>
       <VersionSource version={version} />
       {live && <Changes before={live} after={cid} />}
     </OperationButton>

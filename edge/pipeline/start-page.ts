@@ -11,7 +11,8 @@ import { edgeRoutes } from './edge-routes.ts'
 
 export function startPage(suffixes: readonly string[], routes: Routes): IngressStep {
   const own = Object.entries(routes).filter(
-    ([, { definition: row }]) => row.isAtSuffix || (row.method === 'GET' && row.path.startsWith('/.well-known/')),
+    ([, { definition: row }]) =>
+      row.isAtSuffix || (row.method === 'GET' && row.path.startsWith('/.well-known/')),
   )
   const answer = joinSteps<RequestContext, Answer>(
     [edgeRoutes(Object.fromEntries(own), { has: () => false })],

@@ -101,7 +101,10 @@ export class DomainZones implements Service {
       built: this.#built,
       blankOf: domain => this.#blankOf(domain),
     })
-    this.routes = { ...domainRoutes(domains, exchange, host.settings['edge.suffix']), ...this.protocols.routes() }
+    this.routes = {
+      ...domainRoutes(domains, exchange, host.settings['edge.suffix']),
+      ...this.protocols.routes(),
+    }
   }
 
   /** Fault config/unreadable. */

@@ -117,7 +117,12 @@ async function updateHost(
 function setAddress(draft: Draft, key: UpdateKey, name: string, type: string, data: string): void {
   // A key with the wrong scope must fail when it is set up, and not only when the address first changes.
   const { by, certificate } = keyAuthor(key.secret, key.certificate)
-  const refusal = draft.log.refusalOf({ by, certificate, id: '', writes: [{ name, type, after: [], seen: [] }] })
+  const refusal = draft.log.refusalOf({
+    by,
+    certificate,
+    id: '',
+    writes: [{ name, type, after: [], seen: [] }],
+  })
   if (refusal !== undefined) throw new Fault('access/denied', refusal)
   if (draft.entriesOf(name, 'ALIAS').length > 0)
     throw new Fault('input/invalid', `${name} has its addresses from an ALIAS`)

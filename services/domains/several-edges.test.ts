@@ -156,7 +156,13 @@ test('a router sets its addresses by dyndns2, within the scope of its key', asyn
     const { self: peer, seal } = one.host.peers
     const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
     draft.extras.edges = 'all'
-    draft.extras.grant = { id, name: 'router', names: ['home*'], types: ['A', 'AAAA'], boxes: [{ peer, box }] }
+    draft.extras.grant = {
+      id,
+      name: 'router',
+      names: ['home*'],
+      types: ['A', 'AAAA'],
+      boxes: [{ peer, box }],
+    }
     adding('home-link CNAME mail')(draft)
     draft.add('home2', 'A', backup)
   })
@@ -192,10 +198,14 @@ test('a router sets its addresses by dyndns2, within the scope of its key', asyn
     [`${home}&offline=YES`, '400 badagent'],
   ] as const)
     assert.equal(await update(query), response, query)
-  for (const fields of [[], [login('')], [login('wrong')]]) assert.equal(await update(home, fields), '401 badauth')
+  for (const fields of [[], [login('')], [login('wrong')]])
+    assert.equal(await update(home, fields), '401 badauth')
   assert.equal(await update(home, [right], false), '403 badagent')
   assert.equal(await update(home, [right, ['sec-fetch-site', 'same-site']]), '403 badagent')
   assert.deepEqual(two.entriesOf('home', 'A'), [{ ttlS: 60, data: '198.51.100.2' }])
   assert.deepEqual(two.entriesOf('home', 'AAAA'), [{ ttlS: 60, data: '2001:db8::2' }])
-  assert.deepEqual(new Set(two.entriesOf('home2', 'A')), new Set([{ ttlS: 30, data: '198.51.100.1' }, backup]))
+  assert.deepEqual(
+    new Set(two.entriesOf('home2', 'A')),
+    new Set([{ ttlS: 30, data: '198.51.100.1' }, backup]),
+  )
 })

@@ -42,7 +42,9 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
     : `\`inxt domain dns bridge ${result.domain}\``
   terminal.line(`  Tools for RFC 2136 use ${server}, with the TSIG key ${tsig.name} and ${tsig.algorithm}.`)
   if (key.isKnownToEdges && key.types.some(type => type === 'A' || type === 'AAAA'))
-    terminal.line("  Routers (dyndns2) use the network's suffix as server, and the secret in the file as password.")
+    terminal.line(
+      "  Routers (dyndns2) use the network's suffix as server, and the secret in the file as password.",
+    )
   if (key.isKnownToEdges)
     terminal.line('  The admitted edges know its secret, so they can make these changes too.')
 }

@@ -17,7 +17,10 @@ const number = v.optional(whole(1, 1e12))
 /** The options of `inxt rule add`, without those that name files. */
 const options = v.strictObject({
   ...v.entriesFromList(['host', 'path', 'method', 'address', 'country', 'userAgent', 'header'], words),
-  ...v.entriesFromList(['exceptHost', 'exceptPath', 'exceptAddress', 'exceptCountry', 'skip', 'copyHeader'], words),
+  ...v.entriesFromList(
+    ['exceptHost', 'exceptPath', 'exceptAddress', 'exceptCountry', 'skip', 'copyHeader'],
+    words,
+  ),
   ...v.entriesFromList(['servicePath', 'signIn', 'note'], word),
   ...v.entriesFromList(['status', 'expires', 'copies'], number),
   keepPath: v.optional(v.boolean()),
