@@ -82,7 +82,8 @@ describe('the recipes', () => {
 
   /** Returns the response of each edge, with its head. */
   function visit(url: string, options = '', at: readonly string[] = edges): Promise<string[]> {
-    const curl = `curl -sSik -m 30 --noproxy '*' --interface ${owner} ${options} '${new URL(url, 'https://example.com')}'`
+    const { href } = new URL(url, 'https://example.com')
+    const curl = `curl -sSik -m 30 --noproxy '*' --interface ${owner} ${options} '${href}'`
     return Promise.all(at.map(edge => lab.type(`${curl} --connect-to ::${edge}:`)))
   }
 

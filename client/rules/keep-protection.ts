@@ -5,22 +5,27 @@
 
 import type { CID } from 'multiformats/cid'
 import { fileText } from '../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
+import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { createSteps } from '../progress.ts'
+import { createSteps, type OnProgress } from '../progress.ts'
 import type { Imported } from '../publish/hash-folder.ts'
-import { cidOf, followsText, type OwnedName } from '../publish/point-name.ts'
+import { cidOf, type OwnedName } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
-import type { SignedRequest } from '../signed-request.ts'
+import type { Ask, ConsentQuestion } from '../question.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { lostProtection, type Protection, protectionOfFile } from './lost-protection.ts'
 
-type Caller = Pick<SignedRequest, 'ask' | 'onProgress'>
+interface Caller {
+  readonly ask?: Ask<ConsentQuestion>
+  readonly onProgress?: OnProgress
+}
 
 interface VersionChange {
   readonly chain: OpenChain
@@ -56,7 +61,7 @@ export async function describeWeakening(
 ): Promise<string[]> {
   if (isNew) return []
   const last =
-    (await rootOf(edges, label, contenthash).catch(withoutFault)) ??
+    (await rootOf(edges, label, contenthash)) ??
     (await siteHistory(chain, label, versionsRead)).find(({ cid }) => cid)?.cid
   using stored = readBlocksFrom(edges, chain)
   const [root, get] = 'blocks' in next ? [next.root, localTree(next).get] : [next, stored.get]
@@ -84,7 +89,7 @@ export async function describeWeakening(
   }
 }
 
-/** Returns the rules of the live version's `_proxy.json`. Faults: content/*, access/denied, publish/conflict. */
+/** Returns the rules of the live version's `_proxy.json`. Faults: content/*, access/denied. */
 export async function readLiveProtection(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
@@ -97,8 +102,8 @@ export async function readLiveProtection(
 }
 
 async function rootOf(edges: readonly NetworkEdge[], name: string, contenthash: string) {
-  if (followsText(contenthash) === undefined) return cidOf(contenthash)
-  return (await import('../publish/follow-source.ts')).liveVersion(edges, name, contenthash)
+  const source = followedSource(contenthash)
+  return source === undefined ? cidOf(contenthash) : agreedVersion(edges, name, source)
 }
 
 async function readProtection(get: GetBlock, root: CID): Promise<Protection> {

@@ -2,7 +2,15 @@
 
 import type { RuleChange } from '../../base/api/rules.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { HistoryEntry } from '../team/history.ts'
+
+export interface RuleEvent {
+  /** Time on the signer's clock, in ms since the epoch. */
+  readonly at: number
+  readonly account: string
+  /** Name of the member. `what` continues the sentence. */
+  readonly by: string
+  readonly what: string
+}
 
 /**
  * Returns the last change of each rule, the oldest first. A change that `isAuthentic` cannot vouch for, such as that of
@@ -27,11 +35,11 @@ export function ruleHistory(
   site: string,
   changes: readonly RuleChange[],
   nameOf: (account: string) => string,
-): HistoryEntry[] {
+): RuleEvent[] {
   const entries = changes.flatMap(change => {
     const { id, summary, rule, added } = change
     const end = rule?.expiresAt === undefined ? '' : `, until ${new Date(rule.expiresAt).toISOString()}`
-    const entry = (verb: string, { at, by }: Pick<RuleChange, 'at' | 'by'>): HistoryEntry => ({
+    const entry = (verb: string, { at, by }: Pick<RuleChange, 'at' | 'by'>): RuleEvent => ({
       at,
       account: by,
       by: nameOf(by),

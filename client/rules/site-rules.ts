@@ -10,12 +10,11 @@ import { requireRight } from '../rights.ts'
 import { withWallet } from '../signed-request.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../site-secrets.ts'
-import type { HistoryEntry } from '../team/history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { isProtective } from './lost-protection.ts'
-import { ruleHistory } from './rule-changes.ts'
+import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { RuleEdges } from './rule-edges.ts'
 import { ruleWarnings } from './rule-warnings.ts'
 
@@ -36,7 +35,7 @@ export interface SiteRules {
   /** Access rules of the live version's `_proxy.json`. */
   readonly fileRules: readonly RuleTexts[]
   /** Additions and removals, the newest first. */
-  readonly history: readonly HistoryEntry[]
+  readonly history: readonly RuleEvent[]
   /** Addresses of the edges that did not send their rules. */
   readonly unanswered: readonly string[]
 }

@@ -16,7 +16,8 @@ test('options are normalised, and the summary has no value of a header field', a
   }
   assert.equal(
     await summaryOf('limit', '10/min', options),
-    'limit to 10 requests in 60 s: host *.xn--bcher-kva.example and method POST and header X-Key, except country DE, AT',
+    'limit to 10 requests in 60 s: ' +
+      'host *.xn--bcher-kva.example and method POST and header X-Key, except country DE, AT',
   )
 })
 
