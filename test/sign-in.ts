@@ -51,7 +51,15 @@ test('a server behind a router', async t => {
     return stop
   }
   async function curl(url: string, flags: string[] = [], { address } = edges[0]!) {
-    const usual = ['-sk', '--noproxy', '*', '--connect-to', `::${address}:`, '-w', '%{stderr}%{http_code} %{redirect_url}']
+    const usual = [
+      '-sk',
+      '--noproxy',
+      '*',
+      '--connect-to',
+      `::${address}:`,
+      '-w',
+      '%{stderr}%{http_code} %{redirect_url}',
+    ]
     const { stdout, stderr } = await ran('curl', [...usual, ...flags, new URL(url, site).href])
     return { status: Number(stderr.slice(0, 3)), location: stderr.slice(4), body: stdout }
   }
@@ -84,7 +92,9 @@ test('a server behind a router', async t => {
   origin.server.on('upgrade', ({ headers }, socket) => {
     const accept = hash('sha1', headers['sec-websocket-key'] + webSocketGuid, 'base64')
     const scheme = Buffer.from(`${headers['x-forwarded-proto']}`)
-    socket.write(`HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)
+    socket.write(
+      `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
+    )
     socket.once('data', () => socket.write(Buffer.from([0x81, scheme.length, ...scheme])))
     socket.on('error', () => {}).on('end', () => socket.destroy())
     socket.on('close', () => origin.server.emit('left'))
@@ -132,14 +142,21 @@ test('a server behind a router', async t => {
   await t.test('knows its users through oauth2-proxy', async () => {
     const service = `127.0.0.1:${await freePorts(1)}`
     const users = ['ann', 'bob']
-    await writeFile(file('users'), users.map(user => `${user}:{SHA}${hash('sha1', 'right', 'base64')}\n`))
+    await writeFile(
+      file('users'),
+      users.map(user => `${user}:{SHA}${hash('sha1', 'right', 'base64')}\n`),
+    )
     const options = [
       `--http-address=${service} --reverse-proxy --set-xauthrequest --whitelist-domain=home.inxt:*`,
       `--htpasswd-file=${file('users')} --email-domain=* --cookie-secret=${'s'.repeat(32)}`,
       // It demands a provider, which a sign-in by password never contacts.
       '--provider=github --client-id=unused --client-secret=unused',
     ]
-    const stop = await start('oauth2-proxy', options.join(' ').split(' '), async () => (await fetch(`http://${service}/ping`)).ok)
+    const stop = await start(
+      'oauth2-proxy',
+      options.join(' ').split(' '),
+      async () => (await fetch(`http://${service}/ping`)).ok,
+    )
     const field = 'x-auth-request-user'
     const flags = `--service-path /oauth2/ --sign-in /oauth2/sign_in?rd= --copy-header ${field}`
     await inxt(`rule add home auth http://${service}/oauth2/auth --path /private/* ${flags}`)
@@ -150,7 +167,8 @@ test('a server behind a router', async t => {
     for (const user of users) {
       const { location } = await curl(page, as(user))
       assert.match((await curl(location, as(user))).body, /name="password"/)
-      const signIn = (password: string) => curl(location, [...as(user), '-d', `username=${user}&password=${password}`])
+      const signIn = (password: string) =>
+        curl(location, [...as(user), '-d', `username=${user}&password=${password}`])
       assert.equal((await signIn('wrong')).location, '')
       assert.equal((await signIn('right')).location, site + page)
       for (const edge of edges) assert.equal((await echo(page, as(user), edge))[field], user)

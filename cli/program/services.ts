@@ -26,7 +26,10 @@ export function addServices(program: Command): void {
   )
     .description('let others find a service of this machine by DNS')
     .argument(...nameWords)
-    .requiredOption('--type <type>', 'type of the service, such as _http._tcp; origin for a site’s tunnel:NAME')
+    .requiredOption(
+      '--type <type>',
+      'type of the service, such as _http._tcp; origin for a site’s tunnel:NAME',
+    )
     .requiredOption('--port <port>', 'port of the service', wholeNumber)
     .requiredOption(...underOption)
     .option(...repeatable('--host <address>', 'IP address of the service (default: that of this machine)'))

@@ -153,7 +153,8 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   countStorage(context, network, content.pinnedSites)
   const collectUsage = receiveTraffic(context, sources, sites, ingress)
   shareContent(group, content, served, variants)
-  for (const part of [services.functions, services.application, services.requestLog, sources.countryOfClient]) part?.share(group)
+  for (const part of [services.functions, services.application, services.requestLog, sources.countryOfClient])
+    part?.share(group)
   readers.answerWith(sources.gateway?.before(ingress) ?? ingress)
   group.handle(edgeSetup, () => ({
     ownHosts,

@@ -18,7 +18,11 @@ const joinTopic = topic<undefined, { memory: OriginMemory; hasOtherEdges: boolea
 const tunnelTopic = streamTopic<string>('origins.tunnel')
 
 /** Returns the state for the main thread's own pipeline, which also applies the purges. */
-export function shareOrigins(group: ThreadGroup, context: Part, { proxy, connectTunnel }: Service = {}): OriginState {
+export function shareOrigins(
+  group: ThreadGroup,
+  context: Part,
+  { proxy, connectTunnel }: Service = {},
+): OriginState {
   const state = openOriginState(context)
   proxy?.share(group)
   if (connectTunnel) group.each(link => serveStreams(link, tunnelTopic, connectTunnel))
@@ -44,7 +48,8 @@ export async function openReaderOrigins(
   const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
   const otherEdges = hasOtherEdges ? await openReaderProxyService(context) : undefined
   const resolve = createHostResolver({ shared: new SharedCache(memory.addresses) })
-  const rules = given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs, resolve })
+  const rules =
+    given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs, resolve })
   const shared = openOriginState(context, memory)
   const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {

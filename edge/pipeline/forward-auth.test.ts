@@ -37,7 +37,12 @@ async function start(
 
 test('the service gets the head of a request, and the origin gets its body and its user', async t => {
   const { service, send } = await start(t)
-  const headers = { cookie: 'ann', 'x-forwarded-uri': '/public', 'if-match': '"1"', connection: 'x-forwarded-user' }
+  const headers = {
+    cookie: 'ann',
+    'x-forwarded-uri': '/public',
+    'if-match': '"1"',
+    connection: 'x-forwarded-user',
+  }
   const page = await send('/private/a?b=%2F', { method: 'POST', headers, body: '!' })
   assert.deepEqual([page.text, page.headers['set-cookie']], ['ann!', ['session=new']])
   const { method, headers: seen } = service.seen[0]!
@@ -50,13 +55,20 @@ test('the service gets the head of a request, and the origin gets its body and i
 
 test("a visitor's own identity fields reach the origin on no path", async t => {
   const { origin, send } = await start(t)
-  const headers = { cookie: 'ann', 'x-forwarded-user': 'root', 'REMOTE-groups': 'root', remote_groups: 'root' }
+  const headers = {
+    cookie: 'ann',
+    'x-forwarded-user': 'root',
+    'REMOTE-groups': 'root',
+    remote_groups: 'root',
+  }
   for (const path of ['/private/a', '/public']) assert.equal((await send(path, { headers })).status, 200)
   assert.doesNotMatch(origin.seen.flatMap(one => one.rawHeaders).join(), /root|secret/)
 })
 
 test('neither a check nor a personal page is shared, whatever the cache rules say', async t => {
-  const { visit, send } = await start(t, {}, () => ({ cache: [{ path: '/*', lifetime: 60, ignoreCookies: '*' }] }))
+  const { visit, send } = await start(t, {}, () => ({
+    cache: [{ path: '/*', lifetime: 60, ignoreCookies: '*' }],
+  }))
   for (const user of ['ann', 'bob']) {
     const { text, headers } = await visit(user)
     assert.deepEqual([text, headers['cache-control']], [user, 'private, max-age=600'])
@@ -72,9 +84,16 @@ test('without copied fields, admitted visitors share the cache', async t => {
 })
 
 test('a refused visitor is sent to the portal, or to the pages of the service', async t => {
-  const { service, origin, send, visit } = await start(t, { when: undefined, servicePath: '/sso', signIn: '/sso/in?rd=' })
+  const { service, origin, send, visit } = await start(t, {
+    when: undefined,
+    servicePath: '/sso',
+    signIn: '/sso/in?rd=',
+  })
   assert.equal((await visit('expired')).headers.location, `${service.url}/portal`)
-  assert.equal((await send('/ssox?a&b')).headers.location, '/sso/in?rd=http%3A%2F%2Fshop.example%2Fssox%3Fa%26b')
+  assert.equal(
+    (await send('/ssox?a&b')).headers.location,
+    '/sso/in?rd=http%3A%2F%2Fshop.example%2Fssox%3Fa%26b',
+  )
   assert.equal((await send('/', { method: 'POST' })).status, 401)
   assert.equal((await send('/sso/in?rd=x')).text, 'service /sso/in?rd=x')
   assert.equal(origin.seen.length, 0)
@@ -82,9 +101,14 @@ test('a refused visitor is sent to the portal, or to the pages of the service', 
 
 test('a service that fails or may not be contacted admits nobody, and a publisher cannot replace it', async t => {
   const broken = await start(t, {}, (service, origin) => ({
-    files: { '_proxy.json': JSON.stringify({ origins: { [service]: { fallbacks: origin } } }), '502.html': 'own' },
+    files: {
+      '_proxy.json': JSON.stringify({ origins: { [service]: { fallbacks: origin } } }),
+      '502.html': 'own',
+    },
   }))
-  const refused = await start(t, {}, service => ({ pull: { refuses: url => (url === service ? 'no' : undefined) } }))
+  const refused = await start(t, {}, service => ({
+    pull: { refuses: url => (url === service ? 'no' : undefined) },
+  }))
   for (const { status, text } of [await broken.visit('crash'), await refused.visit('ann')])
     assert.deepEqual([status, text.includes('sign-in service')], [502, true])
   assert.deepEqual([broken.origin.seen, refused.origin.seen, refused.service.seen], [[], [], []])

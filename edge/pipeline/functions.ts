@@ -13,7 +13,13 @@ import { failureField, loops, type OriginAnswer, type Visit } from '../proxy/ori
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
-import { type Answer, type Field, fieldValue, type IngressResponse, withChanges } from '../semantics/message.ts'
+import {
+  type Answer,
+  type Field,
+  fieldValue,
+  type IngressResponse,
+  withChanges,
+} from '../semantics/message.ts'
 import { withClientTag, withOriginTags } from '../sites/coded-tags.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
@@ -72,7 +78,11 @@ export function answerByFunction(
     const visit = context.rules?.redirects.origins.length ? visitOf(context) : undefined
     return Promise.resolve(
       andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
-        service.request(site, route, (password ?? visit) === undefined ? sent : withChanges(sent, { password, visit })),
+        service.request(
+          site,
+          route,
+          (password ?? visit) === undefined ? sent : withChanges(sent, { password, visit }),
+        ),
       ),
     ).then(
       answer => compressAnswer(request, withClientTag(request, responseOf(answer))),

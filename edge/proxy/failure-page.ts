@@ -1,7 +1,7 @@
 // Shows a site's own 502.html when its origin cannot be reached, is too slow or is overloaded.
 
-import { withoutFault } from '../../base/fault.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { Content } from '../dependencies.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { exactly } from '../semantics/body.ts'
@@ -17,7 +17,10 @@ export function withFailurePage(pull: OriginPull, versions: SiteVersions, conten
     const found = await versions.resolve(root, failurePageName, context.request)
     if (found.kind !== 'file' || found.sizeBytes === 0) return response
     const { cid, sizeBytes } = found
-    const body = exactly(content.read(root, cid, { start: 0, end: sizeBytes }, context.request.signal), sizeBytes)
+    const body = exactly(
+      content.read(root, cid, { start: 0, end: sizeBytes }, context.request.signal),
+      sizeBytes,
+    )
     const fields = response.fields.filter(([name]) => !isNamed(name, 'content-security-policy'))
     return { ...response, fields, body, sizeBytes, isRelayed: false }
   }

@@ -5,7 +5,13 @@ import { withoutFault } from '../../base/fault.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { type Field, withChanges } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
-import { type Origin, type OriginFailure, type OriginRequest, originParts, spelling } from './origin-messages.ts'
+import {
+  type Origin,
+  type OriginFailure,
+  type OriginRequest,
+  originParts,
+  spelling,
+} from './origin-messages.ts'
 
 /** The owner of a site chooses this much of the connections to an origin. */
 export interface ConnectionSettings {

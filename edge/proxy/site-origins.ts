@@ -26,7 +26,10 @@ import { type SiteLimits, siteSlots } from './site-slots.ts'
 import { queueSlots } from './slot-queue.ts'
 
 export interface SiteOriginsOptions
-  extends Omit<CacheOptions & ForwardOptions & BufferingOptions, 'origin' | keyof ReturnType<OriginState['of']>>,
+  extends Omit<
+      CacheOptions & ForwardOptions & BufferingOptions,
+      'origin' | keyof ReturnType<OriginState['of']>
+    >,
     SiteLimits,
     ServerSources {
   readonly state: OriginState
@@ -70,7 +73,9 @@ export class SiteOrigins {
     const { after, name, otherEdges, connectionsMax, requestsPerSiteMax } = this.#options
     const shared = this.#options.state.of(this.#tenure, settings?.id ?? url)
     const acquire =
-      connectionsMax < requestsPerSiteMax ? bothSlots(this.#slots, queueSlots(shared, connectionsMax)) : this.#slots
+      connectionsMax < requestsPerSiteMax
+        ? bothSlots(this.#slots, queueSlots(shared, connectionsMax))
+        : this.#slots
     const limited = withSlots(this.#open(url, settings, shared.health), acquire, {
       ...shared,
       after,
@@ -78,9 +83,13 @@ export class SiteOrigins {
     })
     // A server with HTTP/2 has no worker for each request, and may expect streams in both directions.
     const isBuffered = settings?.buffer ?? !settings?.http2
-    const origin = isBuffered ? withBuffering(limited, this.#tenure, { ...this.#options, ...shared }) : limited
+    const origin = isBuffered
+      ? withBuffering(limited, this.#tenure, { ...this.#options, ...shared })
+      : limited
     // Applications and tunnels have no host names of their own.
-    const passesHost = settings ? settings.host === 'visitor' : (applicationIn(url) ?? tunnelIn(url)) !== undefined
+    const passesHost = settings
+      ? settings.host === 'visitor'
+      : (applicationIn(url) ?? tunnelIn(url)) !== undefined
     const options = { ...this.#options, ...shared, origin, passesHost }
     const steps = [proxyCache(options)]
     const shield = settings?.shield

@@ -19,7 +19,12 @@ const reserved = new RegExp(
   'i',
 )
 
-export function* serviceProblems({ url, copyHeaders = [], servicePath, signIn }: AuthService): Generator<string> {
+export function* serviceProblems({
+  url,
+  copyHeaders = [],
+  servicePath,
+  signIn,
+}: AuthService): Generator<string> {
   // The URL is not quoted, because it may hold a password.
   if (splitServiceUrl(url) === undefined)
     yield 'the service must be a URL without a password, app:NAME/PATH or tunnel:NAME/PATH'

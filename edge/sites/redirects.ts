@@ -362,7 +362,8 @@ function internalTargetOf(
   if (!internalScheme.test(to)) return undefined
   const [target, path] = to.split(/(?=\/)(.*)/s)
   const name = internalOrigin(target!)
-  if (name === undefined) return { what: `"${to}" does not name an application or a tunnel: write app:NAME or tunnel:NAME` }
+  if (name === undefined)
+    return { what: `"${to}" does not name an application or a tunnel: write app:NAME or tunnel:NAME` }
   return { name, path: path ?? samePath(from) }
 }
 

@@ -8,7 +8,13 @@ import { visitToken } from './visit-token.ts'
 
 const key = new Uint8Array(32)
 const site = { label: 'shop', root: 'root', filesRoot: 'root' }
-const visit = { client: '192.0.2.1', secure: true, version: '2', host: 'shop.example', addedNames: ['remote-user'] } as const
+const visit = {
+  client: '192.0.2.1',
+  secure: true,
+  version: '2',
+  host: 'shop.example',
+  addedNames: ['remote-user'],
+} as const
 const token = visitToken(key, site, visit)
 
 async function passOn(...fields: Field[]): Promise<IngressRequest> {
@@ -34,7 +40,10 @@ test('a request that a function passes on is that of the visitor', async () => {
 })
 
 test('a function cannot invent a visitor, or use one of another version', async () => {
-  const others = [visitToken(key, { ...site, root: 'other' }, visit), visitToken(Uint8Array.of(1), site, visit)]
+  const others = [
+    visitToken(key, { ...site, root: 'other' }, visit),
+    visitToken(Uint8Array.of(1), site, visit),
+  ]
   for (const sent of [...others, `x${token}`, `${token}ä`, '.', '']) {
     const { client, fields } = await passOn([visitField, sent])
     assert.deepEqual([client, fields], ['', [['Host', 'shop.inxt']]])

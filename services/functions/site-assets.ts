@@ -2,7 +2,14 @@
 
 import { endToEnd, failureField } from '../../edge/proxy/origin-messages.ts'
 import { chunksOf, noBody } from '../../edge/semantics/body.ts'
-import { type Field, fieldValue, type Handler, hasField, type IngressRequest, isNamed } from '../../edge/semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  type Handler,
+  hasField,
+  type IngressRequest,
+  isNamed,
+} from '../../edge/semantics/message.ts'
 import type { Binding, BindingRequest, BindingResponse } from './binding-messages.ts'
 import { passedField, visitField } from './runtime-fields.ts'
 import { readVisit } from './visit-token.ts'
@@ -14,7 +21,12 @@ export interface Pipeline {
 }
 
 /** Serves the files and origins of one version as visitors would get them, whatever host a function names. */
-export function assetsOf(pipeline: Pipeline, host: string, filesOf: IngressRequest['filesOf'] & {}, visitKey: Uint8Array): Binding {
+export function assetsOf(
+  pipeline: Pipeline,
+  host: string,
+  filesOf: IngressRequest['filesOf'] & {},
+  visitKey: Uint8Array,
+): Binding {
   const own = { isForFiles: true, filesOf }
   return request => {
     const visit = readVisit(visitKey, filesOf, fieldValue(request.fields, visitField))
@@ -25,7 +37,12 @@ export function assetsOf(pipeline: Pipeline, host: string, filesOf: IngressReque
     const addedFields = request.fields.filter(isAdded)
     // HTTP/1.0 has no chunks, but the function may have sent some.
     const version = visit.version === '1.0' ? '1.1' : visit.version
-    return sendToPipeline(pipeline, { ...request, fields }, visited, { ...own, ...visitor, version, addedFields })
+    return sendToPipeline(pipeline, { ...request, fields }, visited, {
+      ...own,
+      ...visitor,
+      version,
+      addedFields,
+    })
   }
 }
 

@@ -48,7 +48,10 @@ export async function serveBindings(
     response.assignSocket(client.on('error', () => {}))
     // Node.js has detached the socket, so nothing else passes this event on.
     client.on('drain', () => response.emit('drain'))
-    onRequest(request, response.once('finish', () => client.destroySoon()))
+    onRequest(
+      request,
+      response.once('finish', () => client.destroySoon()),
+    )
   })
   // workerd adds no token to CONNECT. Without a sandbox, local programs can thus open what the guard allows.
   if (tunnels) server.on('connect', (request, client) => tunnels.accept(request.url!, client))

@@ -155,7 +155,15 @@ export class FunctionRequests {
   }
 }
 
-const ownFields = new Set([clientField, countryField, routeField, localHostField, callField, depthField, visitField])
+const ownFields = new Set([
+  clientField,
+  countryField,
+  routeField,
+  localHostField,
+  callField,
+  depthField,
+  visitField,
+])
 const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
 
 /** Throws Fault function/failed or function/limited for the response of a function that threw an error. */

@@ -121,13 +121,22 @@ function otherEdgesOf({ link, settings, stack }: ReaderHost): OtherEdges {
   return others
 }
 
-function serveAssets({ link, settings, log, stack }: ReaderHost, handler: Handler, { sent, visitKey }: SharedState): void {
+function serveAssets(
+  { link, settings, log, stack }: ReaderHost,
+  handler: Handler,
+  { sent, visitKey }: SharedState,
+): void {
   const servers = new Map<number, BindingsServer>()
   link.handle(toReader.openAssets, async ({ id, listener, filesOf }) => {
     // Edges without functions never need node:http in this thread.
     const { serveBindings } = await import('./bindings-server.ts')
     const site = filesOf.label
-    const files = assetsOf({ handler, now: Date.now }, `${site}.${settings['edge.suffix']}`, filesOf, visitKey)
+    const files = assetsOf(
+      { handler, now: Date.now },
+      `${site}.${settings['edge.suffix']}`,
+      filesOf,
+      visitKey,
+    )
     const assets: Binding = request => {
       countSent(sent, site)
       return files(request)

@@ -361,7 +361,9 @@ export class FunctionRunner {
         kv: keysFor(),
         ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
         cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
-        assets: counted(assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey)),
+        assets: counted(
+          assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
+        ),
         internet: counted(
           withOwnSite(internet, this.pipeline, hostname => this.#ownHost(label, hostname), isPreview),
         ),
