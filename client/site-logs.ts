@@ -40,8 +40,13 @@ export function followRequests(
   return withLog(request, async log => {
     const addresses = request.fullAddresses ? 'full' : 'short'
     const read = openEdgeLogs(log, async (edge, after, call) => {
-      const { last, dropped, requests } = await callEdge(edge, requestLogApi.requests, { ...call, params: { name: log.name }, query: { after, addresses } })
-      if (dropped > 0) request.onWarning?.(`${dropped} requests at ${edge.address} are missing, because there were too many`)
+      const { last, dropped, requests } = await callEdge(edge, requestLogApi.requests, {
+        ...call,
+        params: { name: log.name },
+        query: { after, addresses },
+      })
+      if (dropped > 0)
+        request.onWarning?.(`${dropped} requests at ${edge.address} are missing, because there were too many`)
       return { last, lines: requests }
     })
     await read()

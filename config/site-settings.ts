@@ -33,7 +33,8 @@ export const siteSettings = {
     unit: 'bytes',
     min: 4 * mib,
     max: gib,
-    description: 'Disk space for the request log. When it is full, the largest site loses its oldest requests.',
+    description:
+      'Disk space for the request log. When it is full, the largest site loses its oldest requests.',
     advice: 'Raise it to keep more of busy sites. A value below the size of the file empties the log.',
   },
   'gateway.subdomains': {

@@ -29,7 +29,9 @@ const loggedRequest = v.object({
 })
 
 export const requestFilter = v.object({
-  id: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/, 'must be the 16 characters on the error page'))),
+  id: v.optional(
+    v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/, 'must be the 16 characters on the error page')),
+  ),
   client: v.optional(
     v.pipe(
       v.string(),

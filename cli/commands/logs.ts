@@ -14,7 +14,9 @@ import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { requestText, summaryLines } from './request-lines.ts'
 
-interface LogOptions extends AccountOptions, Pick<RequestQuery, 'id' | 'client' | 'status' | 'path' | 'limit'> {
+interface LogOptions
+  extends AccountOptions,
+    Pick<RequestQuery, 'id' | 'client' | 'status' | 'path' | 'limit'> {
   /** Ages in ms. */
   readonly since?: number
   readonly until?: number
@@ -33,7 +35,9 @@ export async function logs(typed: string | undefined, options: LogOptions): Prom
     throw new Fault('input/invalid', '--full-addresses is only for --requests')
   const search = searchFlags.find(flag => options[flag] !== undefined)
   if (search && (!options.requests || options.follow))
-    throw new Fault('input/invalid', `--${search} searches past requests`, { hint: 'Use it with --requests, and without --follow.' })
+    throw new Fault('input/invalid', `--${search} searches past requests`, {
+      hint: 'Use it with --requests, and without --follow.',
+    })
   const site = await siteLabel(typed)
   const request = { ...(await requestFor(options)), site }
   await (search ? showPastRequests : options.requests ? showRequests : showOutput)(request, options)
@@ -71,7 +75,9 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
   if (past.total === 0) terminal.line(`The log of ${past.site} has no such request.`)
   else if (id !== undefined) return
   else {
-    const flags = (['network', 'data'] as const).flatMap(flag => (options[flag] ? [`--${flag}`, options[flag]] : []))
+    const flags = (['network', 'data'] as const).flatMap(flag =>
+      options[flag] ? [`--${flag}`, options[flag]] : [],
+    )
     for (const line of summaryLines(past, typedLine(flags))) terminal.line(line)
   }
   for (const note of past.notes) printWarning(printableText(note))

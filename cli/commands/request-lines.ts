@@ -14,7 +14,13 @@ export function requestText(line: LoggedRequest): string {
   const { count, country, rule, origin, originMs, id, reason, agent } = line
   const totalMs = line.totalMs === ms ? undefined : line.totalMs
   const size = bytes === null ? '-' : sizeText(bytes)
-  const columns = [client.padEnd(18), status, cache.padEnd(11), `${ms.toFixed(1)} ms`.padStart(9), size.padStart(8)]
+  const columns = [
+    client.padEnd(18),
+    status,
+    cache.padEnd(11),
+    `${ms.toFixed(1)} ms`.padStart(9),
+    size.padStart(8),
+  ]
   const details = Object.entries({ count, country, rule, origin, originMs, totalMs, id, reason, agent })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${/[\s"=]/.test(`${value}`) ? JSON.stringify(value) : value}`)
@@ -32,10 +38,12 @@ export function summaryLines({ total, isSampled, requests, top }: PastRequests, 
     ...Object.entries(lists).flatMap(([title, entries]) => [
       '',
       `Top ${title}`,
-      ...entries.slice(0, topShown).flatMap(({ count, value, country, command }) => [
-        `${`${count}`.padStart(10)}  ${value || '(none)'}${country ? ` (${country})` : ''}`,
-        ...(command ? [`${' '.repeat(14)}${command} ${flags}`.trimEnd()] : []),
-      ]),
+      ...entries
+        .slice(0, topShown)
+        .flatMap(({ count, value, country, command }) => [
+          `${`${count}`.padStart(10)}  ${value || '(none)'}${country ? ` (${country})` : ''}`,
+          ...(command ? [`${' '.repeat(14)}${command} ${flags}`.trimEnd()] : []),
+        ]),
     ]),
   ].map(printableText)
 }

@@ -16,11 +16,19 @@ import {
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
-  example(granting(program.command('logs')), 'inxt logs mysite --follow', 'inxt logs mysite --requests --since 1h')
+  example(
+    granting(program.command('logs')),
+    'inxt logs mysite --follow',
+    'inxt logs mysite --requests --since 1h',
+  )
     .description('show what the functions of your site printed, or its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
-    .option('--requests', 'print the requests of visitors at all edges until Ctrl-C, or search past ones', false)
+    .option(
+      '--requests',
+      'print the requests of visitors at all edges until Ctrl-C, or search past ones',
+      false,
+    )
     .option('--since <age>', 'with --requests: search this far back, such as 10m, 1h or 2d', durationMs)
     .option('--until <age>', 'with --requests: leave out newer requests', durationMs)
     .option('--id <id>', 'with --requests: find the request id of an error page')

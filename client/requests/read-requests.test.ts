@@ -27,7 +27,10 @@ test('the answers of edges are added up, and every gap is named', () => {
   assert.deepEqual([total, requests.map(({ edge, at }) => edge + at)], [3, ['b2', 'a3']])
   const command = 'inxt rule add shop block --address 192.0.2.7 --expires 1d'
   assert.deepEqual(top.clients, [{ value: '192.0.2.7', count: 3, command }])
-  assert.match(notes.join('\n'), /sampled.*\n.* b .*1970.*\nc stores no.*\nd runs an earlier.*\n.* e .*no connection$/)
+  assert.match(
+    notes.join('\n'),
+    /sampled.*\n.* b .*1970.*\nc stores no.*\nd runs an earlier.*\n.* e .*no connection$/,
+  )
   assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
 })
 
@@ -39,6 +42,7 @@ test('a suggested command passes on what a visitor sent as one word, or is left 
   assert.match(suggestRule('shop', 'agents', 'Mozilla/5.0')!, / limit /)
   for (const value of ['', "a'b", 'a\\', 'a\nb', '\x1b[2J', '--help', 'cut…'])
     assert.equal(suggestRule('shop', 'agents', value), undefined, value)
-  for (const value of ['/*', '/:any', 'a', '/%zz']) assert.equal(suggestRule('shop', 'paths', value), undefined)
+  for (const value of ['/*', '/:any', 'a', '/%zz'])
+    assert.equal(suggestRule('shop', 'paths', value), undefined)
   assert.equal(suggestRule('shop', 'clients', '0.0.0.0/0'), undefined)
 })

@@ -1,7 +1,13 @@
 // Searches the past requests of a site at all its edges, and says what is missing.
 
 import * as v from 'valibot'
-import { type RequestLogResponse, type RequestSummary, requestFilter, requestLogApi, searchLimits } from '../../base/api/request-log.ts'
+import {
+  type RequestLogResponse,
+  type RequestSummary,
+  requestFilter,
+  requestLogApi,
+  searchLimits,
+} from '../../base/api/request-log.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
@@ -78,11 +84,18 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
   const terms = parse(querySchema, { ...request, sinceMs }, 'input/invalid', 'the search')
   const query = { ...terms, addresses: request.fullAddresses ? 'full' : 'short' } as const
   return withLog(request, async ({ wallet, edges, holder, name, now }) => {
-    const authorization = await signedGrant(wallet, { name, root: logsRoot, untilAt: now() + grantMs, holder })
+    const authorization = await signedGrant(wallet, {
+      name,
+      root: logsRoot,
+      untilAt: now() + grantMs,
+      holder,
+    })
     const call = { authorization, timeoutMs, params: { name }, query }
     const answers = edges.map(async edge => ({
       address: edge.address,
-      answer: await callEdge(edge, requestLogApi.requests, call).catch(error => (isFault(error) ? error : Promise.reject(error))),
+      answer: await callEdge(edge, requestLogApi.requests, call).catch(error =>
+        isFault(error) ? error : Promise.reject(error),
+      ),
     }))
     return mergeRequests(name, await Promise.all(answers), terms.limit)
   })
@@ -97,7 +110,9 @@ interface EdgeAnswer {
 export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limit: number): PastRequests {
   const received = answers.flatMap(({ address, answer }) => (isFault(answer) ? [] : { address, ...answer }))
   if (received.length === 0 && answers.length > 0) throw answers[0]!.answer
-  const lines = received.flatMap(({ address, requests }) => requests.map(line => ({ edge: address, ...line })))
+  const lines = received.flatMap(({ address, requests }) =>
+    requests.map(line => ({ edge: address, ...line })),
+  )
   const summaries = received.flatMap(({ summary }) => summary ?? [])
   const isSampled = summaries.some(summary => summary.isSampled)
   const edges = answers.map(stateOf)
@@ -113,7 +128,8 @@ export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limi
   }
 }
 
-const samplingNote = 'The log was sampled under load: some requests have no line, and the counts are estimates.'
+const samplingNote =
+  'The log was sampled under load: some requests have no line, and the counts are estimates.'
 
 function topOf(site: string, kind: TopKind, summaries: readonly RequestSummary[]): TopEntry[] {
   const entries = summaries.flatMap(({ top }) => top[kind])

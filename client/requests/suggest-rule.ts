@@ -23,7 +23,9 @@ export function suggestRule(site: string, kind: TopKind, value: string): string 
   const suggestion = suggestionFor(kind, value)
   if (suggestion === undefined) return undefined
   const { action, rate = [], flag, expires } = suggestion
-  return typedLine(['inxt', 'rule', 'add', site, action, rate, `--${flag}`, value, '--expires', expires].flat())
+  return typedLine(
+    ['inxt', 'rule', 'add', site, action, rate, `--${flag}`, value, '--expires', expires].flat(),
+  )
 }
 
 /** Returns undefined if a rule would not match this value, or would read it as a pattern. */
@@ -36,7 +38,8 @@ export function suggestionFor(kind: TopKind, value: string): RuleSuggestion | un
     return network && network.bits >= 32 ? { ...block, flag: 'address' } : undefined
   }
   // Any other agent may be that of a browser, which many people share.
-  if (kind === 'agents') return { ...(/bot\b|crawl|spider/i.test(value) ? block : limit('300/min')), flag: 'user-agent' }
+  if (kind === 'agents')
+    return { ...(/bot\b|crawl|spider/i.test(value) ? block : limit('300/min')), flag: 'user-agent' }
   const isLiteral = !/[*:?]/.test(value) && typeof parsePattern(value) !== 'string'
   return isLiteral ? { ...limit('60/min'), flag: 'path' } : undefined
 }

@@ -15,7 +15,11 @@ export function labelOfHost(
   suffix: string,
   hosts: Pick<HostTable, 'labelOfDomain' | 'tunnelHosts'>,
 ): string | undefined {
-  if (hosts.tunnelHosts.has(host)) return host.slice(0, -suffix.length - 1).split('.').at(-1)
+  if (hosts.tunnelHosts.has(host))
+    return host
+      .slice(0, -suffix.length - 1)
+      .split('.')
+      .at(-1)
   const place = resolveHost(host, [suffix], hosts.labelOfDomain)
   return place.kind === 'site' ? place.label : siteOfVersionHost(host, suffix)
 }

@@ -273,7 +273,9 @@ export class Http1Connection implements Receiver, BatchedConnection {
     try {
       let response = await exchange.response
       if (request.invalid)
-        response = exchange.refuse(rejection(request.invalid.status, 'Invalid request', request.invalid.message))
+        response = exchange.refuse(
+          rejection(request.invalid.status, 'Invalid request', request.invalid.message),
+        )
       if (this.#socket.isClosed) return
       if (response.tunnel !== undefined && response.status === 101)
         return await this.#runTunnel(response, response.tunnel)

@@ -41,11 +41,11 @@ export function openProxyService(host: Host): Service {
       share: group => shareProxyService(group, { peers, purges, chooseShield, connect }),
     },
     routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
-        const { all, urls = [], prefixes = [], tags = [] } = body
-        if (all || urls.length + prefixes.length + tags.length > 0) return purges.start(params.name, body)
-        throw new Fault('input/invalid', 'the purge names nothing', {
-          hint: 'Send JSON with urls, prefixes or tags, each a list, or with "all": true.',
-        })
-      }),
+      const { all, urls = [], prefixes = [], tags = [] } = body
+      if (all || urls.length + prefixes.length + tags.length > 0) return purges.start(params.name, body)
+      throw new Fault('input/invalid', 'the purge names nothing', {
+        hint: 'Send JSON with urls, prefixes or tags, each a list, or with "all": true.',
+      })
+    }),
   }
 }

@@ -41,7 +41,9 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     originMs: trace.originMs && rounded(trace.originMs),
     totalMs: rounded(now - begunAt),
     // A reason may quote the URL.
-    reason: reason && shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/?#]*@|(?<=\S)[?#;]\S+/g, '')),
+    reason:
+      reason &&
+      shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/?#]*@|(?<=\S)[?#;]\S+/g, '')),
   }
 }
 

@@ -43,7 +43,9 @@ export class FollowedRequests {
     await this.#update()
     const { lines, first, last } = followed
     const from = Math.min(last, Math.max(first, after ?? last))
-    const requests = lines.filter(({ number }) => number > from).map(({ json }): LoggedRequest => JSON.parse(json))
+    const requests = lines
+      .filter(({ number }) => number > from)
+      .map(({ json }): LoggedRequest => JSON.parse(json))
     return { last, dropped: last - from - requests.length, requests }
   }
 
@@ -61,7 +63,10 @@ export class FollowedRequests {
   #follow(tenure: string): Followed {
     const { clock, date } = this.#host
     if (!this.#sites.has(tenure) && this.#sites.size >= sitesMax)
-      throw new Fault('net/limited', `the requests of ${sitesMax} sites are being followed at this edge already`)
+      throw new Fault(
+        'net/limited',
+        `the requests of ${sitesMax} sites are being followed at this edge already`,
+      )
     const first = 1000 * Math.round(date())
     const followed = this.#sites.get(tenure) ?? { lines: [], first, last: first, cancel() {} }
     followed.cancel()

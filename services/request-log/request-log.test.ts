@@ -53,7 +53,14 @@ async function bench(t: TestContext) {
       visit: (target: string, more = {}) =>
         log.add(host.tenures.keyOf('shop'), endedRequest({ target, begunAt: realClock.now(), ...more })),
       async serve(ingress: Handler) {
-        const server = await serveHttp({ address: '127.0.0.1', port: 0, log: host.log, meter: host.meter, ingress, requestLog: log })
+        const server = await serveHttp({
+          address: '127.0.0.1',
+          port: 0,
+          log: host.log,
+          meter: host.meter,
+          ingress,
+          requestLog: log,
+        })
         t.after(() => server.close(0))
         return server.port
       },
@@ -71,7 +78,13 @@ test('visitors who share an error page get their own ids, and each finds its lin
     const [, id] = /X-Inxt-Request-Id: (\w+).*Request id: \1<\/footer>/s.exec(text)!
     const { requests } = await read(`${hour}&id=${id}`)
     assert.equal(requests.length, 1)
-    assert.partialDeepStrictEqual(requests[0], { id, agent, status: 502, client: '127.0.0.0/24', country: 'NL' })
+    assert.partialDeepStrictEqual(requests[0], {
+      id,
+      agent,
+      status: 502,
+      client: '127.0.0.0/24',
+      country: 'NL',
+    })
     assert.match(requests[0]!.reason!, /it refused the connection/)
     assert.doesNotMatch(JSON.stringify(requests), /secret/)
   }
@@ -130,7 +143,8 @@ test('a full log drops the oldest lines of the largest site, and says so', async
   visit('/quiet')
   const [line] = (await read(hour)).requests
   const text = JSON.stringify(Array(250).fill([1, { ...line, agent: 'x'.repeat(300) }]))
-  for (let i = 0; i < 50; i++) link.send(batchTopic, { tenure: host.tenures.keyOf('blog'), lastAt: line!.at + i, text })
+  for (let i = 0; i < 50; i++)
+    link.send(batchTopic, { tenure: host.tenures.keyOf('blog'), lastAt: line!.at + i, text })
   const { total, beginsAt } = (await read(hour, 'blog')).summary!
   assert(total > 3000 && total < 5000, `${total} lines`)
   assert.equal(beginsAt, line!.at + 49 - total / 250)

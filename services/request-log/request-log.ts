@@ -24,7 +24,8 @@ export function openRequestLog(host: Host): Service {
   const store = new RequestStore(host)
   host.stack.defer(() => store.close())
   threads.handle(batchTopic, batch => store.add(batch))
-  const expire = () => store.expire().catch(error => log.warn({ what: String(error) }, 'deleting the request log failed'))
+  const expire = () =>
+    store.expire().catch(error => log.warn({ what: String(error) }, 'deleting the request log failed'))
   host.every(expiryIntervalMs, 'deleting old requests', expire)
   host.onReload(() => void expire())
   void expire()
@@ -34,7 +35,12 @@ export function openRequestLog(host: Host): Service {
     const { sinceMs = 0, untilMs, limit = searchLimits.linesDefault } = query
     const now = date()
     const sinceAt = now - Math.min(sinceMs, settings['requestLog.retentionMs'])
-    const found = new RequestSearch({ ...query, sinceAt, untilAt: untilMs ? now - untilMs : Number.POSITIVE_INFINITY, limit })
+    const found = new RequestSearch({
+      ...query,
+      sinceAt,
+      untilAt: untilMs ? now - untilMs : Number.POSITIVE_INFINITY,
+      limit,
+    })
     const take = (text: string): void => {
       signal.throwIfAborted()
       found.add(text)
@@ -42,8 +48,11 @@ export function openRequestLog(host: Host): Service {
     await threads.broadcast(flushTopic, tenure)
     const { isOn } = store
     const release = await searches.take('', signal)
-    if (release === undefined) throw new Fault('net/limited', 'too many searches of the request log are waiting')
-    const completeAt = await (isOn ? store.scan(tenure, sinceAt, take) : Promise.resolve(now)).finally(release)
+    if (release === undefined)
+      throw new Fault('net/limited', 'too many searches of the request log are waiting')
+    const completeAt = await (isOn ? store.scan(tenure, sinceAt, take) : Promise.resolve(now)).finally(
+      release,
+    )
     const { top, ...counts } = found.summary()
     const clients = top.clients.map(one => ({ ...one, country: host.countryOfClient(one.value) }))
     const beginsAt = completeAt > now - sinceMs ? completeAt : undefined
@@ -55,7 +64,9 @@ export function openRequestLog(host: Host): Service {
     requestLog: { share: group => group.each(link => threads.add(link)) },
     routes: serve(requestLogApi.requests, host.publishers, async ({ params, query, caller, signal }) => {
       const tenure = tenures.keyOf(params.name)
-      const response = await (query.sinceMs === undefined ? followed.read(tenure, query.after) : search(tenure, query, signal))
+      const response = await (query.sinceMs === undefined
+        ? followed.read(tenure, query.after)
+        : search(tenure, query, signal))
       requireValid(caller)
       const requests = response.requests.map(line => ({
         ...line,

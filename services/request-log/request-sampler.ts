@@ -50,7 +50,8 @@ export class RequestSampler {
 
   add(tenure: string, ended: EndedRequest): void {
     let strata = this.#sites.get(tenure)
-    if (strata === undefined) this.#sites.set(tenure, (strata = [new Stratum(), new Stratum(), new Stratum()]))
+    if (strata === undefined)
+      this.#sites.set(tenure, (strata = [new Stratum(), new Stratum(), new Stratum()]))
     const stratum = strata[ended.status >= 500 ? 2 : ended.status >= 400 ? 1 : 0]!
     stratum.seen++
     if (stratum.skipsLeft-- > 0) stratum.lines[stratum.lines.length - 1]!.count++
@@ -77,7 +78,8 @@ export class RequestSampler {
   /** Sends the waiting lines of the strata that have at least `linesMin`. */
   flush(tenures: Iterable<string> = this.#sites.keys(), linesMin = 1): void {
     for (const tenure of tenures)
-      for (const stratum of this.#sites.get(tenure) ?? []) if (stratum.lines.length >= linesMin) this.#send(tenure, stratum)
+      for (const stratum of this.#sites.get(tenure) ?? [])
+        if (stratum.lines.length >= linesMin) this.#send(tenure, stratum)
   }
 
   /** Sends all lines, and chooses the largest quota at which the same traffic fits into the next window. */

@@ -16,7 +16,10 @@ export const requestLogActions: Steps = {
       const { body } = await soak.browser.load(edge.address, hostOf(site), `${path}?token=secret`)
       const id = /Request id: (\w+)/.exec(`${body}`)?.[1]
       if (id === undefined) throw new Violation(12, `${edge} shows no request id for ${hostOf(site)}${path}`)
-      const { result, json } = await soak.as<PastRequests>(soak.memberFor(site), `logs ${site.name} --requests --id ${id}`)
+      const { result, json } = await soak.as<PastRequests>(
+        soak.memberFor(site),
+        `logs ${site.name} --requests --id ${id}`,
+      )
       if (result !== 'confirmed') return undefined
       const { state, beginsAt = 0 } = json.edges.find(({ address }) => address === edge.address) ?? {}
       const isLossReported = json.isSampled || state === 'failed' || beginsAt >= sentAt

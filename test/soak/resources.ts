@@ -56,7 +56,8 @@ export class Resources {
       const addedThreads = Math.max(0, edge.readerThreads - 1)
       const limits = {
         memoryBytes: memoryBytesMax + addedThreads * threadMax.memoryBytes,
-        descriptors: descriptorsMax + this.addedSites * siteDescriptorsMax + addedThreads * threadMax.descriptors,
+        descriptors:
+          descriptorsMax + this.addedSites * siteDescriptorsMax + addedThreads * threadMax.descriptors,
         diskBytes: diskBytesMax,
       }
       for (const [name, limit] of Object.entries(limits) as [keyof Use, number][]) {

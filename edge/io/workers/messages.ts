@@ -23,7 +23,10 @@ export type SentRequest = Pick<
   'method' | 'target' | 'version' | 'secure' | 'fields' | 'client' | 'receivedAt'
 > & { readonly trace: RequestTrace; readonly hasBody: boolean; readonly acceptsFiles: boolean }
 
-export type SentResponse = Pick<IngressResponse, 'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'failure'> & {
+export type SentResponse = Pick<
+  IngressResponse,
+  'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'failure'
+> & {
   readonly trace: RequestTrace
   readonly bytes: Uint8Array | undefined
   readonly source: Source | undefined

@@ -51,10 +51,12 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
   })
 }
 
-
-export async function openReaderProxyService(
-  { link, settings, meter, stack }: Pick<Host, 'settings' | 'meter' | 'stack'> & { readonly link: Link },
-): Promise<OtherEdges> {
+export async function openReaderProxyService({
+  link,
+  settings,
+  meter,
+  stack,
+}: Pick<Host, 'settings' | 'meter' | 'stack'> & { readonly link: Link }): Promise<OtherEdges> {
   const connect = (peer: PeerId) => openStream(link, shieldStreams, peer)
   const shields = new ShieldClients({ settings, meter, now: realClock.now, connect })
   link.handle(membersTopic, members => shields.keepOnly(members))

@@ -18,7 +18,11 @@ export function openReaderLog(
   tenureOfHost: RequestLog['keyOf'],
 ): RequestLog {
   const describe = (ended: EndedRequest) => describeRequest(ended, realClock.now(), Date.now())
-  const sampler = new RequestSampler({ describe, random: Math.random, send: batch => link.send(batchTopic, batch) })
+  const sampler = new RequestSampler({
+    describe,
+    random: Math.random,
+    send: batch => link.send(batchTopic, batch),
+  })
   stack.use(setInterval(() => sampler.endWindow(), windowMs).unref())
   stack.defer(() => sampler.flush())
   link.handle(flushTopic, tenure => sampler.flush([tenure]))
@@ -34,7 +38,8 @@ export function openReaderLog(
     add(tenure, ended) {
       if (isStored()) sampler.add(tenure, ended)
       const live = followed.size > 0 ? followed.get(tenure) : undefined
-      if (live !== undefined && live.count++ < followedLinesMax) live.lines.push(JSON.stringify(describe(ended)))
+      if (live !== undefined && live.count++ < followedLinesMax)
+        live.lines.push(JSON.stringify(describe(ended)))
     },
   }
 }

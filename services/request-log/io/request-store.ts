@@ -86,7 +86,10 @@ export class RequestStore {
       if (!this.#wasOn) this.#lostAt = this.#host.date()
       this.#wasOn = this.isOn
       if (!this.isOn) await this.#delete()
-      else await this.#use(table => runInSlices(table.expire(this.#expiredAt, this.#host.date()))).catch(() => {})
+      else
+        await this.#use(table => runInSlices(table.expire(this.#expiredAt, this.#host.date()))).catch(
+          () => {},
+        )
     })
   }
 
