@@ -50,7 +50,7 @@ function setUp(trustsEdges = true) {
     store.onChange(() => announced.push(ids()))
     assert.equal(ids(), 'unknown')
     void store.start()
-    await until(() => store.pending() === undefined)
+    await until(() => (options?.peers ? store.pending() === undefined : ids() !== 'unknown'))
     const send = (change: RuleChange, way: { peer?: string } = { peer: 'command' }) =>
       callRoute(routes, ruleApi.change, { params: { name: 'shop' }, body: JSON.stringify(change), ...way })
     return { host, store, ids, announced, send, readBlock: () => listeners[0]!(['shop']) }
