@@ -50,7 +50,8 @@ export interface BaseParts {
   readonly countries: () => ReadonlyMap<string, string>
 }
 
-export interface HostParts extends Pick<Host, 'certificates' | 'origins' | 'siteRules' | 'tenures' | 'countryOfClient'> {
+export interface HostParts
+  extends Pick<Host, 'certificates' | 'origins' | 'siteRules' | 'tenures' | 'countryOfClient'> {
   readonly events: EdgeEvents
   readonly network: Network
   readonly access: SiteAccess

@@ -327,7 +327,11 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, core: Core, { host, discovery, admission, siteRules }: Early) {
+async function openNaming(
+  context: ServiceContext,
+  core: Core,
+  { host, discovery, admission, siteRules }: Early,
+) {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
   const previews = await openPreviews(context, network, () => events.emit('network'))
@@ -458,7 +462,11 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     tenures,
     countryOfClient,
   })
-  const services = await openServices(host, { payments, discovery, domains: naming.domainZones }, early.siteRules)
+  const services = await openServices(
+    host,
+    { payments, discovery, domains: naming.domainZones },
+    early.siteRules,
+  )
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
   return { admission, origins, services, tenures, countryOfClient, logs: host.sites.logs }

@@ -124,7 +124,13 @@ test('only an edge without the table is reached in the ways of its release', asy
 
 test('one comparison brings large statements that do not fit into one message', async () => {
   const network = new TestNetwork()
-  const kind = { name: 'texts', schema: v.string(), bytesMax: 2 ** 21, subjectOf: () => '', isNeeded: () => true }
+  const kind = {
+    name: 'texts',
+    schema: v.string(),
+    bytesMax: 2 ** 21,
+    subjectOf: () => '',
+    isNeeded: () => true,
+  }
   const host = network.start(1)
   const first = await host.statements.open({ ...kind, judge: () => 'new' })
   // One request asks for the statements of up to 16 differing buckets.

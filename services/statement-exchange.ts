@@ -142,7 +142,8 @@ export class StatementExchange {
     return Object.assign(statements, {
       spread: (label: string, statement: S) => this.#wait(this.#send([[kind.name, label, statement]])),
       fetch: (label: string) => this.#wait(this.#fetch(kind.name, label)),
-      compareWith: async (edge: Peer) => (await this.#compare(edge, kind.name).catch(withoutFault)) ?? 'failed',
+      compareWith: async (edge: Peer) =>
+        (await this.#compare(edge, kind.name).catch(withoutFault)) ?? 'failed',
     })
   }
 
@@ -217,9 +218,9 @@ export class StatementExchange {
         const { rows: given = [], leftOut = [] } = await ask(edge.peer, { ask: 'give', ids })
         await this.#addAll(given)
         for (const one of ids) {
- if (given.length > 0 && leftOut.includes(one)) wanted.push(one)
- else this.#remember(one)
-}
+          if (given.length > 0 && leftOut.includes(one)) wanted.push(one)
+          else this.#remember(one)
+        }
         if (clock.now() > endsAt) return false
       }
     }

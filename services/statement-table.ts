@@ -263,7 +263,10 @@ export class StatementTable {
   readonly #index = new RowIndex()
   readonly index: Omit<RowIndex, 'set'> = this.#index
   readonly #options: TableOptions
-  readonly #kinds = new Map<string, Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent'>>()
+  readonly #kinds = new Map<
+    string,
+    Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent'>
+  >()
 
   constructor(options: TableOptions) {
     this.#options = options

@@ -109,12 +109,12 @@ export class TestNetwork {
       const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
       return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
     }
-      const damage =
-        folder === undefined
-          ? DamagedFiles.ofCaches(silentLog)
-          : Object.assign(new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(), {
-              hasPeers: () => this.#registered.size > 1,
-            })
+    const damage =
+      folder === undefined
+        ? DamagedFiles.ofCaches(silentLog)
+        : Object.assign(new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(), {
+            hasPeers: () => this.#registered.size > 1,
+          })
     return only<Host>({
       settings: { ...settingsFrom([]), ...options.settings },
       ...(folder !== undefined && { folder }),
@@ -183,7 +183,12 @@ export class TestNetwork {
   }
 
   /** An edge that has opened no kind of statements is like one of a release without the table. */
-  #exchangeOf(self: string, stack: AsyncDisposableStack, open: Host['openStateFile'], damage: DamagedFiles): StatementExchange {
+  #exchangeOf(
+    self: string,
+    stack: AsyncDisposableStack,
+    open: Host['openStateFile'],
+    damage: DamagedFiles,
+  ): StatementExchange {
     const known = this.#exchanges.get(self)
     if (known !== undefined) return known
     const { clock, messages } = this

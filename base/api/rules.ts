@@ -32,7 +32,8 @@ const fields = <Entries extends v.ObjectEntries>(entries: Entries) =>
   v.strictObject(entries, ({ expected, input }) =>
     expected === 'never' ? 'is unknown' : input === undefined ? 'is missing' : 'must be an object',
   )
-const text = (pattern: RegExp, expected: string) => v.pipe(v.string(), v.regex(pattern, `must be ${expected}`))
+const text = (pattern: RegExp, expected: string) =>
+  v.pipe(v.string(), v.regex(pattern, `must be ${expected}`))
 const line = (lengthMax: number) => v.pipe(text(/^\P{Cc}+$/u, 'one line of text'), v.maxLength(lengthMax))
 const anyOf = <Item extends v.GenericSchema>(item: Item, countMax: number, description: string) =>
   about(v.optional(v.pipe(v.array(item), v.minLength(1), v.maxLength(countMax))), description)

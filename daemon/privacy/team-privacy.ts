@@ -137,7 +137,8 @@ export class TeamPrivacy implements Privacy {
     if (root === undefined || (await versions.isPublic(root))) return 'open'
     const previews = versions.usesOf(root).filter(({ kind }) => kind.endsWith('preview'))
     // No function runs under a CID, so its code would be served as files.
-    if (previews.length === 0 || versions.isRestricted(root) || (await versions.needsProtection(root))) return 'withheld'
+    if (previews.length === 0 || versions.isRestricted(root) || (await versions.needsProtection(root)))
+      return 'withheld'
     return previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews.map(({ label }) => label)
   }
 

@@ -20,7 +20,10 @@ const contents: Record<string, Record<string, string>> = {
 
 function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>()) {
   return new VersionVisibility({
-    sites: () => [['site', live], ['staff', 'ruled']],
+    sites: () => [
+      ['site', live],
+      ['staff', 'ruled'],
+    ],
     isRestricted: label => label === 'staff',
     notesOf: label => (label === 'site' ? (notes as VersionNote[]) : []),
     wasLive: async (_, root) => root !== 'neverLive',

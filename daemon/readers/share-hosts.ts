@@ -140,7 +140,13 @@ export class SharedHosts implements Disposable {
     const found = sites.find(label)
     const version = typeof found === 'string' ? undefined : found
     const earlierRoots = (version && sites.earlierRoots?.(label, version.root)) ?? []
-    const record = { found, isPending: pending !== undefined, earlierRoots, rules: sites.rulesOf?.(label), ...termOf(label) }
+    const record = {
+      found,
+      isPending: pending !== undefined,
+      earlierRoots,
+      rules: sites.rulesOf?.(label),
+      ...termOf(label),
+    }
     if (version?.unreachable === undefined) this.#stale.delete(label)
     else this.#stale.add(label)
     this.#records.set(label, record)
@@ -171,4 +177,5 @@ export class SharedHosts implements Disposable {
   }
 }
 
-const isSame = ({ rules, ...a }: SiteRecord, { rules: others, ...b }: SiteRecord): boolean => rules === others && JSON.stringify(a) === JSON.stringify(b)
+const isSame = ({ rules, ...a }: SiteRecord, { rules: others, ...b }: SiteRecord): boolean =>
+  rules === others && JSON.stringify(a) === JSON.stringify(b)

@@ -75,7 +75,8 @@ export class TrafficCounter {
     if (status >= 400) sums.errors++
     const isComputed = source?.()?.from === 'function'
     if (isComputed) sums.functions++
-    if (status >= 500 && status !== 501 && status !== 505 && !fieldValue(fields, 'x-inxt-maintenance')) sums.failures++
+    if (status >= 500 && status !== 501 && status !== 505 && !fieldValue(fields, 'x-inxt-maintenance'))
+      sums.failures++
     if (status >= 500) sums.serverErrors++
     // RFC 9211: a cache that forwarded a request says `fwd`.
     else if (!isComputed && fieldValue(fields, 'cache-status')?.includes('fwd=') !== true) sums.hits++

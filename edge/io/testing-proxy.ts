@@ -17,14 +17,19 @@ import { createIngress, type IngressOptions } from '../ingress.ts'
 import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
 import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
 import type { OtherEdges } from '../proxy/other-edges.ts'
-import { createSpoolFile } from './body-files.ts'
 import { checkRule } from '../rules/check-rule.ts'
 import { packRules, packSiteRule } from '../rules/packed-rules.ts'
+import { createSpoolFile } from './body-files.ts'
 import { createOrigin } from './origin/origin-client.ts'
 import { serveHttp } from './server.ts'
 
 export const sliceBytes = 16 * 1024
-export const buffers = { bytesMax: 64 << 20, totalBytesMax: 1 << 30, filesMax: 64, createFile: createSpoolFile }
+export const buffers = {
+  bytesMax: 64 << 20,
+  totalBytesMax: 1 << 30,
+  filesMax: 64,
+  createFile: createSpoolFile,
+}
 
 /** Returns the port. The server ends with the test. */
 export async function listen(t: TestContext, server: Server, port = 0): Promise<number> {
@@ -136,7 +141,10 @@ export async function startEdge(t: TestContext, site: TestSite) {
     request: () => assert.fail(),
     secretsOf,
   }
-  const rules = typeof site.rules === 'object' ? packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, checkRule(rule)))) : site.rules
+  const rules =
+    typeof site.rules === 'object'
+      ? packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, checkRule(rule))))
+      : site.rules
   const ingress = createIngress({
     suffixes: ['cdn.example.org'],
     ownHosts: [],

@@ -14,7 +14,9 @@ const prepared = new WeakMap<ProxySettings, RuleSet>()
 export function accessRulesOf(proxy: ProxySettings | undefined): RuleSet | undefined {
   if (proxy === undefined || proxy.file.access.length === 0) return undefined
   if (!prepared.has(proxy)) {
-    const rules = proxy.file.access.flatMap((rule, i) => [...packAccessRule(`${proxyFileName}#${i + 1}`, rule)])
+    const rules = proxy.file.access.flatMap((rule, i) => [
+      ...packAccessRule(`${proxyFileName}#${i + 1}`, rule),
+    ])
     prepared.set(proxy, new RuleSet(packRules(rules), true))
   }
   return prepared.get(proxy)

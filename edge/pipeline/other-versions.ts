@@ -45,7 +45,8 @@ export function versionHosts(
     return andThen(sites.findVersion?.(label), site => {
       if (site === undefined) return notKept(host)
       return (
-        refusal(context, site.label, site.root) ?? andThen(guard({ ...context, site, isVersionHost: true }, next), withoutIndexing)
+        refusal(context, site.label, site.root) ??
+        andThen(guard({ ...context, site, isVersionHost: true }, next), withoutIndexing)
       )
     })
   }

@@ -13,7 +13,11 @@ import { accessRulesOf } from './access-rules.ts'
 import { missing } from './file-or-redirect.ts'
 import { type FindRules, rulesUnknown } from './site-rules.ts'
 
-export function protectedFiles(find: FindRules, guard: AccessGuard, functions: SiteFunctions | undefined): IngressStep {
+export function protectedFiles(
+  find: FindRules,
+  guard: AccessGuard,
+  functions: SiteFunctions | undefined,
+): IngressStep {
   const inTeam: IngressStep = (context, next) => {
     const [file, target] = [required(context, 'file'), required(context, 'target')]
     const isElsewhere = cleanPath(file.segments) !== cleanPath(target.segments)
@@ -35,10 +39,19 @@ export function protectedFiles(find: FindRules, guard: AccessGuard, functions: S
 function hasOneName(context: RequestContext): boolean {
   const own = required(context, 'file').segments
   const requested = required(context, 'target').segments
-  return own.length === requested.length && !own.at(-1)?.endsWith('.html') && own.every((one, i) => one === requested[i])
+  return (
+    own.length === requested.length &&
+    !own.at(-1)?.endsWith('.html') &&
+    own.every((one, i) => one === requested[i])
+  )
 }
 
-function guardFile(guard: AccessGuard, set: RuleSet | undefined, context: RequestContext, next: Next): Answer {
+function guardFile(
+  guard: AccessGuard,
+  set: RuleSet | undefined,
+  context: RequestContext,
+  next: Next,
+): Answer {
   if (!set?.dependsOnPaths) return next(context)
   const { segments, plain } = required(context, 'file')
   const visit = new Visit(context, segments)

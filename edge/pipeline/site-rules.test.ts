@@ -15,7 +15,9 @@ const token = 'k'.repeat(22)
 
 async function start(t: TestContext, rules: TestSite['rules'] & {}, more: TestSite = {}) {
   const { url: origin, seen } = await startOrigin(t, ({ url }, to) =>
-    to.setHeader('Cache-Control', 'max-age=60').end(url!.endsWith(token) ? `${token}.${'a'.repeat(43)}` : 'page'),
+    to
+      .setHeader('Cache-Control', 'max-age=60')
+      .end(url!.endsWith(token) ? `${token}.${'a'.repeat(43)}` : 'page'),
   )
   const { send } = await startEdge(t, { origin, rules, secrets, ingress: { countryOf }, ...more })
   const expect = async (...rows: readonly (readonly [path: string, status: number, sent?: Sent])[]) => {
@@ -51,7 +53,12 @@ test('actions have an order, and an allow rule skips only what it names', async 
     { action: 'block', when: { paths: ['/x'], methods: ['GET'] } },
     { action: 'allow', skips: ['limit'], when: { addresses: ['127.0.1.1'] } },
   ])
-  await expect(['/x', 403, { method: 'HEAD' }], ['/x', 401, { method: 'PUT' }], ['/', 200, login], ['/', 429, login])
+  await expect(
+    ['/x', 403, { method: 'HEAD' }],
+    ['/x', 401, { method: 'PUT' }],
+    ['/', 200, login],
+    ['/', 429, login],
+  )
   for (let i = 0; i < 3; i++) await expect(['/', 401, from('127.0.1.1')])
 })
 
@@ -70,7 +77,8 @@ test('no spelling of a path evades a password or abuses an allow rule', async t 
 test('a rule covers earlier versions and tunnels, and unknown rules close both', async t => {
   const tunnel = at('home.shop.cdn.example.org')
   const ingress = {
-    findTunnelled: (host: string) => (host.startsWith('home.') ? async () => emptyResponse(204, []) : undefined),
+    findTunnelled: (host: string) =>
+      host.startsWith('home.') ? async () => emptyResponse(204, []) : undefined,
   }
   const cases: [SiteRule[] | 'unknown', number, number, number][] = [
     [[password], 401, 401, 401],
@@ -79,7 +87,11 @@ test('a rule covers earlier versions and tunnels, and unknown rules close both',
     ['unknown', 503, 503, 503],
   ]
   for (const [rules, live, earlier, tunnelled] of cases)
-    await (await start(t, rules, { ingress })).expect(['/', live], ['/', earlier, earlierVersion], ['/', tunnelled, tunnel])
+    await (await start(t, rules, { ingress })).expect(
+      ['/', live],
+      ['/', earlier, earlierVersion],
+      ['/', tunnelled, tunnel],
+    )
 })
 
 test('a file is protected at its clean URL, behind a rewrite and as an error page', async t => {
@@ -92,7 +104,9 @@ test('a file is protected at its clean URL, behind a rewrite and as an error pag
 
 test('_proxy.json gets the same password, and no allow rule opens it', async t => {
   const access = [{ path: '/*', passwordSecret: 'USERS' }]
-  const { expect, seen } = await start(t, [password, { action: 'allow', when: { paths: ['/a'] } }], { access })
+  const { expect, seen } = await start(t, [password, { action: 'allow', when: { paths: ['/a'] } }], {
+    access,
+  })
   await expect(['/', 200, login], ['/a', 401])
   assert.equal(seen[0]!.headers.authorization, undefined)
 })
@@ -133,7 +147,10 @@ test('maintenance lets challenges pass, and no page at their path', async t => {
   const ingress = { challenges: async (_: string, asked: string) => (asked === 'own' ? 'proof' : undefined) }
   const { send, expect } = await start(t, [{ action: 'maintenance', page: '<p>Später' }], { ingress })
   const { status, text, headers } = await send('/')
-  assert.deepEqual([status, text, headers['retry-after'], headers['cache-control']], [503, '<p>Später', '300', 'no-store'])
+  assert.deepEqual(
+    [status, text, headers['retry-after'], headers['cache-control']],
+    [503, '<p>Später', '300', 'no-store'],
+  )
   const folder = '/.well-known/acme-challenge/'
   await expect([`${folder}own`, 200], [folder + token, 200], [folder + 'x'.repeat(22), 404])
 })
@@ -143,10 +160,23 @@ test('forward auth decides after the other rules, and its fields cannot be forge
     to.writeHead(headers.cookie || url === '/sso/start' ? 200 : 401, { 'Remote-User': 'ann' }).end(),
   )
   const { expect, seen } = await start(t, [
-    { action: 'auth', url: `${service.url}/check`, copyHeaders: ['Remote-User'], servicePath: '/sso/', unless: { paths: ['/open'] } },
+    {
+      action: 'auth',
+      url: `${service.url}/check`,
+      copyHeaders: ['Remote-User'],
+      servicePath: '/sso/',
+      unless: { paths: ['/open'] },
+    },
     { action: 'block', when: { addresses: ['127.0.1.1'] } },
   ])
-  await expect(['/', 200, { headers: { cookie: 'a=b' } }], ['/', 401], ['/open', 200, { headers: { 'remote-user': 'eve' } }])
+  await expect(
+    ['/', 200, { headers: { cookie: 'a=b' } }],
+    ['/', 401],
+    ['/open', 200, { headers: { 'remote-user': 'eve' } }],
+  )
   await expect(['/sso/start', 200], ['/sso/start', 403, from('127.0.1.1')])
-  assert.deepEqual(seen.map(({ headers }) => headers['remote-user']), ['ann', undefined])
+  assert.deepEqual(
+    seen.map(({ headers }) => headers['remote-user']),
+    ['ann', undefined],
+  )
 })

@@ -9,7 +9,14 @@ import { type RuleMatcher, Visit } from '../rules/rule-matcher.ts'
 import { closed } from '../rules/rule-responses.ts'
 import { type RuleSet, ruleSetOf } from '../rules/rule-set.ts'
 import { chunksOf, collect, discard } from '../semantics/body.ts'
-import { type Answer, bytesResponse, emptyResponse, fieldValue, type IngressResponse, withChanges } from '../semantics/message.ts'
+import {
+  type Answer,
+  bytesResponse,
+  emptyResponse,
+  fieldValue,
+  type IngressResponse,
+  withChanges,
+} from '../semantics/message.ts'
 import { isServicePath, passToService, withoutIdentity } from './forward-auth.ts'
 
 /** A token has at least 128 bits (RFC 8555 §8.3). */
@@ -30,7 +37,8 @@ export function findRules({ rulesOf }: Sites, isByHash: (host: string) => boolea
   }
 }
 
-export const rulesUnknown = (): IngressResponse => closed('this edge does not have the current rules of the site')
+export const rulesUnknown = (): IngressResponse =>
+  closed('this edge does not have the current rules of the site')
 
 export function siteRules(find: FindRules, guard: AccessGuard): IngressStep {
   return (context, next) => {
@@ -43,7 +51,8 @@ export function siteRules(find: FindRules, guard: AccessGuard): IngressStep {
     const service = services.find(one => isServicePath(context, one))
     if (service === undefined) return enforce(guard, visit, set, next)
     const others = set.select(visit).filter(({ effect }) => effect.action !== 'auth')
-    const pass: Next = admitted => guard.upgrade(admitted) ?? passToService(guard.sources.pull, service, admitted)
+    const pass: Next = admitted =>
+      guard.upgrade(admitted) ?? passToService(guard.sources.pull, service, admitted)
     return guard.enforce(visit, set, others, pass)
   }
 }
@@ -58,11 +67,19 @@ function enforce(guard: AccessGuard, visit: Visit, set: RuleSet, next: Next): An
   if (method !== 'GET' || !challengePath.test(target)) return guard.enforce(visit, set, rules, next)
   // An origin may order its own certificate. Authorities ask from many countries, and cannot log in.
   const kept = rules.filter(({ effect, when }) => effect.action === 'limit' || when.addresses !== undefined)
-  return guard.enforce(visit, set, kept, async context => onlyChallenge(target, await next({ ...context, request: withChanges(context.request, { acceptsFiles: false }) })))
+  return guard.enforce(visit, set, kept, async context =>
+    onlyChallenge(
+      target,
+      await next({ ...context, request: withChanges(context.request, { acceptsFiles: false }) }),
+    ),
+  )
 }
 
 /** Many applications answer every path with a page, which the rules must still protect. */
-async function onlyChallenge(path: string, { status, fields, body }: IngressResponse): Promise<IngressResponse> {
+async function onlyChallenge(
+  path: string,
+  { status, fields, body }: IngressResponse,
+): Promise<IngressResponse> {
   const head = [['Cache-Control', 'no-store']] as const
   if (status === 200 && body !== undefined) {
     const bytes = await collect(chunksOf(body), keyAuthorizationBytesMax).catch(withoutFault)
@@ -71,5 +88,7 @@ async function onlyChallenge(path: string, { status, fields, body }: IngressResp
   }
   discard(body)
   const location = fieldValue(fields, 'location')
-  return location?.endsWith(path) ? emptyResponse(302, [...head, ['Location', location]]) : emptyResponse(404, head)
+  return location?.endsWith(path)
+    ? emptyResponse(302, [...head, ['Location', location]])
+    : emptyResponse(404, head)
 }

@@ -10,12 +10,19 @@ export type FindTunnelledService = (
 ) => ((context: RequestContext) => Promise<IngressResponse>) | undefined
 
 /** The host is `NAME.SITE.SUFFIX`, and `rules` are those of that site. */
-export function tunnelledService(find: FindTunnelledService | undefined, suffix: string, rules: IngressStep): IngressStep {
+export function tunnelledService(
+  find: FindTunnelledService | undefined,
+  suffix: string,
+  rules: IngressStep,
+): IngressStep {
   return (context, next) => {
     const { host } = required(context, 'authority')
     const answer = find?.(host, context.request.client)
     if (answer === undefined) return next(context)
-    const label = host.slice(0, -suffix.length - 1).split('.').at(-1)!
+    const label = host
+      .slice(0, -suffix.length - 1)
+      .split('.')
+      .at(-1)!
     return rules({ ...context, site: { label, root: '', sequence: 0 } }, answer)
   }
 }

@@ -16,7 +16,16 @@ import { type RequestContext, required } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Answer, fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
 import type { RuleMatcher, Visit } from './rule-matcher.ts'
-import { closed, forbidden, maintenance, passwordRequired, redirect, toHttps, tooMany, withoutSharing } from './rule-responses.ts'
+import {
+  closed,
+  forbidden,
+  maintenance,
+  passwordRequired,
+  redirect,
+  toHttps,
+  tooMany,
+  withoutSharing,
+} from './rule-responses.ts'
 import type { RuleSet } from './rule-set.ts'
 
 /** Returns the country code of an address, or undefined if it is unknown. Rejects with a Fault without a database. */
@@ -56,7 +65,9 @@ export class AccessGuard {
       if (typeof country !== 'string') return country
       const matching = selected.filter(({ when }) => when.countries?.includes(country) ?? true)
       if (matching.length === 0) return next(visit.context)
-      const binding = matching.filter(rule => !rule.exempts(visit) && !rule.unless.countries?.includes(country))
+      const binding = matching.filter(
+        rule => !rule.exempts(visit) && !rule.unless.countries?.includes(country),
+      )
       const allowing = binding.filter(({ effect }) => effect.action === 'allow')
       const rules = binding.filter(rule => !allowing.some(allow => skips(allow, rule)))
       if (allowing.length > 0) note(visit.context, allowing[0]!)
@@ -107,13 +118,20 @@ export class AccessGuard {
       case 'redirect':
         return redirect(context, effect)
       case 'limit':
-        return this.#rates.take(budgetKey(context, id, effect), effect, receivedAt) ? undefined : tooMany(effect)
+        return this.#rates.take(budgetKey(context, id, effect), effect, receivedAt)
+          ? undefined
+          : tooMany(effect)
       default:
         return undefined
     }
   }
 
-  #logIn(context: RequestContext, set: RuleSet, [rule, ...others]: readonly RuleMatcher[], next: Next): Answer {
+  #logIn(
+    context: RequestContext,
+    set: RuleSet,
+    [rule, ...others]: readonly RuleMatcher[],
+    next: Next,
+  ): Answer {
     if (rule === undefined) return next(context)
     note(context, rule)
     const { request } = context

@@ -36,7 +36,9 @@ export class Visit {
   }
 
   get agent(): string {
-    return (this.#agent ??= lowerCase((fieldValue(this.request.fields, 'user-agent') ?? '').slice(0, agentLengthMax)))
+    return (this.#agent ??= lowerCase(
+      (fieldValue(this.request.fields, 'user-agent') ?? '').slice(0, agentLengthMax),
+    ))
   }
 }
 
@@ -94,7 +96,9 @@ export class RuleMatcher {
     const { when, unless } = this
     if (unless.methods !== undefined && hasMethod(unless.methods, method)) return false
     if (when.methods === undefined || hasMethod(when.methods, method)) return true
-    return isTransfer && this.effect.action !== 'allow' && when.methods.some(one => /^(GET|PUT|DELETE)$/.test(one))
+    return (
+      isTransfer && this.effect.action !== 'allow' && when.methods.some(one => /^(GET|PUT|DELETE)$/.test(one))
+    )
   }
 
   #isForPath(visit: Visit): boolean {

@@ -43,7 +43,8 @@ export class RuleSet {
         textsOf(rule)?.every(Boolean) ? 'members' : 'others',
       )
       const pattern = anyOf(members.flatMap(rule => textsOf(rule)!))
-      if (members.length > 0) this.#groups.push({ rules: members, mayMatch: visit => mayMatch(visit, pattern) })
+      if (members.length > 0)
+        this.#groups.push({ rules: members, mayMatch: visit => mayMatch(visit, pattern) })
       rest = others
     }
     group(

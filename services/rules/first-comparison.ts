@@ -35,7 +35,11 @@ export class FirstComparison {
   async attempt(): Promise<void> {
     if (this.isDone) return
     const { peers, clock, random, log } = this.#host
-    const others = (edges: readonly Peer[]) => shuffle(random, edges.filter(({ peer }) => peer !== peers.self))
+    const others = (edges: readonly Peer[]) =>
+      shuffle(
+        random,
+        edges.filter(({ peer }) => peer !== peers.self),
+      )
     const live = others(peers.members())
     // A trial of a backup must not appear beside its original.
     const registered = this.#host.mayBeTrial() ? [] : others(peers.registered())

@@ -31,7 +31,8 @@ function signers(host: Host): CallerCheck<'signer', Permit> {
   return {
     caller: 'signer',
     async check({ params, bytes, peer }) {
-      if (peer === undefined) throw new Fault('access/denied', 'rules are accepted only over the encrypted channel')
+      if (peer === undefined)
+        throw new Fault('access/denied', 'rules are accepted only over the encrypted channel')
       const label = params['name']!
       const change = parseJson(ruleChange, fromUtf8(await bytes()) ?? '', 'bytes/malformed', 'the change')
       requireSigned(host, label, change)
@@ -43,17 +44,24 @@ function signers(host: Host): CallerCheck<'signer', Permit> {
 }
 
 /** Fault input/invalid. */
-function requireAcceptable(label: string, change: RuleChange, stored: readonly RuleChange[], now: number): void {
+function requireAcceptable(
+  label: string,
+  change: RuleChange,
+  stored: readonly RuleChange[],
+  now: number,
+): void {
   const invalid = (what: string): Fault => new Fault('input/invalid', what)
   const { id, rule, added } = change
   const known = stored.find(one => one.id === id)
   // Another edge may have sent the same change first, or a colleague may have removed the rule too.
-  if (known !== undefined && (known.signature === change.signature || (rule ?? known.rule) === undefined)) return
+  if (known !== undefined && (known.signature === change.signature || (rule ?? known.rule) === undefined))
+    return
   if (!isJustSigned('change of a rule', change.at, now))
     throw invalid('the change was not signed just now: is one of the two clocks wrong?')
   if (rule !== undefined && !isInForce(change, now)) throw invalid('the rule has expired already')
   if (known === undefined) requireRoom(label, [...stored, change], now)
-  else if (rule !== undefined) throw invalid(known.rule ? `the id ${id} is taken` : `the rule ${id} has been removed`)
+  else if (rule !== undefined)
+    throw invalid(known.rule ? `the id ${id} is taken` : `the rule ${id} has been removed`)
   else if (change.summary !== known.summary || added?.at !== known.at || added.by !== known.by)
     throw invalid(`the removal does not describe the rule ${id}`)
 }

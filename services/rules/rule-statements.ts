@@ -34,7 +34,8 @@ export const ownerOfRules = ({ isPrivateNetwork, sites }: BaseHost, label: strin
 
 /** Whether the signer can have had the right. The scope leaves out the keys that only publish. */
 export const isPossible = (host: BaseHost, label: string, { owner, by }: StoredChange): boolean =>
-  owner === ownerOfRules(host, label) && (host.isPrivateNetwork || host.sites.hasEverActed(by, label, 'secrets'))
+  owner === ownerOfRules(host, label) &&
+  (host.isPrivateNetwork || host.sites.hasEverActed(by, label, 'secrets'))
 
 /** Fault access/denied. */
 export function requireSigned({ networkId }: BaseHost, label: string, change: RuleChange): void {
@@ -42,7 +43,10 @@ export function requireSigned({ networkId }: BaseHost, label: string, change: Ru
     throw new Fault('access/denied', 'the signature of the rule is not valid for this site and network')
 }
 
-export function ruleKind(host: BaseHost, { changesOf, now, onEarly }: RuleSources): StatementKind<StoredChange> {
+export function ruleKind(
+  host: BaseHost,
+  { changesOf, now, onEarly }: RuleSources,
+): StatementKind<StoredChange> {
   const isNeeded = (_: string, change: RuleChange): boolean =>
     change.rule === undefined ||
     isInForce(change, now() - historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small'])
@@ -80,11 +84,20 @@ export function requireRoom(label: string, changes: readonly RuleChange[], now: 
   const rules = changes.filter(change => isInForce(change, now)).map(({ rule }) => rule!)
   const entries = rules
     .flatMap(({ when = {}, unless = {} }) => [when, unless])
-    .flatMap(({ hosts = [], paths = [], agents = [], headers = [] }) => [...hosts, ...paths, ...agents, ...headers])
+    .flatMap(({ hosts = [], paths = [], agents = [], headers = [] }) => [
+      ...hosts,
+      ...paths,
+      ...agents,
+      ...headers,
+    ])
   const uses = [
     [rules.length, ruleLimits.rulesMax, 'rules'],
     [entries.length, ruleLimits.patternsMax, 'hosts, paths, user agents and header fields in its rules'],
-    [changes.reduce((sum, one) => sum + sizeOf(one), 0), ruleLimits.siteBytesMax, 'bytes of rules and their history'],
+    [
+      changes.reduce((sum, one) => sum + sizeOf(one), 0),
+      ruleLimits.siteBytesMax,
+      'bytes of rules and their history',
+    ],
   ] as const
   for (const [used, max, what] of uses)
     if (used > factor * max)

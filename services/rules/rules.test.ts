@@ -68,7 +68,10 @@ test('concurrent changes lose nothing, and a restarted edge serves only with wha
   await first.send(sign('a', { added: { at: removed.at, by: owner } }))
   await first.send(sign('c', { rule: password }))
   const returned = await start(2)
-  assert.equal(returned.announced.find(ids => ids !== 'unknown'), 'bc')
+  assert.equal(
+    returned.announced.find(ids => ids !== 'unknown'),
+    'bc',
+  )
   await assert.rejects(returned.send(removed), /has been removed/)
   for (const number of [1, 2]) await network.stop(number)
   assert.equal((await start(1)).ids(), 'bc')

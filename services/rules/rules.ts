@@ -117,14 +117,16 @@ export class RuleStore {
   async requireKnown(): Promise<void> {
     await this.pending()
     this.#statements.requireIntact()
-    if (!this.#first.isDone) throw new Fault('net/unreachable', 'this edge has not fetched the rules of sites yet')
+    if (!this.#first.isDone)
+      throw new Fault('net/unreachable', 'this edge has not fetched the rules of sites yet')
   }
 
   /** Faults: those of `Statements.add` and `saved`. */
   async add(label: string, signed: RuleChange): Promise<void> {
     const change = { ...signed, owner: ownerOfRules(this.#host, label) }
     const verdict = this.#statements.add(label, change)
-    if (verdict === 'unproven') throw new Fault('access/denied', 'the signer has lost the right during this request')
+    if (verdict === 'unproven')
+      throw new Fault('access/denied', 'the signer has lost the right during this request')
     this.#announce()
     await Promise.all([
       this.#statements.saved(),
@@ -134,7 +136,8 @@ export class RuleStore {
   }
 
   #snapshotOf(label: string): Snapshot | undefined {
-    if (this.#snapshots.has(label) || this.#statements.of(label).length === 0) return this.#snapshots.get(label)
+    if (this.#snapshots.has(label) || this.#statements.of(label).length === 0)
+      return this.#snapshots.get(label)
     const now = this.now()
     const changes = this.changesOf(label).filter(change => isInForce(change, now))
     for (const change of changes)
