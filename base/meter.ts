@@ -8,8 +8,6 @@ export interface Meter {
   count(name: string, by?: number): void
   /** Returns a counter for code that counts so often that the look-up of a name matters. */
   counter(name: string): Counter
-  /** `update` is called before each `read`, for counts that are kept elsewhere. */
-  beforeRead(update: () => void): void
   read(): Record<string, number>
 }
 
@@ -18,7 +16,6 @@ const namesMax = 500
 
 export function createMeter(): Meter {
   const counters = new Map<string, Counter>()
-  const updates: (() => void)[] = []
   const counter = (name: string): Counter => {
     const known = counters.get(name)
     if (known !== undefined) return known
@@ -32,11 +29,7 @@ export function createMeter(): Meter {
       counter(name).value += by
     },
     counter,
-    beforeRead(update) {
-      updates.push(update)
-    },
     read() {
-      for (const update of updates) update()
       const counted = [...counters].filter(([, { value }]) => value !== 0)
       counted.sort(([a], [b]) => (a < b ? -1 : 1))
       return Object.fromEntries(counted.map(([name, { value }]) => [name, value]))

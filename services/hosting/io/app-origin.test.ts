@@ -135,15 +135,15 @@ test('requests go to the nearest machine that runs the application, and to the n
 
 const application = { machines: ['self'], furtherEntrances: [{ name: 'admin' }] }
 const onThisMachine: Sources = {
-      settings: settingsFrom([]),
-      checkCaller: async ({ site }) => (site === 'own' ? undefined : 'refused'),
-      peers: { self: 'self', rttMs: () => 0 },
-      find: async () => ({ root: 'r', application: application as unknown as Application }),
-      states: { refresh: async () => {}, answerOf: () => undefined, stateOf: () => 'running', failed() {} },
-      connect: () => assert.fail('the machine is this one'),
-      socketOf: () => socket,
-      onRequests() {},
-    }
+  settings: settingsFrom([]),
+  checkCaller: async ({ site }) => (site === 'own' ? undefined : 'refused'),
+  peers: { self: 'self', rttMs: () => 0 },
+  find: async () => ({ root: 'r', application: application as unknown as Application }),
+  states: { refresh: async () => {}, answerOf: () => undefined, stateOf: () => 'running', failed() {} },
+  connect: () => assert.fail('the machine is this one'),
+  socketOf: () => socket,
+  onRequests() {},
+}
 
 test('a further entrance has its own socket, and a refused caller does not reach it', async t => {
   const admin = createServer((_, response) => response.end('admin'))

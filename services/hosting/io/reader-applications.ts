@@ -34,7 +34,10 @@ export function shareApplications(group: ThreadGroup, epoch: Epoch, options: App
   group.handle(epochTopic, () => epoch)
   group.handle(routeTopic, async (rule, call) => {
     const route = await options.findRoute(rule, call)
-    const machines = route.machines.map(one => ({ ...one, isHeld: holdingAt(one.socket ?? '') !== undefined }))
+    const machines = route.machines.map(one => ({
+      ...one,
+      isHeld: holdingAt(one.socket ?? '') !== undefined,
+    }))
     // An application must be reachable as soon as its start is confirmed.
     const validMs = machines.some(({ state }) => state === 'running') ? leaseMs : 0
     return { value: { ...route, machines }, validMs }
