@@ -6,10 +6,10 @@
 // for a hundred times as long: the thread waits for the disk 1 % of the time at most.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { lendBytes } from '../../base/buffer-pool.ts'
 import type { FileVersion } from '../../base/file-part.ts'
-import { type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
+import { fileArguments, type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
 import { blockBytesMax } from '../dag/block.ts'
 import { verifiesText } from '../dag/cid.ts'
 import { isSameVersion, type VerifiedFiles, versionOf } from './verified-files.ts'
@@ -37,6 +37,26 @@ const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
   } finally {
     if (file !== undefined) closeSync(file)
   }
+}
+
+/** Returns the version of the file after the read, or undefined if the file is too short. */
+async function readInto(
+  bytes: Uint8Array,
+  path: string,
+  version: FileVersion,
+): Promise<FileVersion | undefined> {
+  // The add-on opens, reads and closes in one task, so a thread that crashes meanwhile leaks no descriptor.
+  const parts = fileArguments([{ path, start: 0, end: bytes.length, version }])
+  if (bytes.length > 0 && (await nativeTcp()?.readFiles(bytes, ...parts))?.[0] === bytes.length)
+    return version
+  // Only Node.js reports why a read fails.
+  await using file = await open(path, flags)
+  for (let at = 0; at < bytes.length; ) {
+    const { bytesRead } = await file.read(bytes, at, bytes.length - at, at)
+    if (bytesRead === 0) return undefined
+    at += bytesRead
+  }
+  return versionOf(fstatSync(file.fd))
 }
 
 export class BlockFileReader {
@@ -83,19 +103,11 @@ export class BlockFileReader {
   async #readInPool(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
     const readAt = Date.now()
     try {
-      // Unlike a plain descriptor, a handle is closed if its thread crashes.
-      await using file = await open(path, flags)
-      const stats = fstatSync(file.fd)
+      const stats = await stat(path)
       if (!stats.isFile() || stats.size > blockBytesMax) return 'lost'
       const bytes = new Uint8Array(Buffer.allocUnsafeSlow(stats.size).buffer)
-      for (let at = 0; at < bytes.length; ) {
-        const { bytesRead } = await file.read(bytes, at, bytes.length - at, at)
-        if (bytesRead === 0) return 'lost'
-        at += bytesRead
-      }
-      return this.#isIntact(key, bytes, versionOf(fstatSync(file.fd)), this.#verified.get(key), readAt)
-        ? bytes
-        : 'lost'
+      const version = await readInto(bytes, path, versionOf(stats))
+      return version && this.#isIntact(key, bytes, version, this.#verified.get(key), readAt) ? bytes : 'lost'
     } catch (cause) {
       // Without free file descriptors or memory, the block is unreadable only now, and must not be deleted.
       const { code = '' } = cause as NodeJS.ErrnoException
