@@ -6,7 +6,6 @@
 import { assert } from '../base/fault.ts'
 import type { Step } from '../base/pipeline.ts'
 import type { Site } from './dependencies.ts'
-import type { RuleMatcher } from './rules/rule-matcher.ts'
 import type { Authority } from './semantics/host-and-port.ts'
 import type { Answer, IngressRequest, Representation } from './semantics/message.ts'
 import type { Target } from './semantics/request-target.ts'
@@ -29,8 +28,8 @@ export interface RequestContext {
   readonly rules?: SiteRules | undefined
   /** Set by a password rule: the value of the Authorization field, which it has checked and removed. */
   readonly password?: string | undefined
-  /** Rules with a password or forward auth that the request has passed. */
-  readonly logins?: readonly RuleMatcher[] | undefined
+  /** Ids of the rules with a password or forward auth that the request has passed. */
+  readonly logins?: readonly string[] | undefined
   /** Set by `fileOrRedirect`. */
   readonly file?: SiteFile | undefined
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */

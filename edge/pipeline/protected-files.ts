@@ -57,7 +57,7 @@ function guardFile(
   const visit = new Visit(context, segments)
   const rules = set
     .select(visit)
-    .filter(rule => (rule.keepsOut || rule.effect.action === 'allow') && !context.logins?.includes(rule))
+    .filter(rule => (rule.keepsOut || rule.effect.action === 'allow') && !context.logins?.includes(rule.id))
   if (rules.length === 0) return next(context)
   return andThen(guard.enforce(visit, set, rules, next), response => {
     if (plain.status === 200 || response.status === plain.status) return response

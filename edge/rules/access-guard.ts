@@ -139,7 +139,7 @@ export class AccessGuard {
     const upgrade = this.upgrade(context)
     if (upgrade !== undefined && !set.isOfVersion) return upgrade
     const onward: Next = admitted =>
-      this.#logIn({ ...admitted, logins: [...(context.logins ?? []), rule] }, set, others, next)
+      this.#logIn({ ...admitted, logins: [...(context.logins ?? []), rule.id] }, set, others, next)
     if (effect.action === 'auth') return forwardAuth(this.sources.pull, effect)(context, onward)
     assert(effect.action === 'password', 'a login is a password or forward auth')
     const password = context.password ?? fieldValue(request.fields, 'authorization')
