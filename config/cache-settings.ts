@@ -73,7 +73,8 @@ export const cacheSettings = {
     unit: 'count',
     min: 0,
     max: 100_000,
-    description: 'Maximum number of requests of one site that wait for their turn at its origins, for up to 30 s.',
+    description:
+      'Maximum number of requests of one site that wait for their turn at its origins, for up to 30 s.',
     advice: 'With 0, requests beyond origin.requestsPerSiteMax get 503 at once.',
   },
   'origin.bufferBytesMax': {
@@ -82,14 +83,16 @@ export const cacheSettings = {
     min: 0,
     max: 4 * gib,
     description: 'Largest upload or response that the edge buffers between a slow visitor and an origin.',
-    advice: 'Larger bodies are streamed, and occupy the origin for as long as they take. 0 turns buffering off.',
+    advice:
+      'Larger bodies are streamed, and occupy the origin for as long as they take. 0 turns buffering off.',
   },
   'origin.bufferTotalBytesMax': {
     default: 2 * gib,
     unit: 'bytes',
     min: mib,
     max: 1024 * gib,
-    description: 'Disk space for all buffered uploads and responses. Buffers always leave 512 MiB of the disk free.',
+    description:
+      'Disk space for all buffered uploads and responses. Buffers always leave 512 MiB of the disk free.',
     advice: 'Raise it if many visitors transfer large files at once.',
   },
   'origin.streamsPerSiteMax': {

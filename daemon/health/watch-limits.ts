@@ -29,7 +29,13 @@ const limitOfCounter = new Map<string, Limit>([
   ['store.full', blockStoreLimit],
 ])
 /** Refusals of single clients and sites, which are routine in an open network. */
-const routineCounters = ['http.limited.rate', 'http.tls.limited', 'http.limited.buffers', 'origin.limited', 'origin.unbuffered']
+const routineCounters = [
+  'http.limited.rate',
+  'http.tls.limited',
+  'http.limited.buffers',
+  'origin.limited',
+  'origin.unbuffered',
+]
 
 interface Content {
   readonly store: Pick<BlockStore, 'usage'>

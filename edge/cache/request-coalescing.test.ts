@@ -18,7 +18,8 @@ function slowCache(answer: Answer) {
     const before = cache.forwarded.length
     gate = Promise.withResolvers()
     const texts: string[] = []
-    for (let i = 0; i < 12; i++) void threads[i % 2]!.get(path, ...fieldsOf(i)).then(({ text }) => texts.push(text))
+    for (let i = 0; i < 12; i++)
+      void threads[i % 2]!.get(path, ...fieldsOf(i)).then(({ text }) => texts.push(text))
     const atOnce = cache.forwarded.length - before
     cache.pass(20_000)
     await nextTurn()
@@ -82,7 +83,11 @@ test('a cacheable stream without an end holds up others once', async () => {
     yield bytes('la')
     await new Promise(() => {})
   }
-  const { send, pass, forwarded } = createTestCache(() => ({ ...cacheable(''), body: radio(), sizeBytes: undefined }))
+  const { send, pass, forwarded } = createTestCache(() => ({
+    ...cacheable(''),
+    body: radio(),
+    sizeBytes: undefined,
+  }))
   await send('/')
   const second = send('/')
   pass(5000)

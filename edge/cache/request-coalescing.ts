@@ -150,7 +150,9 @@ export class RequestCoalescer {
     const isShared = !this.isUnshared(key, request)
     const outcome = await this.#run(flight, request, fetchOrigin, new Canceller(), isShared)
     const isUseful =
-      outcome.kind === 'stored' && (await outcome.kept) !== false && this.#suitsWaiter(outcome.stored, request)
+      outcome.kind === 'stored' &&
+      (await outcome.kept) !== false &&
+      this.#suitsWaiter(outcome.stored, request)
     // The next range request must not try again.
     if (!isUseful) this.#hints.note(key, request, 'paused')
     if (outcome.kind === 'stored') return
@@ -265,7 +267,8 @@ export class RequestCoalescer {
     const share = (stored: Stored | undefined, status: number): StoredOutcome | Missed => {
       if (stored?.key !== key) return 'failed'
       const suits = isError(status)
-        ? this.#isShared(stored, request) || (status !== stored.status && this.#replacesError(stored, request))
+        ? this.#isShared(stored, request) ||
+          (status !== stored.status && this.#replacesError(stored, request))
         : this.#suitsWaiter(stored, request)
       return suits ? this.#collapsed(stored, status) : stored.names
     }
@@ -404,7 +407,8 @@ export function isError(status: number): boolean {
 /** A page that is missing or refused now may be published in a moment. */
 const unstorableSharing = (status: number): Sharing => (status < 400 ? 'private' : 'paused')
 
-const asksForEvents = ({ fields }: IngressRequest): boolean => fieldValue(fields, 'accept') === 'text/event-stream'
+const asksForEvents = ({ fields }: IngressRequest): boolean =>
+  fieldValue(fields, 'accept') === 'text/event-stream'
 
 /** For a body of unknown length. Documents end, while radio and logs may not. */
 const mayBeEndless = ({ fields }: Head): boolean =>

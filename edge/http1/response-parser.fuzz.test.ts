@@ -209,5 +209,6 @@ test('a sloppy response is accepted if its length is beyond doubt, and ends its 
       const { read, rest, isClean } = parse('GET', text, at) ?? assert.fail(what)
       assert.deepEqual([read.status, read.body, rest, isClean], [200, 'a\r\n\r\nb', '', false], what)
     }
-  for (const [what, text] of Object.entries(ambiguousResponses)) assert.equal(parse('GET', text), undefined, what)
+  for (const [what, text] of Object.entries(ambiguousResponses))
+    assert.equal(parse('GET', text), undefined, what)
 })

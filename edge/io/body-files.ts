@@ -63,11 +63,17 @@ export function createSpoolFile(folder = tmpdir()): SpoolFile {
   return {
     async write(bytes, start) {
       const file = await unnamed
-      const written = hasSpace(folder, spoolSpareBytes, 0) && (await file.write(bytes, 0, bytes.length, start))
+      const written =
+        hasSpace(folder, spoolSpareBytes, 0) && (await file.write(bytes, 0, bytes.length, start))
       if (!written || written.bytesWritten < bytes.length) throw new Error('the disk is full')
     },
     async read(start, sizeBytes) {
-      const { buffer, bytesRead } = await (await unnamed).read(Buffer.allocUnsafeSlow(sizeBytes), 0, sizeBytes, start)
+      const { buffer, bytesRead } = await (await unnamed).read(
+        Buffer.allocUnsafeSlow(sizeBytes),
+        0,
+        sizeBytes,
+        start,
+      )
       if (bytesRead < sizeBytes) throw new Error('its file is too short')
       return buffer
     },

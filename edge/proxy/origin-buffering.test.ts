@@ -58,7 +58,11 @@ test('an upload that breaks off never reaches the origin', async t => {
 })
 
 const streamed: [why: string, site: TestSite, headers?: object, shortages?: number][] = [
-  ['it announces too much', { pull: countingFiles({ bytesMax: 599_999 }).pull }, { 'content-length': 600_000 }],
+  [
+    'it announces too much',
+    { pull: countingFiles({ bytesMax: 599_999 }).pull },
+    { 'content-length': 600_000 },
+  ],
   ['it grows too large', { pull: countingFiles({ bytesMax: 100_000 }).pull }],
   ['the edge has no room', { pull: countingFiles({ totalBytesMax: 100_000 }).pull }, {}, 1],
   ['it is a stream of messages', {}, { 'content-type': 'application/connect+proto' }],

@@ -9,7 +9,13 @@ import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Cancellation, cancellationOf } from '../semantics/cancellation.ts'
 import { type Field, fieldValue, hasField, withChanges } from '../semantics/message.ts'
-import { isGrpc, type Origin, type OriginAnswer, type OriginFailure, type OriginRequest } from './origin-messages.ts'
+import {
+  isGrpc,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
+} from './origin-messages.ts'
 import { Spool, type SpoolFile, type SpoolOptions } from './spool.ts'
 
 export interface Buffers {
@@ -80,7 +86,9 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     name: origin.name,
     request(request) {
       const { body, upgrade, fields } = request
-      return body === undefined || upgrade !== undefined || isStreamed(fields) ? send(request) : upload(request, body)
+      return body === undefined || upgrade !== undefined || isStreamed(fields)
+        ? send(request)
+        : upload(request, body)
     },
   }
 }
@@ -102,7 +110,9 @@ function readAhead(
   const whenBelow = (bytesMin: number, intervalMs: number, action: () => void): void => {
     const before = readBytes
     cancelTimer = after(intervalMs, () =>
-      readBytes - before >= bytesMin || (isSpooled && isReading) ? whenBelow(bytesMin, intervalMs, action) : action(),
+      readBytes - before >= bytesMin || (isSpooled && isReading)
+        ? whenBelow(bytesMin, intervalMs, action)
+        : action(),
     )
   }
   const stop = (): void => {

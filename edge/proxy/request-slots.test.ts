@@ -68,9 +68,7 @@ test('waiting requests proceed in order, and a client that leaves gives up its t
 
 test('no client takes all places of a site, neither for requests nor for streams', async () => {
   for (const path of ['/page', '/events']) {
-    const { request } = createTestOrigin(scope =>
-      siteSlots(scope, limits, () => {}),
-    )
+    const { request } = createTestOrigin(scope => siteSlots(scope, limits, () => {}))
     // Addresses of one IPv6 customer.
     const greedy = await Promise.all(
       Array.from({ length: 40 }, (_, i) => request(path, `2001:db8::${i.toString(16)}`)),
@@ -118,8 +116,12 @@ test('two threads admit as many requests of a site as one', async () => {
 test('a burst waits on both threads, within the limit, and another client passes it', async () => {
   const threads = twoThreads(scope => siteSlots(scope, { ...limits, waitingPerSiteMax: 40 }, () => {}))
   const outcomes: unknown[] = []
-  for (let i = 0; i < 40; i++) void threads[i % 2]!.request(`/${i}`, '192.0.2.1').then(one => outcomes.push(one))
-  await eventually('one client has three quarters of the slots and of the queue', () => outcomes.length === 10)
+  for (let i = 0; i < 40; i++)
+    void threads[i % 2]!.request(`/${i}`, '192.0.2.1').then(one => outcomes.push(one))
+  await eventually(
+    'one client has three quarters of the slots and of the queue',
+    () => outcomes.length === 10,
+  )
   assert.equal(await threads[1].request('/', '192.0.2.2'), 200)
   await eventually('all are answered', () => {
     const running = threads.flatMap(({ ends }) => ends.splice(0))

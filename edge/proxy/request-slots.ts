@@ -65,7 +65,8 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   const groups = counts.keyOf('groups', scope)
   const isHeld = (group: Group): boolean => counts.get(group.held) >= heldMin
   const send = (request: OriginRequest, running: Running | Refusal) => {
-    if (typeof running === 'string') return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what: running })
+    if (typeof running === 'string')
+      return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what: running })
     const outcome = origin.request(request)
     outcome.then(
       known => running.answered(known),
@@ -76,9 +77,12 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   const admit = (request: OriginRequest, group: Group, isKnownStream: boolean) => {
     const isStream = isKnownStream || isHeld(group) || counts.get(group.short) >= crowdedAt
     const slot = acquire(request, isStream)
-    if (!(slot instanceof Promise)) return typeof slot === 'string' ? slot : new Running(options, group, slot, isStream)
+    if (!(slot instanceof Promise))
+      return typeof slot === 'string' ? slot : new Running(options, group, slot, isStream)
     // The group may have proved to be held while this request waited for its slot.
-    return slot.then(later => typeof later === 'string' ? later : new Running(options, group, later, isStream || isHeld(group)))
+    return slot.then(later =>
+      typeof later === 'string' ? later : new Running(options, group, later, isStream || isHeld(group)),
+    )
   }
   return {
     name: origin.name,

@@ -63,6 +63,8 @@ export function siteSlots({ counts, scope }: SlotScope, limits: SiteLimits, onFu
         ? slotOf(client, streams)
         : refuse('too many long requests of the site are in progress')
     if (queue.takeFree(client)) return slotOf(client, queue)
-    return waiting.acquire(client) ? wait(client, request.signal) : refuse('too many requests of the site are waiting')
+    return waiting.acquire(client)
+      ? wait(client, request.signal)
+      : refuse('too many requests of the site are waiting')
   }
 }

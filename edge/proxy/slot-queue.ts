@@ -109,7 +109,8 @@ export class SlotQueue {
   }
 
   #takeForNext(): Waiter | undefined {
-    if (this.#pool.free() <= this.#counts.othersBelow(this.#ticketKey, this.#publishedTicket)) return undefined
+    if (this.#pool.free() <= this.#counts.othersBelow(this.#ticketKey, this.#publishedTicket))
+      return undefined
     for (const [client, [first]] of this.#waiting) if (this.#pool.acquire(client)) return first
     return undefined
   }

@@ -45,7 +45,8 @@ test('fuzz: a spool returns its source or fails, within its limits, and releases
         openFiles++
         return {
           read: file.read,
-          write: (bytes, start) => (goodWrites-- > 0 ? file.write(bytes, start) : Promise.reject(new Error('full'))),
+          write: (bytes, start) =>
+            goodWrites-- > 0 ? file.write(bytes, start) : Promise.reject(new Error('full')),
           close() {
             openFiles--
             file.close()
@@ -53,7 +54,11 @@ test('fuzz: a spool returns its source or fails, within its limits, and releases
         }
       }
       const bytesMax = blocks * blockBytes
-      const spool = new Spool(source(), { bytesMax, large, diskBytes, createFile, onShortage() {} }, canceller)
+      const spool = new Spool(
+        source(),
+        { bytesMax, large, diskBytes, createFile, onShortage() {} },
+        canceller,
+      )
       if (waits) await spool.filled
       const read = async (): Promise<void> => {
         for await (const chunk of spool) {

@@ -62,7 +62,10 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
   'http.headBytesMax': ['header of a request', '414 or 431'],
   'http.rateMinBytesPerS': ['lowest speed of a reader', 'the connection is closed'],
   'origin.connectionsMax': ['concurrent requests to an origin', 'requests wait'],
-  'origin.requestsPerSiteMax': ['concurrent requests to the origins of a site', 'requests wait for 30 s, then 503'],
+  'origin.requestsPerSiteMax': [
+    'concurrent requests to the origins of a site',
+    'requests wait for 30 s, then 503',
+  ],
   'origin.waitingPerSiteMax': ['requests that wait for the origins of a site', '503'],
   'origin.bufferBytesMax': ['one buffered upload or response', 'it is streamed'],
   'origin.bufferTotalBytesMax': ['all buffered uploads and responses', 'further ones are streamed'],

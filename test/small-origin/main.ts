@@ -90,7 +90,8 @@ describe('a small origin', () => {
         for (const upload of uploads) upload.write(body.subarray(at, at + 30_000))
         assert.equal(await read(django('/')), 'page')
       }
-      for (const upload of uploads) assert.equal(await read(upload, body.subarray(300_000)), hash('sha256', body))
+      for (const upload of uploads)
+        assert.equal(await read(upload, body.subarray(300_000)), hash('sha256', body))
     })
 
     test(`${proxy}: slow readers hold no worker`, async () => {
@@ -114,7 +115,11 @@ describe('a small origin', () => {
       for (const [i, what] of Object.keys(sloppyResponses).entries()) {
         // nginx passes on header lines that node:http refuses.
         const url = `http://${addresses[proxy]}/${i}`
-        assert.equal(await must('curl', ['-sS', '--noproxy', '*', '-H', 'Host: sloppy.inxt', url]), 'a\r\n\r\nb', what)
+        assert.equal(
+          await must('curl', ['-sS', '--noproxy', '*', '-H', 'Host: sloppy.inxt', url]),
+          'a\r\n\r\nb',
+          what,
+        )
       }
     })
 

@@ -77,7 +77,9 @@ function passLate(from: Socket, to: Socket): void {
 }
 
 function nginxConfig(): string {
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(one => `${one}_temp_path ${one};`)
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    one => `${one}_temp_path ${one};`,
+  )
   const servers = Object.entries(origins).map(
     ([label, url]) => `server { listen ${nginxAddress}:80 backlog=4096; server_name ${label}.inxt;
       location / { set $origin ${url}; proxy_pass $origin; } }`,

@@ -24,7 +24,14 @@ for (const http2 of [false, true])
     const origin = createOrigin({ url: `http://origin.example:${port}`, http2, guard, ...timeouts })
     t.after(() => origin.close().then(() => next.close()))
     const read = async (): Promise<string> => {
-      const request = { method: 'GET', path: '/', fields: [], body: undefined, upgrade: undefined, client: '' }
+      const request = {
+        method: 'GET',
+        path: '/',
+        fields: [],
+        body: undefined,
+        upgrade: undefined,
+        client: '',
+      }
       const outcome = await origin.request({ ...request, signal: t.signal })
       return 'failure' in outcome ? outcome.what : text(outcome.body)
     }

@@ -8,7 +8,12 @@ import { Fault } from '../../../base/fault.ts'
 import type { ResponseHead } from '../../http1/parse-response-head.ts'
 import type { RequestHead } from '../../http1/request-head.ts'
 import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
-import { isRepeatable, type OriginAnswer, type OriginFailure, type OriginRequest } from '../../proxy/origin-messages.ts'
+import {
+  isRepeatable,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
+} from '../../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
 import { type Field, fieldValue } from '../../semantics/message.ts'
