@@ -57,7 +57,7 @@ export class RuleMatcher {
   readonly keepsOut: boolean
   readonly #visitorTests: readonly Test[]
   readonly #exemptions: readonly Test[]
-  /** Previews and earlier versions have the pages of all hosts. A rule that only closes a host does not concern them. */
+  /** Previews and earlier versions have the pages of all hosts. A rule that only closes a host spares them. */
   readonly #coversVersions: boolean
 
   constructor({ id, effect, when, unless }: PackedRule, rank: number) {
