@@ -1,5 +1,5 @@
 // `npm run test:recipes`: runs the commands of docs/publishing/recipes.md word for word, and checks what visitors get.
-// The private network has two edges, in a network namespace without a route out.
+// The private network has two edges and Pebble as its authority, in a network namespace without a route out.
 
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
@@ -10,6 +10,7 @@ import { after, before, describe, test } from 'node:test'
 import type { SiteRules } from '../client/rules/site-rules.ts'
 import { projectRoot, until } from './e2e/devnet.ts'
 import { DomainLab, delegationIn, privateRoot, resolverAddress } from './e2e/domain-lab.ts'
+import { authorityAddress, authorityResolver, startHttps } from './e2e/https-lab.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
@@ -47,6 +48,7 @@ describe('the recipes', () => {
   const running = new Map<string, ChildProcess>()
   const covered = new Set(Object.keys(testedElsewhere))
   let lab: DomainLab
+  let suffixRecords: string
 
   async function startOrigin(address: string): Promise<void> {
     running.set(address, await lab.namespace.start(address, process.execPath, ['-e', origin, address]))
@@ -83,7 +85,7 @@ describe('the recipes', () => {
   /** Returns the response of each edge, with its head. */
   function visit(url: string, options = '', at: readonly string[] = edges): Promise<string[]> {
     const { href } = new URL(url, 'https://example.com')
-    const curl = `curl -sSik -m 30 --noproxy '*' --interface ${owner} ${options} '${href}'`
+    const curl = `curl -sSi --cacert roots.pem -m 30 --noproxy '*' --interface ${owner} ${options} '${href}'`
     return Promise.all(at.map(edge => lab.type(`${curl} --connect-to ::${edge}:`)))
   }
 
@@ -115,26 +117,45 @@ describe('the recipes', () => {
   }
 
   before(async () => {
-    lab = await DomainLab.withoutEdges(stack, '', [...edges, ...servers, owner, pest, listed, german])
+    lab = await DomainLab.withoutEdges(stack, '', [
+      ...edges,
+      ...servers,
+      owner,
+      pest,
+      listed,
+      german,
+      authorityAddress,
+      authorityResolver,
+    ])
     const { folder } = lab.namespace
-    Object.assign(process.env, { HOME: folder, XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder })
+    Object.assign(process.env, {
+      HOME: folder,
+      XDG_CONFIG_HOME: folder,
+      XDG_CACHE_HOME: folder,
+      NODE_EXTRA_CA_CERTS: join(folder, 'roots.pem'),
+    })
     await lab.setParent('')
-    await lab.startResolver(resolverAddress)
+    for (const address of [resolverAddress, authorityResolver]) await lab.startResolver(address)
+    await startHttps(lab.namespace)
     for (const address of servers) await startOrigin(address)
     const log = await startEdge(
       0,
-      'network create --domain cdn.example.org --authority local',
+      `network create --domain cdn.provider.com --authority https://${authorityAddress}:14000/dir`,
       /(inxt1_\S+\s.*){3}/s,
     )
     const [ofEdges, , ofAdministrator] = log.match(/inxt1_\S+/g)!
     await startEdge(1, `edge join ${ofEdges}`, /the edge serves/)
     await lab.type(`inxt network join ${ofAdministrator} --as admin`)
+    suffixRecords = (await lab.type('inxt network delegation')).match(/\S+\. .*\b(NS|A) +\S+\n/g)!.join('')
+    await lab.setParent(suffixRecords)
   })
   after(() => stack.disposeAsync())
 
   recipe('Put HTTPS before a server', async type => {
     await type()
-    await lab.setParent(delegationIn(await lab.type('inxt domain claim example.com mysite --yes')))
+    await lab.setParent(
+      suffixRecords + delegationIn(await lab.type('inxt domain claim example.com mysite --yes')),
+    )
     await soonGets(/example.com 192.0.2.10/, '/')
   })
 
@@ -160,7 +181,7 @@ describe('the recipes', () => {
 
   recipe('Redirect www', async type => {
     await type()
-    await gets(/ 301.*^location: https:\/\/example.com\/a\?b\r/ims, 'https://www.example.com/a?b')
+    await soonGets(/ 301.*^location: https:\/\/example.com\/a\?b\r/ims, 'https://www.example.com/a?b')
     await gets(200, '/a?b')
   })
 

@@ -32,11 +32,7 @@ export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
 
 /** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
 export function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
-  return new Set(
-    sitesByName(domain, sets)
-      .keys()
-      .map(name => hostOf(name, domain)),
-  )
+  return new Set([...sitesByName(domain, sets).keys()].map(name => hostOf(name, domain)))
 }
 
 /** Returns the site that each of those names shows. Undefined stands for the site of the claim. */

@@ -108,10 +108,15 @@ export class RuleEdges implements AsyncDisposable {
     const confirmed = addressesOf(this.#reports).filter(address => !faults.has(address))
     const [first] = faults.values()
     if (first === undefined) return confirmed
-    if (confirmed.length === 0 && !faults.values().some(({ code }) => code.startsWith('net/'))) throw first
+    if (confirmed.length === 0 && ![...faults.values()].some(({ code }) => code.startsWith('net/')))
+      throw first
     // An owner cannot repair or remove the dead edge of a stranger.
     const statuses = this.#reports.map(({ status }) => status)
-    if (!this.#isPrivate && confirmed.length > 0 && faults.keys().every(one => isLeftOut(one, statuses))) {
+    if (
+      !this.#isPrivate &&
+      confirmed.length > 0 &&
+      [...faults.keys()].every(one => isLeftOut(one, statuses))
+    ) {
       warn(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
       return confirmed
     }
