@@ -125,7 +125,7 @@ export class Http1Origin implements Pool {
     const isLast = unused.at(-1)?.serverName === name
     const at = isLast ? unused.length - 1 : unused.findLastIndex(connection => connection.serverName === name)
     const found = at === -1 ? undefined : unused[at]!
-    if (found?.isCurrent!() && (exchange.isRepeatable || this.#staysOpen(found))) return this.#takeAt(at)
+    if (found?.isCurrent?.() && (exchange.isRepeatable || this.#staysOpen(found))) return this.#takeAt(at)
     // The new connection replaces another, also because visitors may choose the name.
     const replaced = found ?? unused[0]
     replaced?.close()
