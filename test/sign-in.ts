@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { hash } from 'node:crypto'
+import { generateKeyPairSync, hash, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { startOrigin } from '../edge/io/testing-proxy.ts'
 import { startCommandProcess } from './e2e/command-process.ts'
 import { freePorts, projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
@@ -19,6 +19,31 @@ const middleware = `export const onRequest = ({ request, next }) =>
   request.headers.get('user-agent') === 'Crawler' ? new Response('no', { status: 403 }) : next()`
 /** RFC 6455 §1.3 */
 const webSocketGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
+
+/** A minimal OpenID provider. The authorization code is the name of the user. */
+async function startProvider(t: TestContext): Promise<string> {
+  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  const encode = (json: object): string => Buffer.from(JSON.stringify(json)).toString('base64url')
+  const { url } = await startOrigin(t, async (from, to) => {
+    const issuer = `http://${from.headers.host}`
+    const sub = new URLSearchParams(await text(from)).get('code')
+    const claims = { iss: issuer, aud: 'home', sub, email: `${sub}@example.com`, exp: 2 ** 32 }
+    const signed = `${encode({ alg: 'RS256' })}.${encode(claims)}`
+    const token = `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`
+    const answers: Record<string, object> = {
+      '/keys': { keys: [publicKey.export({ format: 'jwk' })] },
+      '/token': { access_token: 'any', token_type: 'Bearer', id_token: token },
+      '/.well-known/openid-configuration': {
+        issuer,
+        authorization_endpoint: `${issuer}/login`,
+        token_endpoint: `${issuer}/token`,
+        jwks_uri: `${issuer}/keys`,
+      },
+    }
+    to.setHeader('Content-Type', 'application/json').end(JSON.stringify(answers[from.url!]))
+  })
+  return url
+}
 
 test('a server behind a router', async t => {
   await using stack = new AsyncDisposableStack()
@@ -87,6 +112,7 @@ test('a server behind a router', async t => {
   const origin = await startOrigin(t, async (from, to) => {
     const { headers, method, url } = from
     to.setHeader('Cache-Control', url!.startsWith('/private/') ? 'max-age=600' : 'no-store')
+    to.setHeader('Content-Type', 'application/json')
     to.end(JSON.stringify({ ...headers, method, url, body: await text(from) }))
   })
   origin.server.on('upgrade', ({ headers }, socket) => {
@@ -114,10 +140,15 @@ test('a server behind a router', async t => {
   })
 
   await t.test('is reached from every edge, and only through its site', async () => {
+    const close = await openTunnel()
+    await close()
+    for (const edge of edges) assert.equal((await curl('/', [], edge)).body, 'Back soon')
     await openTunnel()
+    const large = 'a'.repeat(3_000_000)
+    await writeFile(file('large'), large)
     for (const edge of edges) {
-      const { host, body } = await echo('/form', ['-d', 'a=1'], edge)
-      assert.deepEqual([host, body], [new URL(site).host, 'a=1'])
+      const { host, body } = await echo('/form', ['-d', `@${file('large')}`], edge)
+      assert.deepEqual([host, body === large], [new URL(site).host, true])
       for (const other of ['nas.home.inxt', '-origin.nas.home.inxt']) {
         const { status } = await curl(`http://home.inxt:${edge.httpPort}/`, ['-H', `Host: ${other}`], edge)
         assert.ok(status >= 400 && status < 500, `${other}: ${status}`)
@@ -128,7 +159,11 @@ test('a server behind a router', async t => {
   })
 
   await t.test('sees the same requests with middleware as without', async () => {
-    const kinds = [[], ['--http1.1', '--compressed', '-b', 'a=1', '-H', 'Via: 1.1 squid'], ['-d', 'a=1']]
+    const kinds = [
+      [],
+      ['--http1.1', '--compressed', '-b', 'a=1', '-H', 'Via: 1.1 squid'],
+      ['--compressed', '-d', 'a'.repeat(5000)],
+    ]
     const all = () => Promise.all(kinds.map(flags => echo('/a%20b?c=%2F', flags)))
     const without = await all()
     await mkdir(file('site/functions'))
@@ -141,16 +176,12 @@ test('a server behind a router', async t => {
 
   await t.test('knows its users through oauth2-proxy', async () => {
     const service = `127.0.0.1:${await freePorts(1)}`
-    const users = ['ann', 'bob']
-    await writeFile(
-      file('users'),
-      users.map(user => `${user}:{SHA}${hash('sha1', 'right', 'base64')}\n`),
-    )
+    const provider = await startProvider(t)
+    await writeFile(file('users'), `bob:{SHA}${hash('sha1', 'right', 'base64')}\n`)
     const options = [
       `--http-address=${service} --reverse-proxy --set-xauthrequest --whitelist-domain=home.inxt:*`,
       `--htpasswd-file=${file('users')} --email-domain=* --cookie-secret=${'s'.repeat(32)}`,
-      // It demands a provider, which a sign-in by password never contacts.
-      '--provider=github --client-id=unused --client-secret=unused',
+      `--provider=oidc --oidc-issuer-url=${provider} --client-id=home --client-secret=any`,
     ]
     const stop = await start(
       'oauth2-proxy',
@@ -158,21 +189,20 @@ test('a server behind a router', async t => {
       async () => (await fetch(`http://${service}/ping`)).ok,
     )
     const field = 'x-auth-request-user'
-    const flags = `--service-path /oauth2/ --sign-in /oauth2/sign_in?rd= --copy-header ${field}`
+    const flags = `--service-path /oauth2/ --sign-in /oauth2/start?rd= --copy-header ${field}`
     await inxt(`rule add home auth http://${service}/oauth2/auth --path /private/* ${flags}`)
     const forged = ['-H', `${field}: root`]
     const as = (user: string): string[] => ['-b', file(user), '-c', file(user), ...forged]
     const page = '/private/page?a=1&b=2'
     assert.equal((await echo('/public', forged))[field], undefined)
-    for (const user of users) {
-      const { location } = await curl(page, as(user))
-      assert.match((await curl(location, as(user))).body, /name="password"/)
-      const signIn = (password: string) =>
-        curl(location, [...as(user), '-d', `username=${user}&password=${password}`])
-      assert.equal((await signIn('wrong')).location, '')
-      assert.equal((await signIn('right')).location, site + page)
-      for (const edge of edges) assert.equal((await echo(page, as(user), edge))[field], user)
-    }
+    const follow = async (url: string): Promise<string> => (await curl(url, as('ann'))).location
+    const asked = new URL(await follow(await follow(page))).searchParams
+    assert.equal(asked.get('redirect_uri'), `${site}/oauth2/callback`)
+    const state = encodeURIComponent(asked.get('state')!)
+    assert.equal(await follow(`/oauth2/callback?code=ann&state=${state}`), site + page)
+    await curl('/oauth2/sign_in', [...as('bob'), '-d', 'username=bob&password=right'])
+    for (const edge of edges)
+      for (const user of ['ann', 'bob']) assert.equal((await echo(page, as(user), edge))[field], user)
     await curl('/oauth2/sign_out', as('ann'))
     assert.equal((await curl(page, as('ann'))).status, 302)
     await stop()
