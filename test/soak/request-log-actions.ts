@@ -9,7 +9,8 @@ export const requestLogActions: Steps = {
   'look up an error page': {
     weight: 2,
     async run(soak) {
-      const [site, edge] = [soak.pick(soak.team.sitesOf('files')), soak.pick(soak.spared)]
+      const served = soak.team.sitesOf('files').filter(site => soak.reader.hosts.has(hostOf(site)))
+      const [site, edge] = [soak.pick(served), soak.pick(soak.spared)]
       if (site === undefined || edge === undefined || !soak.isBetweenFaults) return impossible
       const path = `/${soak.unique('missing')}.txt`
       const sentAt = Date.now()

@@ -160,6 +160,7 @@ async function live(
     await requirePassing(soak)
   }
   await soak.check('all')
+  await soak.act('look up an error page')
   await page.requireOpening()
 }
 

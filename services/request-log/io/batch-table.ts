@@ -97,7 +97,7 @@ export class BatchTable {
   }
 
   #evict(): void {
-    const [tenure] = this.#sizes.entries().reduce((most, next) => (next[1] > most[1] ? next : most))
+    const [tenure] = [...this.#sizes].reduce((most, next) => (next[1] > most[1] ? next : most))
     const [removed] = this.#remove(tenure, Number.MAX_SAFE_INTEGER, 1)
     if (removed === undefined) throw new DatabaseDamage('the index of requests is incomplete')
     this.addGap(tenure, removed.lastAt)
