@@ -40,6 +40,7 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
     'requests to a further one fail',
   ],
   'cache.bytesMax': ['responses of origins in memory', 'the cache evicts'],
+  'requestLog.bytesMax': ['request log of all sites', 'the largest site loses its oldest lines'],
   'hosting.memoryBytesMax': ['memory of all applications', 'the machine refuses a further one'],
   'hosting.processors': ['cores of all applications', 'the machine refuses a further one'],
   'hosting.imageBytesMax': ['images of an application', 'the deployment fails'],
