@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { entriesUpTo } from '../base/cache-bound.ts'
 import { isFault, withoutFault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
 import { createYield } from '../base/io/yield.ts'
@@ -124,7 +125,7 @@ const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 export class StatementExchange {
   readonly #options: ExchangeOptions
   readonly #earlier = new Map<string, EarlierEdges<unknown>>()
-  readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>({ max: 100_000 })
+  readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>(entriesUpTo(100_000))
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
   /** This edge has compared with these members since they appeared. */

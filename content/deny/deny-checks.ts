@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import { DenyList } from './deny-list.ts'
 import { SitesByRoot } from './sites-by-root.ts'
@@ -19,7 +20,7 @@ const verdictsMax = 20_000
 
 export abstract class DenyChecks {
   #list = new DenyList()
-  readonly #verdicts = new LRUCache<string, boolean>({ max: verdictsMax })
+  readonly #verdicts = new LRUCache<string, boolean>(entriesUpTo(verdictsMax))
   readonly #rules = new Map<string, PathRules>()
   readonly #sitesWithPaths = new SitesByRoot()
 

@@ -45,7 +45,9 @@ export function createBlockWriter(): BlockWriter {
     )
     const batch = waiting.splice(0, count === -1 ? waiting.length : Math.max(1, count))
     stopIdle()
-    worker ??= new Worker(new URL('./block-writer-thread.ts', import.meta.url))
+    worker ??= new Worker(new URL('./block-writer-thread.ts', import.meta.url), {
+      resourceLimits: { maxYoungGenerationSizeMb: 3 },
+    })
     const used = worker
     isBusy = true
     const finish = (settle: (file: Waiting, i: number) => void): void => {

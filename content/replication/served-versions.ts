@@ -8,6 +8,7 @@
 // the name before it replaces a plain version by an encrypted one, which ends the candidates in the same way.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
@@ -58,7 +59,7 @@ const retryMsMax = { stale: 4000, other: 30_000 }
 
 export class ServedVersions {
   readonly #options: ServedVersionsOptions
-  readonly #histories = new LRUCache<string, VersionHistory>({ max: sitesMax })
+  readonly #histories = new LRUCache<string, VersionHistory>(entriesUpTo(sitesMax))
   /** The promise of a label resolves when it is known whether its new version can be fetched. */
   readonly #decisions = new Map<string, Promise<void>>()
   /** The labels of each root that no provider delivers. */

@@ -8,6 +8,7 @@
 
 import { LRUCache } from 'lru-cache'
 import type { VersionNote } from '../../base/api/publisher.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Statements } from '../../services/statement-table.ts'
@@ -43,7 +44,7 @@ const earlierMax = 3
 export class KeptVersions {
   readonly #options: KeptVersionsOptions
   /** A size stays known after its version is released, so that the version is not fetched again and again. */
-  readonly #sizes = new LRUCache<string, number>({ max: 50_000 })
+  readonly #sizes = new LRUCache<string, number>(entriesUpTo(50_000))
 
   constructor(options: KeptVersionsOptions) {
     this.#options = options

@@ -4,6 +4,7 @@
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 
 /** The key is the label and the root. */
@@ -37,8 +38,8 @@ const retryMs = 10_000
 
 export class LiveHistory {
   readonly #options: LiveHistoryOptions
-  readonly #senders = new LRUCache<string, readonly string[]>({ max: versionsMax })
-  readonly #readings = new LRUCache<string, Reading>({ max: versionsMax })
+  readonly #senders = new LRUCache<string, readonly string[]>(entriesUpTo(versionsMax))
+  readonly #readings = new LRUCache<string, Reading>(entriesUpTo(versionsMax))
 
   constructor(options: LiveHistoryOptions) {
     this.#options = options

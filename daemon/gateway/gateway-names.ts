@@ -5,6 +5,7 @@
 
 import { domainToASCII } from 'node:url'
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -52,7 +53,7 @@ const ttlMsMin = 2000
 export class GatewayNames {
   readonly #options: NamesOptions
   /** Anybody can invent names, so those without a site cannot push the others out. */
-  readonly #sites = new LRUCache<string, NameAnswer>({ max: namesMax })
+  readonly #sites = new LRUCache<string, NameAnswer>(entriesUpTo(namesMax))
   readonly #failures = new LRUCache<string, NameAnswer>({ max: namesMax / 10 })
   readonly #running = new Map<string, Promise<NameAnswer>>()
 

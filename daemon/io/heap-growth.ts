@@ -4,6 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { loadAddOn } from '../../base/io/native-addon.ts'
 import { lowerEnginePriority } from '../../base/io/thread-priority.ts'
 import { collectWhenIdle } from './idle-collection.ts'
+import { limitYoungGeneration } from './young-generation.ts'
 
 /** The add-on of native/memory.cc. */
 interface NativeMemory {
@@ -20,6 +21,7 @@ export function limitHeapGrowth(): void {
   setFlagsFromString('--no-parallel-scavenge')
   // V8 would let the old generation grow to four times its live size.
   setFlagsFromString('--heap-growing-percent=50')
+  limitYoungGeneration()
   collectWhenIdle(128 * mib)
   releaseFreedMemory()
 }

@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import type { VersionNote } from '../../base/api/publisher.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
@@ -48,7 +49,7 @@ export function convertedAt(roster: Roster | undefined): number {
 
 export class VersionVisibility {
   readonly #sources: VersionSources
-  readonly #protections = new LRUCache<string, Promise<boolean>>({ max: rootsMax })
+  readonly #protections = new LRUCache<string, Promise<boolean>>(entriesUpTo(rootsMax))
   #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
 
   constructor(sources: VersionSources) {

@@ -2,6 +2,7 @@
 // and the main thread can revoke all of them at once through a counter in shared memory, without a message.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 
 export interface Leased<Value> {
@@ -42,7 +43,7 @@ export class LeasedAnswers<Value> {
 
   constructor(options: Options<Value>) {
     this.#options = options
-    this.#entries = new LRUCache({ max: options.entriesMax })
+    this.#entries = new LRUCache(entriesUpTo(options.entriesMax))
   }
 
   /** Returns synchronously while the lease lasts. Reads the signal only otherwise. */

@@ -31,7 +31,9 @@ function createThread(): (job: Job) => Promise<Uint8Array> {
   return job =>
     new Promise((resolve, reject) => {
       stopIdle()
-      worker ??= new Worker(new URL('./compression-worker.ts', import.meta.url))
+      worker ??= new Worker(new URL('./compression-worker.ts', import.meta.url), {
+        resourceLimits: { maxYoungGenerationSizeMb: 3 },
+      })
       const used = worker
       const fail = (error: Error): void => {
         worker = undefined
