@@ -237,7 +237,7 @@ describe('the recipes', () => {
 
   recipe('See who causes load', async type => {
     await gets(200, '/search?[1-100]', '-A Greedy/1.0')
-    assert.match(await type(), /inxt rule add mysite block --user-agent '?Greedy/)
+    assert.match(await type(), /200 +Greedy.*\n +inxt rule add mysite limit .* Greedy/)
   })
 
   recipe('Find out why a request failed', async type => {
