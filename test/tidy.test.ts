@@ -46,6 +46,7 @@ const mayImport: Record<string, readonly string[]> = {
     'base',
     'config',
     'content',
+    'edge/rules/check-rule.ts',
     'edge/sites',
     'overlay',
     'registry-contract',
