@@ -3,8 +3,8 @@
 //   npm run load -- edge [--json] [--rounds 5] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
 //                        [--baseline CHECKOUT] [--baseline-set NAME=VALUE]
 //
-// The edge and its peer take turns on core 0, and the load comes from core 1. A first round fills the caches and does
-// not count. The figures are medians of the other rounds. `--profile` writes a CPU profile of the edge.
+// The edge and its peer take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
+// not count. The figures are medians of the rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
 // `--baseline` names a built checkout of another release, whose edge takes turns too, with one thread.
 // `--baseline-set` changes its settings: `--baseline . --baseline-set requestLog.retentionMs=0` shows the log's cost.

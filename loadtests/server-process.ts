@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { delay } from '../base/io/clock.ts'
 
 export interface ServerCommand {
@@ -64,6 +64,20 @@ export function ownTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
 /** schedstat has nanoseconds, which a small share of a short round needs. */
 export function mainThreadTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
   return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8'), 10) / 1000
+}
+
+/** CPU time of V8's threads for compilation and garbage collection. */
+export function engineTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
+  const timeOf = (thread: string): number => {
+    try {
+      const read = (file: string): string => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
+      return read('comm') === 'V8Worker\n' ? Number.parseInt(read('schedstat'), 10) / 1000 : 0
+    } catch {
+      // Another kind of thread has ended.
+      return 0
+    }
+  }
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + timeOf(thread), 0)
 }
 
 /** proc(5): fields 14 and 15, in hundredths of a second. */

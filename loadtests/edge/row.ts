@@ -1,6 +1,6 @@
 // A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to a peer.
 
-import { cpuTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-process.ts'
+import { cpuTimeUs, engineTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-process.ts'
 
 export interface Contender {
   /** The CPU time of this process and its descendants is measured. */
@@ -30,8 +30,19 @@ export interface Figures {
   readonly baselineRatio?: number
 }
 
-/** Caches fill and V8 compiles in a first round, which is not counted. */
-const warmUpS = 4
+const warmUpS = { min: 4, max: 16, step: 2 }
+/** Share of V8's background threads in the CPU time, below which it has finished compiling. */
+const warmEngineShare = 0.06
+
+/** Each thread compiles its own code, so a fixed time would count that once-only cost against more threads. */
+async function warmUp(contender: Contender): Promise<void> {
+  for (let s = warmUpS.step; s <= warmUpS.max; s += warmUpS.step) {
+    const [engineBefore, allBefore] = [engineTimeUs(contender), ownTimeUs(contender)]
+    await contender.drive(warmUpS.step)
+    const engineUs = engineTimeUs(contender) - engineBefore
+    if (s >= warmUpS.min && engineUs <= warmEngineShare * (ownTimeUs(contender) - allBefore)) return
+  }
+}
 
 interface Rounds {
   readonly rounds: number
@@ -41,7 +52,7 @@ interface Rounds {
 /** `baseline` is the same row in the network of another build. */
 export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline?: Row): Promise<Figures> {
   const [{ edge, peer }, other] = await Promise.all([row.prepare(), baseline?.prepare()])
-  for (const contender of [other?.edge, edge, peer]) await contender?.drive(warmUpS)
+  for (const contender of [other?.edge, edge, peer]) if (contender) await warmUp(contender)
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
   const measure = async (contender: Contender) => {
     const [allBefore, mainBefore] = [timeOf(contender), mainThreadTimeUs(contender)]
