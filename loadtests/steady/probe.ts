@@ -1,6 +1,6 @@
 // Runs the probe (probe-process.ts) on core 1 for as long as some work takes.
 
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 
@@ -31,9 +31,18 @@ export interface Waits {
   readonly lost: number
 }
 
+/**
+ * An ordinary process waits up to a scheduler tick for its core, when it sends and again when it receives. Only root
+ * may use a real-time policy.
+ */
+const realTime = ['--fifo', '--reset-on-fork', '1']
+const launcher = spawnSync('chrt', [...realTime, 'true']).status === 0 ? ['chrt', ...realTime] : []
+
 export async function probeDuring<T>(target: Target, work: () => Promise<T>): Promise<Waits & { result: T }> {
   const program = [process.execPath, join(import.meta.dirname, 'probe-process.ts'), JSON.stringify(target)]
-  const probe = spawn('taskset', ['-c', '1', ...program], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+  const probe = spawn('taskset', ['-c', '1', ...launcher, ...program], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  })
   const ended = once(probe, 'exit').then(() => Promise.reject(new Error('The probe has ended.')))
   const message = async (): Promise<unknown> => (await Promise.race([once(probe, 'message'), ended]))[0]
   try {
