@@ -268,7 +268,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   test('adds a password and a maintenance page, and asks before it removes the password', async () => {
     await visit(owner, 'sites/shop/rules')
-    await rowOf(owner, 'ExampleBot').getByText('Until').waitFor()
+    await rowOf(owner, 'ExampleBot').getByText(/^Until/).waitFor()
     const dialog = owner.getByRole('dialog')
     for (const [action, fields] of Object.entries({
       password: { Password: 'open sesame', Paths: '/staff/*, /drafts/*', Note: markup },
@@ -337,6 +337,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const site = join(folder, 'api')
     const text = 'The order was not stored, because the basket is empty'
     await mkdir(join(site, 'functions'), { recursive: true })
+    await writeFile(join(site, '_functions.json'), '{}')
     await writeFile(join(site, 'index.html'), 'api')
     const code = `export function onRequest() { console.warn('${text}'); return new Response('done') }`
     await writeFile(join(site, 'functions', 'order.js'), code)

@@ -22,7 +22,7 @@ type Line = LogLine & { readonly key: number }
 const kinds = [
   ['past', 'Requests'],
   ['requests', 'Live'],
-  ['output', 'Functions and apps'],
+  ['output', 'Output'],
 ] as const
 const views = {
   requests: {
@@ -30,7 +30,7 @@ const views = {
     empty: 'Waiting for requests',
   },
   output: {
-    note: 'This is what your code has printed.',
+    note: 'What your functions and applications have printed.',
     empty: 'Nothing was printed yet',
   },
 }

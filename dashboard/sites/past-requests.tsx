@@ -52,7 +52,7 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
             <Field label="Period" name="minutes" choices={Object.entries(periods)} value={60} />
             <Field label="Status" name="status" placeholder="404 or 5xx" />
             <Field label="Path begins with" name="path" />
-            <Field label="Client" name="client" placeholder="Address or network" />
+            <Field label="Client" name="client" placeholder="IP or network" />
             <Field label="Request id" name="request" />
           </div>
           <button type="submit" class="main">

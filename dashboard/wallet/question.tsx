@@ -29,10 +29,14 @@ interface YesProps {
   readonly isDangerous?: boolean | undefined
 }
 
+/** The question may appear below the visible part of a long form. */
+const reveal = (button: HTMLElement | null): void => button?.scrollIntoView({ block: 'nearest' })
+
 export function YesButton({ question: { asked, answer }, isDangerous }: YesProps) {
   return (
     <button
       type="button"
+      ref={reveal}
       class={isDangerous || weakens(asked) ? 'main danger' : 'main'}
       // The second click of a double click on the earlier button is no consent.
       onClick={({ detail }) => detail < 2 && answer(true)}
