@@ -326,7 +326,7 @@ describe('the records of a domain, with real tools', () => {
     }
     assert.match(await update('home', '198.51.100.8'), /nochg/)
     assert.match(await update('www', '198.51.100.9'), /FAILED.*nohost/)
-    assert.match(await update('home', '198.51.100.9', 'no'), /FAILED/)
+    assert.match(await update('home', '198.51.100.9', 'no'), /FAILED.*badagent/)
     await inPrivate('key dns revoke other.com router')
     assert.match(await update('home', '198.51.100.9'), /FAILED.*auth/)
     await lab.answered('127.0.2.2', '+dnssec home.other.com A', /198\.51\.100\.8.*RRSIG/s)

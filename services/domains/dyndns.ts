@@ -41,23 +41,24 @@ const badAuth: TextAnswer = {
   fields: [['WWW-Authenticate', 'Basic realm="dyndns"']],
 }
 
+/** ddclient 3.10 reports nothing at all for a status of 400 or 403. */
+const badAgent = (why: string): TextAnswer => ({ status: 200, text: `badagent ${why}\n` })
+
 export function dyndnsRoute(options: DyndnsOptions): Routes {
   const { settings } = options.host
   return serve(domainApi.dyndns, async ({ query, fields, client, secure }) => {
     if (!secure && settings['http.tlsPort'] !== 0 && settings['certificates.authority'] !== 'none')
-      return { status: 403, text: 'badagent use HTTPS\n' }
+      return badAgent('use HTTPS')
     // A browser that remembers the password would add it to the requests of any page.
     if ((fieldValue(fields, 'sec-fetch-site') ?? 'none') !== 'none')
-      return { status: 403, text: 'badagent pages cannot send updates\n' }
+      return badAgent('pages cannot send updates')
     const [, sent] = /^basic +(\S+)$/i.exec(fieldValue(fields, 'authorization') ?? '') ?? []
     if (sent === undefined) return badAuth
     const password = Buffer.from(sent, 'base64').toString().split(':')[1] ?? ''
-    if (query.offline?.toUpperCase() === 'YES')
-      return { status: 400, text: 'badagent offline is not supported\n' }
+    if (query.offline?.toUpperCase() === 'YES') return badAgent('offline is not supported')
     const given = [...query.myip, ...query.myipv6].join().match(/[^\s,]+/g)
     const addresses = readAddresses(given ?? [client])
-    if (addresses === undefined)
-      return { status: 400, text: 'badagent myip takes one IPv4 and one IPv6 address\n' }
+    if (addresses === undefined) return badAgent('myip takes one IPv4 and one IPv6 address')
     const hosts = query.hostname.join().split(',')
     if (hosts.length > hostsMax) return { status: 200, text: 'numhost\n' }
     const codes: string[] = []

@@ -192,16 +192,16 @@ test('a router sets its addresses by dyndns2, within the scope of its key', asyn
     ['mail.example.com&myip=192.0.2.25', '200 nohost'],
     ['home-link.example.com', '200 nohost'],
     [`${home},`.repeat(21), '200 numhost'],
-    [`${home}&myip=<ipaddr>`, '400 badagent'],
-    [`${home}&myip=0.0.0.0`, '400 badagent'],
-    [`${home}&myip=192.0.2.1,192.0.2.2`, '400 badagent'],
-    [`${home}&offline=YES`, '400 badagent'],
+    [`${home}&myip=<ipaddr>`, '200 badagent'],
+    [`${home}&myip=0.0.0.0`, '200 badagent'],
+    [`${home}&myip=192.0.2.1,192.0.2.2`, '200 badagent'],
+    [`${home}&offline=YES`, '200 badagent'],
   ] as const)
     assert.equal(await update(query), response, query)
   for (const fields of [[], [login('')], [login('wrong')]])
     assert.equal(await update(home, fields), '401 badauth')
-  assert.equal(await update(home, [right], false), '403 badagent')
-  assert.equal(await update(home, [right, ['sec-fetch-site', 'same-site']]), '403 badagent')
+  assert.equal(await update(home, [right], false), '200 badagent')
+  assert.equal(await update(home, [right, ['sec-fetch-site', 'same-site']]), '200 badagent')
   assert.deepEqual(two.entriesOf('home', 'A'), [{ ttlS: 60, data: '198.51.100.2' }])
   assert.deepEqual(two.entriesOf('home', 'AAAA'), [{ ttlS: 60, data: '2001:db8::2' }])
   assert.deepEqual(
