@@ -15,7 +15,7 @@ export function repairResponseHead(text: string): string {
   if (text.endsWith('\r\n\r\n') && /[^\r]\n(content-length|transfer-encoding)/i.test(text))
     throw new InvalidResponse('the length of its response follows a line without a carriage return')
   const [first, ...lines] = text.split(/\r{0,2}\n/).slice(0, -2)
-  const status = first!.replace(/^HTTP\/1\.[2-9]/, 'HTTP/1.1').replace(/^(\S+) +(\d{3})(?!\d).*/, '$1 $2')
+  const status = first!.replace(/^HTTP\/1\.[2-9]/, 'HTTP/1.1').replace(/^(\S+) +(\d{3})( .*)?$/, '$1 $2')
   const lengths = new Set<string>()
   const fields = lines.flatMap(line => {
     const length = /^content-length:[ \t]*(\d+)[ \t]*$/i.exec(line)?.[1]

@@ -12,7 +12,6 @@ export const sloppyResponses = {
   'one LF': withLine('A: b\nC: d'),
   'CR twice': withLine('A: b\r'),
   'spaces before the status': `HTTP/1.1  200 OK\r\n\r\n${body}`,
-  'no space after the status': `HTTP/1.1 200OK\r\n\r\n${body}`,
   'a second status line': withLine('HTTP/1.1 200 OK'),
   'the same length twice': withLine('Content-Length: 6'),
   'a line without a colon': withLine('nocache'),

@@ -26,14 +26,21 @@ export const origins = {
 /** The process must have a network and a mount namespace of its own. */
 export async function startServers(folder: string, stack: AsyncDisposableStack) {
   const start = async (host: string, port: number, program: string, words: readonly string[]) => {
-    const child = spawn(program, words, { cwd: folder, stdio: 'ignore' })
+    const child = spawn(program, words, { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] })
     const ended = once(child, 'exit')
     stack.defer(async () => void (child.kill() && (await ended)))
     await until(`${words.join(' ')} listens`, 60_000, () => once(connect(port, host).end(), 'connect'))
     return child
   }
   const gunicorn = (port: number, ...options: string[]) => {
-    const site = ['--bind', `127.0.0.1:${port}`, '--chdir', import.meta.dirname, 'small_site']
+    const site = [
+      '--bind',
+      `127.0.0.1:${port}`,
+      '--chdir',
+      import.meta.dirname,
+      '--log-level=error',
+      'small_site',
+    ]
     return start('127.0.0.1', port, python, ['-B', '-m', 'gunicorn', '--workers', '2', ...options, ...site])
   }
   const serve = (host: string, port: number, accept: (socket: Socket) => void): void => {
@@ -81,12 +88,13 @@ function nginxConfig(): string {
     one => `${one}_temp_path ${one};`,
   )
   const servers = Object.entries(origins).map(
-    ([label, url]) => `server { listen ${nginxAddress}:80 backlog=4096; server_name ${label}.inxt;
+    ([label, url]) => `server { listen ${nginxAddress}:80; server_name ${label}.inxt;
       location / { set $origin ${url}; proxy_pass $origin; } }`,
   )
   return `daemon off; user root; pid nginx.pid; events { worker_connections 4096; }
     http { access_log off; ${temporary.join(' ')} resolver ${resolverAddress};
       proxy_cache_path cache keys_zone=pages:1m; proxy_cache pages;
       proxy_cache_lock on; proxy_cache_lock_timeout 60s; proxy_cache_lock_age 60s;
+      server { listen ${nginxAddress}:80 backlog=4096; }
       ${servers.join('\n')} }`
 }
