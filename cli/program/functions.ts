@@ -18,7 +18,7 @@ import { siteWords } from './publishing.ts'
 export function addFunctions(program: Command): void {
   example(
     granting(program.command('logs')),
-    'inxt logs mysite --follow',
+
     'inxt logs mysite --requests --since 1h',
   )
     .description('show what the functions of your site printed, or its requests')
