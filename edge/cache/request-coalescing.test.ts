@@ -95,3 +95,12 @@ test('a cacheable stream without an end holds up others once', async () => {
   await send('/')
   assert.equal(forwarded.length, 3)
 })
+
+test('a fetch that comes back through another edge does not wait for itself', async () => {
+  const cache: ReturnType<typeof createTestCache> = createTestCache(async ({ fields }) =>
+    cacheable(fields.length > 0 ? 'page' : (await cache.get('/', ['CDN-Loop', 'inxt'])).text),
+  )
+  const first = cache.get('/')
+  cache.pass(5000)
+  assert.equal((await first).text, 'page')
+})

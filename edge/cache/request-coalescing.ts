@@ -10,6 +10,7 @@ import { within } from '../../base/concurrency/within.ts'
 import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
+import { passesOf } from '../proxy/origin-messages.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
@@ -30,6 +31,8 @@ import { type Head, matches, type Readable, type Stored, variantNames } from './
 import type { StorageOptions } from './unsized-body.ts'
 
 export interface CoalescerOptions extends StorageOptions {
+  /** Name of this cache in Cache-Status and CDN-Loop: a token. */
+  readonly name: string
   readonly store: Store
   /** What all threads have learned about the origin's responses. */
   readonly hints: Notes
@@ -77,7 +80,7 @@ interface PassedOutcome {
 /** Why a request did not get the response that it waited for. A list has the fields by which that one varies. */
 type Missed = 'failed' | 'late' | readonly string[]
 
-/** Wait for a response that was never shared, and may be personal or endless. nginx's proxy_cache_lock has the same. */
+/** Wait for a response that may be personal, or may never be complete. nginx's proxy_cache_lock has the same. */
 const doubtfulWaitMs = 5000
 /** A request is forwarded after it has waited in vain for this many others. */
 const waitsMax = 3
@@ -100,20 +103,29 @@ export class RequestCoalescer {
     fetchOrigin: FetchFromOrigin,
     seen?: Stored,
   ): Promise<Outcome> {
-    const { store } = this.#options
+    const { store, name } = this.#options
+    let lane = 0
     let flightKey = store.flightKey(key, request.fields)
     let previous: number | undefined
     // After a miss the first waiting request is forwarded, and the others wait for that one.
     for (let waits = 0; waits < waitsMax && !this.isUnshared(key, request); waits++) {
-      const flight = store.join(key, flightKey)
+      const flight = store.join(key, flightKey + lane)
       if (!(flight instanceof JoinedFlight))
         return this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, true)
       try {
         const expected = this.#hints.expected(key, request)
         if (flight.id === previous || expected === 'private' || asksForEvents(request)) break
         previous = flight.id
-        const result = await this.#waitFor(flight, key, request, expected === 'shared')
-        if (result === 'late') this.#hints.note(key, request, 'private')
+        // In a loop, or if two edges take each other for the shield, the fetch waits for this very request. That is
+        // impossible among requests that have passed equally many edges.
+        const passes = passesOf(request.fields, name)
+        const mayBeAwaited = lane !== passes
+        const result = await this.#waitFor(flight, key, request, {
+          wasShared: expected === 'shared',
+          mayBeAwaited,
+        })
+        if (result === 'late' && mayBeAwaited) lane = passes
+        else if (result === 'late') this.#hints.note(key, request, 'private')
         else if (result !== 'failed') {
           if ('kind' in result) return result
           flightKey = store.flightKey(key, request.fields, result)
@@ -256,7 +268,7 @@ export class RequestCoalescer {
     flight: JoinedFlight,
     key: string,
     request: IngressRequest,
-    wasShared: boolean,
+    { wasShared, mayBeAwaited }: { readonly wasShared: boolean; readonly mayBeAwaited: boolean },
   ): Promise<StoredOutcome | Missed> {
     const { store, now } = this.#options
     // RFC 9111 §3.5: the response is private unless the origin says otherwise.
@@ -280,7 +292,8 @@ export class RequestCoalescer {
       if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
       const head = result === 'pending' ? undefined : result.announced
       if (head !== undefined && !this.#suitsWaiter(head, request)) return head.names
-      const isDoubtful = !wasShared && (head === undefined ? isAuthorized : mayBeEndless(head))
+      const isDoubtful =
+        head === undefined ? mayBeAwaited || (isAuthorized && !wasShared) : mayBeEndless(head) && !wasShared
       const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + doubtfulWaitMs) - now()
       if (isDoubtful && leftMs <= 0) return 'late'
       const next = Promise.race([changed, cancelled])

@@ -42,8 +42,6 @@ import {
 
 export interface CacheOptions extends CoalescerOptions {
   readonly origin: Pick<Origin, 'name'>
-  /** Name of this cache in Cache-Status: a token. */
-  readonly name: string
   /** Larger resources are stored in slices of this size for range requests. */
   readonly sliceBytes: number
   /** Receives errors of background fetches that are no Faults. */

@@ -248,11 +248,12 @@ async function contentAfterFirst(request: IngressRequest): Promise<Content> {
 /** Number of proxies with this name that a request may pass: an edge in front of an edge is no loop (RFC 8586). */
 const passesMax = 4
 
-export function loops(fields: readonly Field[], name: string): boolean {
-  const passes = fieldValue(fields, 'cdn-loop')?.split(',')
-  return (
-    passes !== undefined && passes.filter(text => text.split(';')[0]!.trim() === name).length >= passesMax
-  )
+export const loops = (fields: readonly Field[], name: string): boolean => passesOf(fields, name) >= passesMax
+
+/** Returns how many proxies with this name the request has passed. */
+export function passesOf(fields: readonly Field[], name: string): number {
+  const proxies = fieldValue(fields, 'cdn-loop')?.split(',')
+  return proxies?.filter(text => text.split(';')[0]!.trim() === name).length ?? 0
 }
 
 function malformed(what: string): Fault {
