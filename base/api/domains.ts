@@ -86,7 +86,7 @@ export const domainApi = defineRoutes({
     method: 'GET',
     path: '/nic/update',
     summary:
-      'Sets the addresses of hosts by the dyndns2 protocol, also at the suffix. The password is the secret of a DNS key.',
+      'Sets the addresses of hosts by dyndns2, also at the suffix. The password is the secret of a DNS key.',
     caller: 'anybody',
     isAtSuffix: true,
     rate: { perS: 1, burst: 30 },

@@ -1,4 +1,4 @@
-// Reads the export of a DNS provider: a zone file of BIND, Cloudflare, DNSimple or cli53, or a format of export-formats.ts.
+// Reads a DNS provider's export: a zone file of BIND, Cloudflare, DNSimple or cli53, or a format of export-formats.ts.
 //
 // Providers have features that DNS lacks, and write them as types or comments of their own. Each becomes its closest
 // equivalent here, and everything that differs afterwards is listed.
